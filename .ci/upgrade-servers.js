@@ -36,7 +36,9 @@ export async function upgradeServers(old, policy) {
         await retry(() => assert.equal(new Set(MEMBERS.map(servers.identityOf)).size, 1));
     }
     await startLeftovers(servers, old, writer.check);
-    console.log(`${policy}: servers kept all ${writer.count()} acknowledged writes through upgrade and rollback`);
+    console.log(
+      `${policy}: servers kept all ${writer.count()} acknowledged writes through upgrade and rollback`,
+    );
   } finally {
     await servers.close();
   }
@@ -79,7 +81,10 @@ function startWriter(servers) {
   async function write() {
     for (let count = 0; !servers.isClosed(); count++) {
       const key = `k${count}`;
-      const reply = await servers.clientOf(count % MEMBERS.length).set(key, key).catch(() => null);
+      const reply = await servers
+        .clientOf(count % MEMBERS.length)
+        .set(key, key)
+        .catch(() => null);
       if (reply === "OK") acknowledged.push(key);
       await sleep(100);
     }
@@ -110,9 +115,17 @@ async function createServers(policy) {
 
   /** @param {number} node @param {string} release */
   function launch(node, release) {
-    const port = Number(ports[2 * node + 1]);
+    const port = ports[2 * node + 1] ?? 0;
     const members = MEMBERS.map(addressOf).join();
-    const settings = { port, "http-port": 0, policy, name: `n${node}`, listen: addressOf(node), members, journal: folderOf(node) };
+    const settings = {
+      port,
+      "http-port": 0,
+      policy,
+      name: `n${node}`,
+      listen: addressOf(node),
+      members,
+      journal: folderOf(node),
+    };
     const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
     const child = spawn(process.execPath, [join(release, "bin/phyxius-cache.js"), ...flags]);
     const client = new Redis(port, "127.0.0.1", { enableOfflineQueue: false, maxRetriesPerRequest: 0 });
@@ -142,7 +155,8 @@ async function createServers(policy) {
     clientOf: (/** @type {number} */ node) => nodeOf(node).client,
     outputOf: (/** @type {number} */ node) => nodeOf(node).output,
     identityOf: (/** @type {number} */ node) =>
-      /cluster \["(.+?)"/.exec(readFileSync(join(folderOf(node), "log"), "latin1"))?.[1] ?? assert.fail(`n${node} has no identity`),
+      /cluster \["(.+?)"/.exec(readFileSync(join(folderOf(node), "log"), "latin1"))?.[1] ??
+      assert.fail(`n${node} has no identity`),
     isClosed: () => isClosed,
     async close() {
       isClosed = true;
@@ -156,7 +170,9 @@ async function createServers(policy) {
 async function freePorts(count) {
   const listeners = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
   await Promise.all(listeners.map((listener) => once(listener, "listening")));
-  const ports = listeners.map((listener) => /** @type {import("node:net").AddressInfo} */ (listener.address()).port);
+  const ports = listeners.map(
+    (listener) => /** @type {import("node:net").AddressInfo} */ (listener.address()).port,
+  );
   await Promise.all(listeners.map((listener) => once(listener.close(), "close")));
   return ports;
 }

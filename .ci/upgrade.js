@@ -21,7 +21,8 @@ if (oldest === undefined) throw new Error("docs/compatibility.md names no oldest
 if (parts.includes("simulated")) await withRelease(oldest, simulateUpgrade);
 if (parts.includes("servers")) {
   await withRelease(LAST_RELEASE_WITHOUT_IDENTITY, async (folder) => {
-    for (const policy of isFull ? ["multi-paxos", "paxos"] : ["multi-paxos"]) await upgradeServers(folder, policy);
+    for (const policy of isFull ? ["multi-paxos", "paxos"] : ["multi-paxos"])
+      await upgradeServers(folder, policy);
   });
 }
 

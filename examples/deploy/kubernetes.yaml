@@ -5,6 +5,8 @@
 #
 # Clients find it at redis://:PASSWORD@phyxius-cache:6379. For more nodes: kubectl scale statefulset/phyxius-cache --replicas 5
 # With more than three nodes, transactions are no longer atomic across keys.
+# Kubernetes keeps the volumes of removed pods. When you delete the cluster, delete all its PersistentVolumeClaims too:
+# a later cluster rejects a pod that starts on one of them.
 
 apiVersion: v1
 kind: Secret
@@ -117,6 +119,7 @@ spec:
           resources:
             requests: { cpu: 250m, memory: 1Gi }
             limits: { memory: 1Gi }
+          # Fails while the node cannot serve reads. Peers use the headless Service, so an unready node can still recover.
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 2

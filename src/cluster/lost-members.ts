@@ -36,17 +36,22 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   let reports = new Map<string, readonly string[]>();
   const hasLasted = (): boolean => clock.now().monoMs - sinceMs >= PATIENCE_MS;
 
+  /** Whether every known address is accounted for, so that no part of the cluster can be running unseen. */
+  function seesEverything({ epoch }: Configuration): boolean {
+    const { mesh } = neighbours;
+    return (
+      mesh.calls().every((call) => whyNotAlone(call, mesh) === null) &&
+      [...neighbours.linked().values()].every(
+        ({ notice }) => notice?.isInMemory === true && (notice.configuration?.epoch ?? 0) <= epoch,
+      )
+    );
+  }
+
   function stateOf(configuration: Configuration, absent: readonly string[]): typeof state {
+    if (absent.length === 0) return "normal";
     const linked = neighbours.linked();
     const members = nodesOf(configuration);
-    if (
-      absent.length === 0 ||
-      neighbours.mesh.calls().some((call) => whyNotAlone(call, neighbours.mesh) !== null)
-    )
-      return "normal";
     const notices = [...linked.values()].map(({ notice }) => notice);
-    if (notices.some((notice) => notice?.isInMemory !== true)) return "normal";
-    if (notices.some((notice) => (notice?.configuration?.epoch ?? 0) > configuration.epoch)) return "normal";
     const present = members.filter((name) => !absent.includes(name)).sort();
     // A majority recovers by itself, even without data: see `arrival.ts`.
     if (present.length >= majorityOf(terms.replication)) return "normal";
@@ -56,7 +61,9 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     if (survivors.length === 0) {
       const reported = new Set([...reports.values()].flat());
       const areLost = absent.every((name) => fateOf(name, neighbours) !== "unknown" || reported.has(name));
-      return areLost || notices.some((notice) => notice?.isStranded === true) ? "stranded" : "normal";
+      // The peer that had the evidence may start over before this node does.
+      const isKnown = state === "stranded" || notices.some((notice) => notice?.isStranded === true);
+      return areLost || isKnown ? "stranded" : "normal";
     }
     const canReplace =
       survivors[0] === self.name &&
@@ -79,7 +86,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
         }),
       );
       const next = isLeaving ? "normal" : stateOf(configuration, absent);
-      if (next !== state) sinceMs = clock.now().monoMs;
+      if (next !== state || (next !== "normal" && !seesEverything(configuration)))
+        sinceMs = clock.now().monoMs;
       state = next;
       if (state === "last-survivor" && hasLasted()) replaceMembers(options, absent);
       const lost = absent.filter((name) => fateOf(name, neighbours) !== "unknown");

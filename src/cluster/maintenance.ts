@@ -19,7 +19,14 @@ import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import { otherOptions, strangersAmong } from "./compatibility.ts";
-import { growthWarning, type JoinStep, nextJoinStep, STANDBY_REASON, trackReplaced } from "./replacement.ts";
+import {
+  growthWarning,
+  type JoinStep,
+  nextJoinStep,
+  replaceLostOrGrow,
+  STANDBY_REASON,
+  trackReplaced,
+} from "./replacement.ts";
 
 /** How often somebody who waits looks whether it is time. */
 export const LOOK_MS = ms(10);
@@ -146,7 +153,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     let next: JoinStep =
       hasTransactions && names.length <= terms.replication
         ? nextJoinStep(names, neighbours.linked(), monoMs - sinceMs)
-        : { kind: "grow" };
+        : replaceLostOrGrow(names, neighbours.linked());
     if (replaced.includes(self.name)) {
       if (next.kind === "grow") allSeenMs = monoMs;
       // A member that only restarts keeps its place.
@@ -258,7 +265,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       options.log === null
         ? "start nodes under their names, or restart all nodes"
         : 'use "phyxius-cache recover" (docs/cache/runbooks.md#lost-majority)';
-    return `it cannot catch up while the members ${lacking.join(", ")} are unreachable or without their data. If their data is lost, ${advice}`;
+    return `it cannot join or catch up while the members ${lacking.join(", ")} are unreachable or without their data. If their data is lost, ${advice}`;
   }
 
   /** Until it has stopped. */
@@ -294,7 +301,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       const [stranger] = strangers;
       if (stranger !== undefined && strangers.size >= majorityOf(members.length))
         throw otherOptions(...stranger);
-      const blocked = hasCaughtUp() ? null : whyBlocked();
+      const blocked = hasCaughtUp() && includes(members, self.name) ? null : whyBlocked();
       if (blocked !== null) return blocked;
       if (joining?.next.kind === "wait") return joining.next.reason;
       if (previous !== null || !includes(members, self.name)) return "it becomes a member";

@@ -59,6 +59,19 @@ export function nextJoinStep(
 }
 
 /**
+ * In other clusters, a new node replaces only an in-memory member that is known to have stopped, which may be the same machine under
+ * its former name. Left in place until `removeAfterMs`, two such members would block every further change.
+ */
+export function replaceLostOrGrow(
+  members: readonly string[],
+  linked: ReadonlyMap<string, Neighbour>,
+): JoinStep {
+  const lost = new Set(members.flatMap((name) => linked.get(name)?.notice?.lost ?? []));
+  const member = members.find((name) => lost.has(name) && !linked.has(name));
+  return member === undefined ? { kind: "grow" } : { kind: "replace", member };
+}
+
+/**
  * Tracks the former members that were replaced. Nodes tell each other, since such a node may come back without its disk.
  * Call the result with each current configuration.
  */

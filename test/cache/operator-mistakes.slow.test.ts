@@ -1,4 +1,5 @@
 /** Foreign and outdated disks, new names, and readiness, on clusters in virtual time. */
+import seedrandom from "seedrandom";
 import { beforeEach, describe, expect, test } from "vitest";
 import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 import type { ClusterCache, ClusterOptions } from "../../src/index.ts";
@@ -7,6 +8,7 @@ import { createLogFormat } from "../../src/storage/wal/log-format.ts";
 import { readLog } from "../../src/storage/wal/read-log.ts";
 import { createMachines, type Machine, type Machines } from "../support/cluster-machines.ts";
 import { defined } from "../support/defined.ts";
+import { amount } from "../support/depth.ts";
 
 const POLICIES = ["multi-paxos", "paxos", "abd", "quorum", "chain", "async-primary"];
 const THREE = [1, 2, 3];
@@ -264,6 +266,36 @@ describe("in-memory nodes under new names", () => {
       await machines.pass(10_000);
       expect([4, 5, 6].map((number) => machine(number).cache)).toEqual([null, null, null]);
       expect(await read(2)).toBe("old");
+    },
+  );
+
+  test("keep the data when they crash one after the other", async () => {
+    await runInMemory({ policy: "paxos" });
+    for (const number of THREE) {
+      kill([number]);
+      await run([number], "new");
+    }
+    expect(await read(1)).toBe("old");
+  });
+
+  test.each(Array.from({ length: amount(4, 60) }, (_, seed) => seed))(
+    "form one cluster whenever they restart (seed %d)",
+    async (seed) => {
+      const random = seedrandom(String(seed));
+      await runInMemory({ policy: POLICIES[seed % POLICIES.length] });
+      kill([2, 3]);
+      for (const number of [2, 3, 1]) {
+        if (number === 1) {
+          await machines.pass(random() * 4000);
+          kill([1]);
+        }
+        await machines.pass(random() * random() * 1000);
+        start([number], "new");
+      }
+      await ready(THREE);
+      await machines.pass(1000);
+      await write(3, "new");
+      expect([await read(1), await read(2)]).toEqual(["new", "new"]);
     },
   );
 
