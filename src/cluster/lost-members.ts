@@ -23,7 +23,7 @@ interface LostMembersOptions extends MemberChangesOptions {
 
 export interface LostMembers {
   /** Call it in each maintenance step, and announce the result. */
-  step(isLeaving: boolean): Pick<Notice, "lost" | "isStranded">;
+  step(isLeaving: boolean): Pick<Notice, "lost" | "displaced" | "isStranded">;
   /** Whether this node must look for a cluster again, because nothing is left of the one that it tried to join. */
   mustStartOver(): boolean;
 }
@@ -91,7 +91,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
       state = next;
       if (state === "last-survivor" && hasLasted()) replaceMembers(options, absent);
       const lost = absent.filter((name) => fateOf(name, neighbours) !== "unknown");
-      return { lost, isStranded: state === "stranded" };
+      const displaced = lost.filter((name) => hasLostAddress(name, neighbours));
+      return { lost, displaced, isStranded: state === "stranded" };
     },
     mustStartOver: () => state === "stranded" && hasLasted(),
   };
@@ -107,13 +108,22 @@ function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from
   return call?.isWithdrawn === true ? "removed-from-dns" : "unknown";
 }
 
+function hasLostAddress(name: string, { mesh }: Neighbours): boolean {
+  const peers = mesh.peers().map((peer) => ({ ...peer, address: nameOfEndpoint(peer.endpoint) }));
+  const former = peers.find((peer) => peer.name === name)?.address;
+  return (
+    peers.some(({ address, isLinked }) => isLinked && address === former) ||
+    mesh.calls().some(({ address, isWithdrawn }) => isWithdrawn && address === former)
+  );
+}
+
 /** Makes the nodes that are present the members, without a vote. The others learn of it as of any newer configuration. */
 function replaceMembers(options: LostMembersOptions, lost: readonly string[]): void {
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
   // The survivor may have missed writes. A node that skips two flushes drops all its records and the writes in flight.
-  const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS + 2);
+  const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;
   if (isBestEffort) options.onProblem({ code: "members", address: null, message: detail });

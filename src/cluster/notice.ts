@@ -56,6 +56,8 @@ export interface Notice {
   readonly isInMemory?: boolean;
   /** In-memory members that the sender knows to have stopped: see `lost-members.ts`. */
   readonly lost?: readonly string[];
+  /** The lost members whose address now belongs to another node, or has left the DNS. */
+  readonly displaced?: readonly string[];
   /** Nothing is left of the cluster that the sender tried to join, so nobody should follow it there. */
   readonly isStranded?: boolean;
   /** Higher than in every notice before of the same incarnation. */

@@ -59,14 +59,14 @@ export function nextJoinStep(
 }
 
 /**
- * In other clusters, a new node replaces only an in-memory member that is known to have stopped, which may be the same machine under
+ * In other clusters, a new node replaces only an in-memory member that has stopped and lost its address: probably the same machine under
  * its former name. Left in place until `removeAfterMs`, two such members would block every further change.
  */
 export function replaceLostOrGrow(
   members: readonly string[],
   linked: ReadonlyMap<string, Neighbour>,
 ): JoinStep {
-  const lost = new Set(members.flatMap((name) => linked.get(name)?.notice?.lost ?? []));
+  const lost = new Set(members.flatMap((name) => linked.get(name)?.notice?.displaced ?? []));
   const member = members.find((name) => lost.has(name) && !linked.has(name));
   return member === undefined ? { kind: "grow" } : { kind: "replace", member };
 }

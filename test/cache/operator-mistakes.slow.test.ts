@@ -299,6 +299,22 @@ describe("in-memory nodes under new names", () => {
     },
   );
 
+  test("found a cluster at new addresses once the survivor has stopped, if the old ones have left the DNS", async () => {
+    const { internet } = machines;
+    internet.names.set("cache.internal", THREE.map(addressOf));
+    await runInMemory({ members: "cache.internal" });
+    for (const near of [1, 4, 5]) for (const far of [2, 3]) internet.cut(addressOf(near), addressOf(far));
+    kill([2, 3]);
+    internet.names.set("cache.internal", [1, 4, 5].map(addressOf));
+    await machines.pass(11_000);
+    start([4, 5]);
+    await machines.pass(5000);
+    expect(machine(4).problems.at(-1)?.message).toMatch(/n2, n3 are unreachable .* or restart all nodes/);
+    kill([1]);
+    start([1], "new");
+    await ready([1, 4, 5]);
+  });
+
   test("never replace members that may return with their disks", async () => {
     await run(THREE);
     kill([2, 3]);
