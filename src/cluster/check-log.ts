@@ -34,10 +34,11 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
   let decidedMs: number | null = null;
 
   function announce(): void {
-    const logReports = logReportsFor(neighbours.linked(), life.cluster, (name) => ({
-      incarnation: life.known.find(({ node }) => node === name)?.incarnation ?? 1,
-      sequence: 0,
-    }));
+    const logReports = logReportsFor(
+      neighbours.linked(),
+      life.cluster?.peers ?? [],
+      (name) => life.known.find(({ node }) => node === name)?.incarnation,
+    );
     const seeking = noticeWhileSeeking(terms, zone, { offer: null, accepted: null });
     neighbours.say({ ...seeking, opening: configuration, logReports });
   }

@@ -21,14 +21,31 @@ export function drawClusterId(self: NodeIncarnation, random: () => number): stri
 /** Tells each peer that is about to open its log what this node remembers of that log. */
 export function logReportsFor(
   linked: ReadonlyMap<string, Neighbour>,
-  stamp: ClusterStamp | undefined,
-  positionOf: (name: string) => LogPosition,
+  peers: ClusterStamp["peers"],
+  incarnationOf: (name: string) => number | undefined,
 ): readonly LogReport[] {
-  return [...linked].flatMap(([name, { life, notice }]) =>
-    notice?.opening === undefined
-      ? []
-      : [{ name, life, position: positionOf(name), hadIdentity: stamp?.identified.includes(name) === true }],
-  );
+  return [...linked].flatMap(([name, { life, notice }]) => {
+    if (notice?.opening === undefined) return [];
+    const announced = peers.find(([peer]) => peer === name);
+    const [, incarnation = 0, sequence = 0] = announced ?? [];
+    const latest = incarnationOf(name) ?? 1;
+    const position = latest > incarnation ? { incarnation: latest, sequence: 0 } : { incarnation, sequence };
+    return [{ name, life, position, hadIdentity: announced !== undefined }];
+  });
+}
+
+/** Adds what the members announce of their logs. A rollback to an earlier release removes the identity from a log. */
+function updatedPeers(
+  known: ClusterStamp["peers"],
+  members: readonly string[],
+  linked: ReadonlyMap<string, Neighbour>,
+): ClusterStamp["peers"] {
+  return members.flatMap((name): ClusterStamp["peers"] => {
+    const { logPosition, configuration = null, clusterId } = linked.get(name)?.notice ?? {};
+    if (logPosition !== undefined) return [[name, logPosition.incarnation, logPosition.sequence]];
+    const runsWithoutIdentity = configuration !== null && typeof clusterId !== "string";
+    return runsWithoutIdentity ? [] : known.filter(([peer]) => peer === name);
+  });
 }
 
 interface IdentityOptions {
@@ -49,37 +66,25 @@ export interface IdentityKeeper {
 export function createIdentityKeeper(options: IdentityOptions, found?: ClusterStamp): IdentityKeeper {
   const { clock, neighbours } = options;
   const firstId = neighbours.clusterId();
-  let stamp = found ?? (firstId === null ? undefined : { id: firstId, sequence: 0, identified: [] });
-  const positions = new Map<string, LogPosition>();
+  let stamp = found ?? (firstId === null ? undefined : { id: firstId, sequence: 0, peers: [] });
+  let peers = stamp?.peers ?? [];
   /** Only a synced position is announced, so a crash never makes a log look outdated. */
   let synced: LogPosition | undefined;
-  let saved = { peers: "", recordWrites: 0, atMs: 0 };
-
-  /** Returns the members whose logs have the identity. A rollback to an earlier release removes it from a log. */
-  function notePeers(members: readonly string[]): readonly string[] {
-    const identified = new Set(stamp?.identified);
-    for (const [name, { notice }] of neighbours.linked()) {
-      if (notice === null || notice.configuration === null) continue;
-      if (notice.logPosition !== undefined) {
-        identified.add(name);
-        positions.set(name, notice.logPosition);
-      } else if (typeof notice.clusterId !== "string") identified.delete(name);
-    }
-    for (const name of positions.keys()) if (!members.includes(name)) positions.delete(name);
-    return members.filter((name) => identified.has(name));
-  }
+  let saved = { restarts: "", recordWrites: 0, atMs: 0 };
 
   function save(id: string, node: CacheNode, log: RecordLog | null): void {
     const { incarnations } = node.state.deref();
-    const identified = notePeers(nodesOf(node.membership.configuration));
-    const peers = JSON.stringify([identified, [...incarnations]]);
+    peers = updatedPeers(peers, nodesOf(node.membership.configuration), neighbours.linked());
+    const restarts = JSON.stringify([peers.map(([name]) => name), [...incarnations]]);
     const recordWrites = log?.recordWrites ?? 0;
     const atMs = clock.now().monoMs;
-    const hasAdvanced = recordWrites > saved.recordWrites && atMs - saved.atMs >= ADVANCE_MS;
-    if (peers === saved.peers && !hasAdvanced) return;
-    saved = { peers, recordWrites, atMs };
-    const sequence = (stamp?.sequence ?? 0) + 1;
-    stamp = { id, sequence, identified };
+    const hasWritten = recordWrites > saved.recordWrites;
+    const isDue = atMs - saved.atMs >= ADVANCE_MS && (hasWritten || String(peers) !== String(stamp?.peers));
+    if (restarts === saved.restarts && !isDue) return;
+    saved = { restarts, recordWrites, atMs };
+    // Saving a peer's position must not advance this log's, or idle nodes would keep each other writing.
+    const sequence = (stamp?.sequence ?? 0) + (hasWritten ? 1 : 0);
+    stamp = { id, sequence, peers };
     log?.keepLife((end) => {
       if (end !== "kept") return;
       synced = { incarnation: incarnations.get(node.self) ?? 1, sequence };
@@ -95,13 +100,8 @@ export function createIdentityKeeper(options: IdentityOptions, found?: ClusterSt
         neighbours.identify(id);
         save(id, node, log);
       }
-      const logReports = logReportsFor(neighbours.linked(), stamp, (name) => {
-        const incarnation = node.state.deref().incarnations.get(name) ?? 1;
-        const announced = positions.get(name);
-        return announced !== undefined && announced.incarnation >= incarnation
-          ? announced
-          : { incarnation, sequence: 0 };
-      });
+      const { incarnations } = node.state.deref();
+      const logReports = logReportsFor(neighbours.linked(), peers, (name) => incarnations.get(name));
       return { logPosition: synced, logReports };
     },
   };

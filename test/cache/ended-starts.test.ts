@@ -44,12 +44,10 @@ test.each([55, 100, 130, 520, 580, 640])(
 
 test("a node that ends its own incarnation while it starts says so", async () => {
   const machines = createMachines("failed");
-  const disk = new FakeDisk();
-  const first = [1, 2, 3].map((number) =>
-    machines.start(number, { members: MEMBERS, disk: number === 1 ? disk : new FakeDisk() }),
-  );
+  const first = [1, 2, 3].map((number) => machines.start(number, { members: MEMBERS, disk: new FakeDisk() }));
   expect(await machines.until(() => first.every(({ cache }) => cache !== null), 10_000)).toBe(true);
-  for (const machine of first) machine.kill();
+  // On an empty disk, the first node cannot catch up while the third is down.
+  for (const index of [0, 2]) first[index]?.kill();
   let kit: PolicyKit | undefined;
   const policy = {
     ...paxos,
@@ -58,10 +56,10 @@ test("a node that ends its own incarnation while it starts says so", async () =>
       return paxos.create(given);
     },
   };
-  const alone = machines.start(1, { members: MEMBERS, disk, policy });
+  const waiting = machines.start(1, { members: MEMBERS, disk: new FakeDisk(), policy });
   await machines.pass(1000);
-  expect(alone.error).toBeNull();
+  expect(waiting.error).toBeNull();
   kit?.failStop.holds(false, () => "1 is not 2");
   await machines.pass(1000);
-  expect(alone.error).toMatchObject({ code: "stopped", message: expect.stringMatching(/1 is not 2$/) });
+  expect(waiting.error).toMatchObject({ code: "stopped", message: expect.stringMatching(/1 is not 2$/) });
 });

@@ -174,10 +174,10 @@ describe("an older copy of a node's own disk", () => {
       await machines.pass(1000);
       await write(1, "new");
       await machines.pass(1000);
-      kill(state === "stopped" ? [1, 2] : [2]);
+      kill([1, 2]);
       disks?.set(2, older);
       // After a restart of n2, n3 can tell too, although it has missed the write.
-      start(state === "stopped" ? [2, 3] : [2]);
+      start(state === "stopped" ? [2, 3] : [1, 2]);
       await machines.pass(5000);
       expect([machine(2).cache, older.changeCount]).toEqual([null, 0]);
       expect(machine(2).problems.at(-1)?.message).toMatch(/is an older copy/);

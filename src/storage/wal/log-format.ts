@@ -51,9 +51,11 @@ export interface ClusterStamp {
   readonly id: string;
   /** Grows as the log is written, so that peers can recognize an older copy. */
   readonly sequence: number;
-  /** The other members whose logs are known to have this identity. */
-  readonly identified: readonly string[];
+  /** The other members whose logs are known to have this identity, and how far each log had got. */
+  readonly peers: readonly PeerLog[];
 }
+
+type PeerLog = readonly [name: string, incarnation: number, sequence: number];
 
 /** What a node must know of itself and of others after a crash. A log begins with it; a later one replaces it. */
 export interface IncarnationState {
@@ -185,7 +187,7 @@ export function createLogFormat(): LogFormat {
         promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
       writer.varint(incarnations.length + (cluster === undefined ? 0 : 1));
       if (cluster !== undefined) {
-        writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.identified]));
+        writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.peers]));
         writer.varint(cluster.sequence);
       }
       for (const entry of incarnations) {
@@ -280,8 +282,13 @@ function withPromised(incarnationState: IncarnationState): IncarnationState {
 function withStamp(incarnationState: IncarnationState): IncarnationState {
   const [first] = incarnationState.known;
   if (first?.node.startsWith(STAMP_PREFIX) !== true) return incarnationState;
-  const [id, ...identified] = JSON.parse(first.node.slice(STAMP_PREFIX.length)) as [string, ...string[]];
-  const cluster = { id, sequence: first.incarnation, identified };
+  const [id, ...listed] = JSON.parse(first.node.slice(STAMP_PREFIX.length)) as [
+    string,
+    ...(PeerLog | string)[],
+  ];
+  // The first logs with a stamp list only names.
+  const peers = listed.map((peer): PeerLog => (typeof peer === "string" ? [peer, 0, 0] : peer));
+  const cluster = { id, sequence: first.incarnation, peers };
   return { ...incarnationState, known: incarnationState.known.slice(1), cluster };
 }
 
