@@ -71,6 +71,8 @@ test.each([
 
 test("a voter starts no election while the new leader prepares the entry", async () => {
   const sent = await crashLeader([], new Set(["n2"]));
+  // The timeouts that the original entry stretched must be back to normal.
+  await cluster.pass(3500);
   void cluster.node("n2").lookup("key0");
   await cluster.pass(100);
   await cluster.await(cluster.node("n3").lookup("key0"));
