@@ -110,6 +110,7 @@ install_programs() {
   /usr/bin/python3 -c "import redis" 2>/dev/null || missing+=(python3-redis)
   perl -e "use Redis" 2>/dev/null || missing+=(libredis-perl)
   command -v pg_ctlcluster >/dev/null || command -v postgres >/dev/null || missing+=(postgresql)
+  command -v curl >/dev/null || missing+=(curl)
   command -v cc >/dev/null || missing+=(gcc libc6-dev)
   command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
   [ -x /usr/sbin/mariadbd ] || missing+=(mariadb-server-core mariadb-client-core)

@@ -94,18 +94,17 @@ async function send(node: number, ...words: string[]) {
   return client.ask(...words).finally(() => client.socket.destroy());
 }
 
-const polled = <T>(attempt: () => Promise<T>) => expect.poll(attempt, { interval: 250 });
-const write = (...words: string[]) => polled(() => send(SURVIVOR, ...words)).toMatch(/^[+:]/);
+const write = (...words: string[]) => expect.poll(() => send(SURVIVOR, ...words)).toMatch(/^[+:]/);
 const readiness = async (node: number) => (await fetch(`${httpOf(node)}/readyz`)).status;
 
 async function expectOriginalData() {
   for (const node of ALL)
-    await polled(() => send(node, "MGET", "price", "session")).toBe("*2\r\n$6\r\nlatest\r\n$-1\r\n");
+    await expect.poll(() => send(node, "MGET", "price", "session")).toBe("*2\r\n$6\r\nlatest\r\n$-1\r\n");
 }
 
 beforeAll(async () => {
   for (const node of ALL) start(node);
-  for (const node of ALL) await polled(() => readiness(node)).toBe(200);
+  for (const node of ALL) await expect.poll(() => readiness(node)).toBe(200);
   await write("MSET", "price", "outdated", "session", "valid");
   await write("SET", "price", "latest");
   await write("DEL", "session");
@@ -155,7 +154,7 @@ test("backup and restore", async () => {
 test("lost majority", async () => {
   await Promise.all([1, 2].map(loseDisk));
   for (const node of [1, 2]) start(node);
-  await polled(() => readiness(SURVIVOR)).toBe(503);
+  await expect.poll(() => readiness(SURVIVOR)).toBe(503);
   expect(await follow(blocksOf("Lost majority"))).toContain("gives up the following guarantees");
   expect(existsSync(join(folderOf(SURVIVOR), "recovered.snapshot"))).toBe(false);
   await expectOriginalData();
