@@ -1,6 +1,8 @@
 import { defineInvariant } from "../../engine/check/counterexample.ts";
+import { countOperations } from "../../engine/check/decisive-reads.ts";
 import { regular } from "../../engine/check/invariants/regular.ts";
 import type { Operation } from "../../engine/contract/history.ts";
+import { hasFault } from "../adapter/uses.ts";
 
 /** What remains of `regular` when data is lost: any read may miss. No fault budget waives it. */
 export const noOutdatedHit = defineInvariant({
@@ -10,10 +12,15 @@ export const noOutdatedHit = defineInvariant({
   isUnconditional: true,
   holdsAfterDataLoss: true,
   dependsOnClocks: true,
-  evidence: ({ history }) => ({
-    checked: history.filter(({ kind, result }) => kind === "get" && result === "ok").length,
-    waived: 0,
-  }),
+  evidence({ plan, history, disks }) {
+    const fromUs = 1000 * (plan.overBudget?.forgettingFromMs ?? 0);
+    const reads = history.filter(
+      ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= fromUs,
+    );
+    // For example, the fault names a file that does not exist.
+    const hasMissed = hasFault(plan, "bit-rot") && disks?.bitsFlipped === 0 && disks.bytesWritten > 0;
+    return countOperations(reads, () => hasMissed);
+  },
   check: (run) => regular.check({ ...run, history: run.history.filter((operation) => !isMiss(operation)) }),
 });
 

@@ -10,6 +10,7 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Alarms, StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { evicts } from "../adapter/cache-settings.ts";
+import { hasFault } from "../adapter/uses.ts";
 
 /** How long before or after an incident the node may report it. */
 const DELAY_US = 1_000_000;
@@ -35,6 +36,11 @@ export const noSilentFailure = defineInvariant({
   looksInside: true,
   evidence(run) {
     const incidents = incidentsIn(run);
+    const hasMissed =
+      incidents.length === 0 &&
+      hasFault(run.plan, "full-disk", "sync-failure") &&
+      run.disks?.bytesWritten !== 0;
+    if (hasMissed) return { checked: 0, waived: 1 };
     const waived = incidents.filter(({ missing }) => missing === null).length;
     return { checked: incidents.length - waived, waived };
   },

@@ -91,11 +91,12 @@ function needsOperator({ plan, machines }: RunRecord, { machine, returnUs }: Ope
 }
 
 function isNearLimit(run: RunRecord, write: Operation): boolean {
-  const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart } = run.plan.thresholds ?? {};
+  const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart, serializer } = run.plan.thresholds ?? {};
   const { capacityBytes = Infinity } = run.plan.disk ?? {};
   if (Math.min(recordsMax, bytesMax, capacityBytes) === Infinity) return false;
   // The history does not show how much these store.
-  if (keysAtStart !== undefined || run.history.some(({ kind }) => kind === "call")) return true;
+  if ((keysAtStart ?? serializer) !== undefined || run.history.some(({ kind }) => kind === "call"))
+    return true;
   const { keys, bytes } = liveData(run, write.callUs);
   const wantedBytes = bytes + bytesOf(write);
   return (

@@ -169,6 +169,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
   readonly health?: readonly IncarnationHealth[];
+  /** What happened on all disks together. It shows whether a disk fault had any effect. */
+  readonly disks?: { readonly bytesWritten: number; readonly bitsFlipped: number };
   /** Only with `System.reportsStatus`. */
   readonly statuses?: StatusSamples;
   /** What machines counted, and how full they were. */

@@ -68,9 +68,14 @@ export async function readyPlan(
   const listed = wanted.map((each) =>
     resolveInvariant(each, typeof each === "string" ? known : [...known, ...registry.invariants]),
   );
+  // A system may gather what an opt-in invariant needs only if the plan names it.
+  const added = listed.flatMap(({ name, isOptIn }) =>
+    isOptIn === true && !plan.invariants.includes(name) ? name : [],
+  );
+  const named = added.length === 0 ? plan : { ...plan, invariants: [...plan.invariants, ...added] };
   return {
     // `drawPlan` cannot load a policy file, so it has not seen the declarations.
-    plan: withRequiredJournal(plan, declarationsOf(present, plan.policy)),
+    plan: withRequiredJournal(named, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,
     registry: { ...registry, exposePlan: withFormerNames },

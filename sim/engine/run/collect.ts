@@ -119,6 +119,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     audit: audit.incarnations(),
     health: health.incarnations(),
     ...(simulation.statuses !== undefined && { statuses: simulation.statuses }),
+    disks: world.diskStatistics,
     accounts: accounts.incarnations(),
     crashedAtUs,
     machines,

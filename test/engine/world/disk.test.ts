@@ -542,3 +542,39 @@ describe("a machine that is paused", () => {
     }
   });
 });
+
+describe("a disk with a capacity", () => {
+  test("rejects what does not fit, and needs space for both files during a replacement", async () => {
+    const registry = worldHarness(MACHINES);
+    registry.world.disk("n1").capacityBytes = 10;
+    const { told, append, replace } = user(registry);
+    registry.at(10, () => append("12345678"));
+    registry.at(20, () => append("abc"));
+    registry.at(30, () => replace("abc"));
+    registry.at(40, () => replace("ab"));
+    registry.at(50, () => append("12345678"));
+    expect(await contentAt(registry, 60)).toBe("ab12345678");
+    expect(told.map(({ end }) => end)).toEqual(["ok", "disk-full", "disk-full", "ok", "ok"]);
+  });
+});
+
+describe("a restart by an operator", () => {
+  test("older-disk brings back what the disk held when the fault began", async () => {
+    const registry = worldHarness(MACHINES);
+    const { append, replace } = user(registry);
+    registry.at(10, () => append("old"));
+    injure(registry, "older-disk", { startMs: 20, endMs: 40, machine: "n1" });
+    registry.at(30, () => replace("new"));
+    expect(await contentAt(registry, 50)).toBe("old");
+    expect(registry.env("n1").incarnation).toBe(2);
+  });
+
+  test("new-name gives the machine an empty disk, and another name each time", async () => {
+    const registry = worldHarness(MACHINES);
+    registry.at(10, () => user(registry).replace("old"));
+    for (const startMs of [20, 40])
+      injure(registry, "new-name", { startMs, endMs: startMs + 5, machine: "n1" });
+    expect(await contentAt(registry, 50)).toBe("");
+    expect(registry.env("n1")).toMatchObject({ id: "n1", newName: "n1~3" });
+  });
+});
