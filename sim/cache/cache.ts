@@ -30,6 +30,7 @@ import { loadTransactionChecker } from "./invariants/atomic-transactions.ts";
 import { countHits } from "./invariants/count-hits.ts";
 import { cachePrograms } from "./adapter/processes.ts";
 import { checkPolicyModule } from "./adapter/policy-shape.ts";
+import { machineNamed } from "../engine/world/machines/machine-names.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
 import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS, refuses } from "./adapter/cache-settings.ts";
 import { STATES } from "./adapter/cache-states.ts";
@@ -127,13 +128,11 @@ export function createCacheSystem(
     samplesMonitors: true,
     protocols: PROTOCOLS,
     tell: describeCacheEvent,
-    owners(key, plan) {
+    owners(key, plan, names) {
       // Clearing moves the keys of a namespace to others.
       if (plan.protocol === "groups") return [];
       if (!policyOf(plan, choice).hasFixedOwners) return null;
-      // Keys are placed by the names of the nodes.
-      if (hasFault(plan, "new-name") && membersAtLast(plan).length > plan.cluster.replication) return [];
-      return placementOf(plan).ownersOf(storedKeyOf(plan, key));
+      return placementOf(plan, names).ownersOf(storedKeyOf(plan, key)).map(machineNamed);
     },
     primaries(key, plan) {
       // A deletion moves the key, and nobody knows in advance where to.
@@ -155,9 +154,17 @@ export function createCacheSystem(
   };
 }
 
-function placementOf(plan: Plan): ReturnType<typeof createPlacement> {
+function placementOf(
+  plan: Plan,
+  nodes: readonly string[] = membersAtLast(plan),
+): ReturnType<typeof createPlacement> {
   const { replication } = plan.cluster;
-  return createPlacement({ nodes: membersAtLast(plan), replication, zones: zonesOf(plan) });
+  const zones = new Map(zonesOf(plan));
+  for (const name of nodes) {
+    const zone = zones.get(machineNamed(name));
+    if (zone !== undefined) zones.set(name, zone);
+  }
+  return createPlacement({ nodes, replication, zones });
 }
 
 function policyOf(plan: Pick<Plan, "policy">, choice: readonly Policy[]): Policy {

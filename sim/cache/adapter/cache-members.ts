@@ -31,6 +31,7 @@ export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBes
   return {
     epoch,
     members: ids,
+    ...(members.some(({ id }, index) => id !== ids[index]) && { names: members.map(({ id }) => id) }),
     ...(standbys.length > 0 && { standbys }),
     // A machine that is a member under two names has not yet replaced its former self.
     isChanging: previous !== null || votes.accepted !== null || new Set(ids).size < ids.length,

@@ -1,7 +1,7 @@
 /** A cache on a machine, as the harness finds it. */
 import { ms } from "@phyxius/clock";
 import { ProblemError } from "../../../src/cluster/problems.ts";
-import { type Cache, CacheError } from "../../../src/index.ts";
+import { type Cache, CacheError, InvalidArgumentError } from "../../../src/index.ts";
 import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { KnownMembers } from "../../engine/contract/members.ts";
@@ -15,7 +15,7 @@ import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
 import type { PolicyNode } from "../../../src/policies/policy.ts";
 import { serverCountsOf } from "./redis-operations.ts";
-import { countsOthers, hasFault, mayPeekAlone, sendsSeveralCommands } from "./uses.ts";
+import { countsOthers, mayPeekAlone, sendsSeveralCommands } from "./uses.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheState } from "../../../src/base/state.ts";
 
@@ -38,7 +38,7 @@ export interface Contents {
 
 /** A node that takes a while to start, and refuses requests until then. */
 export function lateNode(
-  { clock }: MachineEnv,
+  machine: MachineEnv,
   plan: Plan,
   contents: Contents,
   performerOf: (cache: Cache) => SystemNode["perform"],
@@ -53,10 +53,10 @@ export function lateNode(
         cache = await start();
       } catch (error) {
         // The node stays down until its operator replaces the disk.
-        if (isForeignDiskError(error) && hasFault(plan, "foreign-disk")) return;
+        if (rejectsForeignDisk(error, machine, plan)) return;
         if (MISTAKES.some((kind) => error instanceof kind)) throw error;
         // The process ends because it cannot write to the disk, and its supervisor starts it again.
-        await clock.sleep(ms(RESTART_MS));
+        await machine.clock.sleep(ms(RESTART_MS));
       }
     }
     performing = performerOf(cache);
@@ -72,7 +72,18 @@ export function lateNode(
   );
 }
 
-function isForeignDiskError(error: unknown): boolean {
+function rejectsForeignDisk(error: unknown, machine: MachineEnv, { faults }: Plan): boolean {
+  const nowMs = machine.trueUs() / 1000;
+  const hasForeignDisk = faults.some(
+    (fault) =>
+      fault.kind === "foreign-disk" &&
+      (fault.machine === machine.id || fault.leader !== undefined) &&
+      fault.startMs <= nowMs &&
+      nowMs <= fault.endMs,
+  );
+  if (!hasForeignDisk) return false;
+  // A node that has a new name finds its former one on that disk.
+  if (machine.newName !== undefined && error instanceof InvalidArgumentError) return true;
   return error instanceof ProblemError && error.problem.code === "other-cluster";
 }
 

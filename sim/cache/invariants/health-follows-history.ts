@@ -1,4 +1,5 @@
 import type { HealthNote, IncarnationHealth } from "../../engine/contract/health-ledger.ts";
+import { hasFault } from "../adapter/uses.ts";
 import { movesMachines } from "../../engine/contract/members.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
@@ -40,7 +41,7 @@ export const healthFollowsHistory = defineInvariant({
   isPrefixClosed: true,
   check: ({ health = [], plan }) => {
     const thresholds = { ...USUAL, ...plan.thresholds };
-    const mayForget = movesMachines(plan);
+    const mayForget = movesMachines(plan) || hasFault(plan, "new-name");
     return health.flatMap((incarnation) => checkIncarnation(incarnation, thresholds, mayForget));
   },
 });

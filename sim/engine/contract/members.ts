@@ -17,6 +17,8 @@ export interface KnownMembers {
   /** Higher after each change. */
   readonly epoch: number;
   readonly members: readonly string[];
+  /** The names that the members go by, if any of them has a new name. */
+  readonly names?: readonly string[];
   /** Whether a change has begun, as far as this machine knows, and is not complete. */
   readonly isChanging: boolean;
   /** Former members that were replaced while they were absent. By design, they do not join again until a member is lost. */

@@ -24,8 +24,8 @@ export interface System extends Messaging, FaultTargets, Tuning, Checking, Loadi
   readonly workload: Workload;
   /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
-  /** The machines that store replicas of a key, or null if the system does not say. */
-  owners(key: string, plan: Plan): readonly string[] | null;
+  /** The machines that store replicas of a key, or null if the system does not say. For `names`, see `KnownMembers`. */
+  owners(key: string, plan: Plan, names?: readonly string[]): readonly string[] | null;
   /** Describes a frame for people who read a trace. It must not throw, whatever the bytes are. */
   describeFrame(frame: Uint8Array): unknown;
 }

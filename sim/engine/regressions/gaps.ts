@@ -50,6 +50,7 @@ export function untestedText({ phrases }: Gaps): string {
 
 function missedText(fault: Fault): string {
   if (fault.kind === "aimed") return `the fault ${fault.effect} never met its step "${fault.target}"`;
-  const step = fault.when && stepOf(fault.when);
+  if (fault.when === undefined) return `the fault ${fault.kind} would have exceeded the fault budget`;
+  const step = stepOf(fault.when);
   return `the fault ${fault.kind} never met its step "${step?.machine} ${step?.verb} ${step?.names.join(" or ")}"`;
 }

@@ -100,11 +100,11 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const made = withMembers(plan, latestMembers(machines));
   const ownersByKey = new Map<string, ReturnType<RunRecord["owners"]>>();
   const history = phases.performed?.history ?? clients.history();
-  const { hits, steps, triggered } = simulation.observed;
+  const { hits, steps, triggered, heldBack } = simulation.observed;
   const missedFaults = plan.faults.filter((fault, index) =>
     fault.kind === "aimed"
       ? !hits.some((hit) => hit.fault === index)
-      : fault.when !== undefined && !triggered.has(fault),
+      : heldBack.has(fault) || (fault.when !== undefined && !triggered.has(fault)),
   );
   return {
     plan: simulation.budget.settled(
@@ -130,7 +130,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       isFull,
     })),
     ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
-    owners: (key) => memoized(ownersByKey, key, () => system.owners(key, made)),
+    owners: (key) =>
+      memoized(ownersByKey, key, () => system.owners(key, made, latestMembers(machines)?.names)),
     ownersLost: guarantees?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
       system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,

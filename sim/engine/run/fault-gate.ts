@@ -32,8 +32,27 @@ export function createFaultGate(
 ): FaultGate {
   const { plan } = run;
   if (tellsRecovery !== true || plan.overBudget?.forgettingFromMs !== undefined) return ALWAYS;
-  const crashes = createCrashGate(run, world, budget);
+  const crashes = withOperatorFaults(createCrashGate(run, world, budget), budget);
   return movesMachines(plan) ? withLostMachines(crashes, run, budget) : { ...ALWAYS, ...crashes };
+}
+
+/** Holds back what would exceed the budget only because of a foreign disk or a new name. */
+function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudget): Pick<FaultGate, "take"> {
+  let renamed: string | null = null;
+  return {
+    take(fault) {
+      // Before a cluster is founded, one old disk beside empty ones looks like a cluster that has lost its majority.
+      if (fault.kind === "foreign-disk" && budget.members() === null) return false;
+      if (renamed !== null && budget.victimsOf(fault).length > 0) {
+        // The former name is a member without data until the cluster has removed it.
+        if (!budget.isRestored(renamed) || budget.members()?.isChanging !== false) return false;
+        renamed = null;
+      }
+      if (!crashes.take(fault)) return false;
+      if (fault.kind === "new-name") renamed = fault.machine;
+      return true;
+    },
+  };
 }
 
 /** With discovery, a machine that is removed is lost with its disk. That shares the budget with the crashes. */

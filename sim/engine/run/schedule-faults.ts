@@ -92,6 +92,7 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
   const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {
     if (happens()) start();
+    else if (definition.needsDiscovery === true) observed.heldBack.add(fault);
   });
   for (const [index, { atMs, what, run: step }] of (definition.steps?.(fault) ?? []).entries()) {
     const cause = backgroundCause(`${label}/step-${index + 1}`);

@@ -56,6 +56,8 @@ export interface Observations {
   readonly steps: Map<string, StepKind>;
   /** The faults with `when` whose step has come. */
   readonly triggered: Set<Fault>;
+  /** The operator faults that did not happen, because they would have exceeded the fault budget. */
+  readonly heldBack: Set<Fault>;
   /** Maps each fault that aimed at the leader to the same fault with the machine that it hit. */
   readonly atLeader: Map<Fault, Fault>;
   /** Null if the machines run no programs. */
@@ -296,6 +298,7 @@ function createObservations(host: Host | undefined): Observations {
     hits: [],
     steps: new Map(),
     triggered: new Set(),
+    heldBack: new Set(),
     atLeader: new Map(),
     behaviour: createBehaviour(),
     reports: host === undefined ? null : new ReportCollector(),

@@ -167,6 +167,12 @@ describe("a foreign disk", () => {
     expect(second.events).toEqual(first.events);
   });
 
+  test("counts as missed if the budget holds it back before the cluster is founded", async () => {
+    const faults = plan.faults.map((fault) => ({ ...fault, startMs: 10 }));
+    const { record } = await run({ ...plan, faults }, { system: cacheSystem, invariants: [] });
+    expect(record.missedFaults).toEqual(faults);
+  });
+
   test("does not excuse a miss on another node", async () => {
     const forgets: System = {
       ...cacheSystem,
