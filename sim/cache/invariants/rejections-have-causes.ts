@@ -19,7 +19,7 @@ import { findStreaks, type Streak } from "./streaks.ts";
 const BOUND = { periods: 10, deadlines: 4, msMin: 5000 };
 /** A store may count as full once live data takes this share of a limit. */
 const FULL_SHARE = 1 / 2;
-/** The operating guide sizes a disk as a multiple of the live data, and a fixed amount besides. */
+/** A disk of this size must suffice. The operating guide asks for a larger fixed amount. */
 const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
 /** Faults that take one machine away, and leave the others alone. */
 const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "bit-rot", "new-name", "foreign-disk"]);

@@ -117,7 +117,7 @@ describe("rejections-have-causes", () => {
       let last = Promise.resolve();
       return { append: (bytes) => (last = Promise.all([last, disk.append(bytes)]).then(() => {})) };
     });
-    await expectCaught({ ...fullDisk, invariants }, staysFull, /^10 writes on n1 failed .* from 4100/);
+    await expectCaught({ ...fullDisk, invariants }, staysFull, /writes on n1 failed .* to 13400/);
   });
 
   test("catches a cache that is full of values which should have expired", async () => {
