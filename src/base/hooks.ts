@@ -29,6 +29,12 @@ export interface Hooks {
   readonly whenCutOff?: ((free: () => void) => void) | undefined;
   /** Called with how many records the node has just read or written, and how many bytes it has hashed. Virtual time does not show how long that takes. */
   readonly onWork?: ((records: number, hashedBytes: number) => void) | undefined;
+  /**
+   * Reports what weakens a guarantee, so that checks excuse no more than has happened. `near-limit` has an empty key, and means that the
+   * store may reject values from now on.
+   */
+  readonly onKey?:
+    ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string) => void) | undefined;
   readonly witness?: Witness | undefined;
   /** Sizes to use in place of the usual ones. */
   readonly sizes?: Partial<Sizes> | undefined;

@@ -169,6 +169,7 @@ export function createFlights(
       return await operations.run(operation, async (running) => {
         if (policy.fill !== undefined) return policy.fill(running, text, ttlMs, seen);
         if (isOutdated()) return false;
+        node.hooks.onKey?.("loaded-without-fill", operation.key);
         await policy.set(running, text, ttlMs);
         return true;
       });

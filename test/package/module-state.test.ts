@@ -31,6 +31,9 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/adapter/redis-operations.ts server": "a module, which a run that needs it always finds loaded",
   "sim/cache/invariants/atomic-transactions.ts checker":
     "a module, which a run that needs it always finds loaded",
+  "sim/cache/invariants/with-eviction.ts evictedMissesOf": "weak, and by the record of one run",
+  "sim/cache/invariants/with-specification.ts verdictsByRun": "weak, and by the record of one run",
+  "sim/cache/specification/store-events.ts summaries": "weak, and by the events of one run",
   "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",
   "sim/engine/contract/invariant-file.ts objects":
     "weak, and by the invariant; it says where that was defined",

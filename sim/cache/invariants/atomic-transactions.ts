@@ -5,7 +5,7 @@ import type { Data, Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { clockBandMs } from "../../engine/plan/clock-band.ts";
-import { evicts } from "../adapter/cache-settings.ts";
+import { storeEventsOf } from "../specification/store-events.ts";
 import {
   type CommandResult,
   elementOf,
@@ -61,7 +61,7 @@ function anomalyOf(
   isWhole: (transaction: Operation) => boolean,
 ): Violation | undefined {
   const sent = transactions.map(stepsOf);
-  const judged = evicts(run.plan) ? splitAtEvictions(sent) : sent;
+  const judged = storeEventsOf(run).hasEvicted ? splitAtEvictions(sent) : sent;
   const history = transactions.flatMap((operation, index) => {
     const steps = judged[index] as Data[][];
     const parts = isWhole(operation) ? [steps] : [...groupBy(steps, ([, list]) => list as string).values()];
@@ -130,22 +130,23 @@ function mixedOutcome(transactions: readonly Operation[]): Violation | undefined
 }
 
 /** In the order of their counter, the times that transactions see go back by no more than the clocks differ. */
-function timeReversal({ plan }: RunRecord, transactions: readonly Operation[]): Violation | undefined {
+function timeReversal(run: RunRecord, transactions: readonly Operation[]): Violation | undefined {
   // Expiry times are rounded to milliseconds.
-  const toleranceMs = clockBandMs(plan.faults) + 1;
+  const toleranceMs = clockBandMs(run.plan.faults) + 1;
+  const { hasEvicted } = storeEventsOf(run);
   const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
   const acknowledged = transactions.filter(({ result }) => result === "ok");
   for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
     // An evicted counter starts again, and then only real time orders transactions.
     const ordered = ofKey.toSorted((a, b) =>
-      evicts(plan) ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
+      hasEvicted ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
     );
     for (const field of ["timeMs", "expiryMs"] as const) {
       let latest = ordered[0] as Operation;
       for (const operation of ordered) {
         const backMs = seenBy(latest)[field] - seenBy(operation)[field];
         if (backMs < 0) latest = operation;
-        if (backMs <= toleranceMs || (evicts(plan) && latest.returnUs >= operation.callUs)) continue;
+        if (backMs <= toleranceMs || (hasEvicted && latest.returnUs >= operation.callUs)) continue;
         const subject = field === "timeMs" ? "its TIME" : "the start of its TTL";
         const summary = `${operation.id} took effect after ${latest.id}, but ${subject} was ${backMs.toFixed(1)} ms earlier`;
         return { invariant: NAME, key, summary, operations: [latest, operation], notes: [] };

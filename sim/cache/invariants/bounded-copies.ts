@@ -4,7 +4,8 @@ import { effectEndUs } from "../../engine/check/operation-times.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
-import { evicts, NEAR_STALE_MS, OUTSIDE_STALE_CALM_MS, OUTSIDE_STALE_MS } from "../adapter/cache-settings.ts";
+import { NEAR_STALE_MS, OUTSIDE_STALE_CALM_MS, OUTSIDE_STALE_MS } from "../adapter/cache-settings.ts";
+import { storeEventsOf } from "../specification/store-events.ts";
 import { isCalm } from "../adapter/uses.ts";
 import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
 import { hasReplaced } from "./quiet-operations.ts";
@@ -84,8 +85,12 @@ export const outsideCopies: Invariant = boundedCopies({
 });
 
 /** A failover may lose a write and so bring back an older value. Eviction explains a miss. */
-function isExcused({ returnUs, output = null }: Operation, { excuses = [], plan }: RunRecord): boolean {
-  return excuses.some(({ atUs }) => atUs <= returnUs) || (output === null && evicts(plan));
+function isExcused({ key, returnUs, output = null }: Operation, run: RunRecord): boolean {
+  const { excuses = [] } = run;
+  return (
+    excuses.some(({ atUs }) => atUs <= returnUs) ||
+    (output === null && storeEventsOf(run).evictionAfter(key, 0) <= returnUs)
+  );
 }
 
 function knowledgeOf(

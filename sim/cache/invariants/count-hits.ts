@@ -16,7 +16,10 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   // A compare-and-set also sees a value, and so does a caller that shares a load. Neither shows that reads work.
   const isServed = ({ asked, value, callUs }: RegisterOperation): boolean =>
     asked?.kind === "getOrLoad" ? (loadedUs.get(value) ?? 0) <= callUs : asked?.kind !== "compareAndSet";
-  const hits = decisiveReads(run).hits.filter(isServed).length;
+  // The register view of a script leaves out hits that several writes can explain.
+  const isOtherHit = ({ kind, commands }: Operation): boolean =>
+    kind !== "get" && commands?.some((each) => each.type === "read" && each.found !== null) === true;
+  const hits = decisiveReads(run).hits.filter(isServed).length + run.history.filter(isOtherHit).length;
   if (hits > 0) return { hits, unexplainedMisses: 0 };
 
   const { faults, overBudget } = run.plan;

@@ -1,67 +1,78 @@
+import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { countingCalls } from "../../engine/check/decisive-reads.ts";
-import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import { time } from "../../engine/text/time-text.ts";
-import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { clockBandMs, clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
+import {
+  findNeedlessDenial,
+  findSecondHolder,
+  type Holding,
+  type LockCall,
+} from "../specification/lock-rules.ts";
 import type { Held } from "../workload/api/locks.ts";
-import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
-import { pushTo } from "../../engine/kernel/collections.ts";
 
 /** Clocks round. */
 const TICK_US = 10;
 const MILLION = 1_000_000;
+/** The record of a lock expires an hour after its last renewal. */
+const SKEW_MS_MAX = 1_800_000;
 
-/** The lock was held from the one moment to the other, at least. */
-interface Holding {
-  readonly operation: Operation;
-  readonly token: number;
-  readonly fromUs: number;
-  readonly untilUs: number;
-}
-
-/**
- * Only one client holds a lock at a time, and whoever holds it later has a higher token.
- *
- * One violation for each lock: the first that a client held too early.
- */
+/** One violation for each lock: see `lock-rules.ts`. */
 export const exclusiveLocks = defineInvariant({
   name: "exclusive-locks",
-  evidence: countingCalls("lock"),
   summary: "No two clients hold a lock at the same time, and fencing tokens increase.",
   isUnconditional: true,
   isPrefixClosed: true,
-  check({ history, plan }) {
-    // What a machine has measured may have taken so much longer, or shorter.
-    const drift = clockDriftPpmMax(plan.faults) / MILLION;
-    const byKey = new Map<string, Holding[]>();
-    for (const operation of history) {
-      const { f, key, result, output = null } = operation;
-      if (f !== "lock" || result !== "ok" || output === null) continue;
-      const { token, heldMs, agoMs } = output as unknown as Held;
-      const fromUs = operation.returnUs - ((heldMs + agoMs) * 1000) / (1 + drift) + TICK_US;
-      const untilUs = operation.returnUs - (agoMs * 1000) / (1 - drift) - TICK_US;
-      if (fromUs > untilUs) continue;
-      pushTo(byKey, key, { operation, token, fromUs, untilUs });
-    }
-    return [...byKey.values()].flatMap((holdings) => judge(holdings) ?? []);
+  evidence: countingCalls("lock"),
+  exemptOperations(run) {
+    const calls = run.history.filter(({ f, commands }) => f === "lock" && commands !== undefined);
+    return calls.length > 0 && breaksLeases(run) ? calls : [];
   },
+  check: (run) =>
+    [...groupBy(run.history, ({ f, key }) => (f === "lock" ? key : null)).values()].flatMap((operations) => {
+      const calls = operations.flatMap((operation) =>
+        (operation.commands ?? []).flatMap((command) =>
+          command.type === "lock" ? { ...command, operation } : [],
+        ),
+      );
+      if (calls.length === 0) return findSecondHolder(reportedHoldings(operations, run)) ?? [];
+      if (breaksLeases(run)) return [];
+      return (
+        findSecondHolder(calls.flatMap((call) => observedHolding(call, run))) ??
+        findNeedlessDenial(calls) ??
+        []
+      );
+    }),
 });
 
-function judge(holdings: readonly Holding[]): Counterexample | null {
-  const byToken = holdings.toSorted((one, other) => one.token - other.token);
-  for (const [index, later] of byToken.entries()) {
-    const earlier = byToken
-      .slice(0, index)
-      .find(({ token, untilUs }) => token === later.token || untilUs > later.fromUs);
-    if (earlier === undefined) continue;
-    const { operation, fromUs, token } = later;
-    return {
-      key: operation.key,
-      summary:
-        `${operation.id} held the lock with token ${token} at ${time(fromUs)}, and ${earlier.operation.id} held it ` +
-        `with token ${earlier.token} until ${time(earlier.untilUs)}`,
-      operations: [earlier.operation, operation].sort(compareByTime),
-    };
-  }
-  return null;
+/** A script can make clocks worse than leases tolerate. */
+function breaksLeases({ plan: { faults, clockDriftPpm = 0 } }: RunRecord): boolean {
+  return clockDriftPpmMax(faults) > clockDriftPpm || clockBandMs(faults) > SKEW_MS_MAX;
+}
+
+/** The clients of a plan measure how long they have held a lock, by clocks that may drift. */
+function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord): Holding[] {
+  const drift = clockDriftPpmMax(plan.faults) / MILLION;
+  return operations.flatMap((operation) => {
+    const { result, returnUs, output = null } = operation;
+    if (result !== "ok" || output === null) return [];
+    const { token, heldMs, agoMs } = output as unknown as Held;
+    const fromUs = returnUs - ((heldMs + agoMs) * 1000) / (1 + drift) + TICK_US;
+    const untilUs = returnUs - (agoMs * 1000) / (1 - drift) - TICK_US;
+    return fromUs > untilUs ? [] : { operation, token, fromUs, untilUs };
+  });
+}
+
+/** A script holds a lock until its signal aborts or its node crashes. A pause delays the signal, so that time does not count. */
+function observedHolding({ operation, token, endedUs }: LockCall, run: RunRecord): Holding[] {
+  const { machine, result, returnUs: fromUs } = operation;
+  if (result !== "ok" || token === undefined) return [];
+  const crashesUs = [...run.crashedAtUs].flatMap(([name, us]) =>
+    name.startsWith(`${machine}@`) && us >= fromUs ? us : [],
+  );
+  const endUs = Math.min(endedUs ?? run.endUs, ...crashesUs);
+  return [
+    { operation, token, fromUs, untilUs: Math.min(endUs, fromUs + run.ownTimeUs(machine, fromUs, endUs)) },
+  ];
 }

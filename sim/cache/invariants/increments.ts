@@ -1,45 +1,41 @@
-import { countingCalls } from "../../engine/check/decisive-reads.ts";
-import { compareByTime } from "../../engine/check/certificate.ts";
+import { defineInvariant } from "../../engine/check/counterexample.ts";
+import { countOperations } from "../../engine/check/decisive-reads.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
+import { checkKey, type KeyVerdict, UNDECIDED } from "../specification/check-key.ts";
+import type { Step } from "../specification/key-state.ts";
+import { stepsOf } from "../specification/key-steps.ts";
 
-/**
- * Each increment counts once: no two return the same sum, one that begins after another has ended returns a higher one, and no
- * sum is greater than the number of increments that had begun.
- *
- * One violation for each key: the first wrong sum.
- */
+const FOREVER = { minMs: Infinity, maxMs: Infinity };
+
+/** Checks the counters of plans, which are stored apart from the values of their keys. One violation for each counter. */
 export const increments = defineInvariant({
   name: "increments",
-  evidence: countingCalls("increment"),
   summary: "Every increment of a number counts exactly once.",
   isUnconditional: true,
   isPrefixClosed: true,
-  check({ history }) {
-    const byKey = groupBy(history, ({ f, key }) => (f === "increment" ? key : null));
-    return [...byKey.values()].flatMap((operations) => judge(operations) ?? []);
+  check: (run) => countersOf(run).flatMap(({ verdict }) => (typeof verdict === "string" ? [] : verdict)),
+  evidence(run, isWaived) {
+    const undecided = new Set(
+      countersOf(run).flatMap(({ key, verdict }) => (verdict === "undecided" ? key : [])),
+    );
+    const sums = run.history.filter(({ f, result }) => f === "increment" && result === "ok");
+    const counts = countOperations(sums, (each) => isWaived(each) || undecided.has(each.key));
+    return sums.some((each) => undecided.has(each.key) && !isWaived(each))
+      ? { ...counts, ...UNDECIDED }
+      : counts;
   },
 });
 
-function judge(operations: readonly Operation[]): Counterexample | null {
-  const counted = operations.filter(({ result }) => result === "ok");
-  for (const [index, later] of counted.entries()) {
-    const sum = Number(later.output);
-    const begun = operations.filter(({ callUs }) => callUs <= later.returnUs);
-    if (sum > begun.length) {
-      const summary = `${later.id} counted to ${sum}, though only ${begun.length} increments had begun`;
-      return { key: later.key, summary, operations: begun.sort(compareByTime) };
-    }
-    const earlier = counted
-      .slice(0, index)
-      .find(
-        (other) =>
-          Number(other.output) === sum || (other.returnUs < later.callUs && Number(other.output) > sum),
-      );
-    if (earlier === undefined) continue;
-    const summary = `${later.id} counted to ${sum}, and ${earlier.id} had counted to ${Number(earlier.output)}`;
-    return { key: later.key, summary, operations: [earlier, later].sort(compareByTime) };
-  }
-  return null;
+function countersOf(run: RunRecord): { key: string; verdict: KeyVerdict }[] {
+  const counters = groupBy(run.history, ({ f, key }) => (f === "increment" ? key : null));
+  return Array.from(counters, ([key, calls]) => ({
+    key,
+    verdict: checkKey(run, key, calls.flatMap(incrementSteps)),
+  }));
+}
+
+function incrementSteps(operation: Operation): Step[] {
+  return stepsOf(operation, [{ type: "increment", by: 1, ttl: FOREVER, sum: Number(operation.output) }]);
 }

@@ -5,7 +5,7 @@ import { auditComplete } from "../../engine/check/invariants/audit-complete.ts";
 import { bounds } from "../../engine/check/invariants/bounds.ts";
 import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
-import { withFinalMisses } from "./final-misses.ts";
+import { withSpecification } from "./with-specification.ts";
 import { judgingHits, unlessEvicted, unlessFull, unlessOutOfRoom, unlessRefused } from "./with-eviction.ts";
 import { healthFollowsHistory } from "./health-follows-history.ts";
 import { honestReadiness } from "./honest-readiness.ts";
@@ -51,7 +51,7 @@ const noEarlyFailures: Invariant = {
 /** The invariants that plans of the cache check by default. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
   ...[
-    withFinalMisses(judgingHits(linearizable)),
+    withSpecification(judgingHits(linearizable)),
     judgingHits(regular),
     readYourWrites,
     monotonicReads,

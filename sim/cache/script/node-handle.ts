@@ -2,7 +2,7 @@
 import type { Cache } from "../../../src/index.ts";
 import type { Namespace } from "../../../src/operations/namespace.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
-import type { Methods } from "./key-accesses.ts";
+import type { Methods } from "./perform-call.ts";
 import type { ScriptCalls } from "./script-calls.ts";
 import type { ScriptCluster } from "./script-cluster.ts";
 

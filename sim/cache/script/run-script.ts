@@ -23,6 +23,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import { replay } from "../../engine/trace/replay.ts";
+import { isBeyondRegister } from "./register-view.ts";
 import { createScriptCluster } from "./script-cluster.ts";
 import { scriptDriver, type ScriptNotes } from "./script-driver.ts";
 import type { ScriptSetup } from "./script-setup.ts";
@@ -75,6 +76,11 @@ async function runSeed(
     unchecked.add("consistency and durability after a majority of replicas may have lost their data");
   if (clocksBeyondSkew(outcome.record.plan) !== null)
     unchecked.add("guarantees that rely on clocks, because the skew exceeded the option clockSkewMs");
+  const isLinearizable = outcome.evidence?.guarantees.some(({ name }) => name === "linearizable") === true;
+  if (!isLinearizable && outcome.record.history.some(isBeyondRegister))
+    unchecked.add(
+      "results that only the invariant linearizable can judge, which the policy does not guarantee",
+    );
   if (notes.failure === null && violations.length === 0) return outcome;
 
   const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");

@@ -1,12 +1,22 @@
 /** Carries the calls of a script to their nodes and the results back, and records both. */
-import { CacheError, IndeterminateError } from "../../../src/index.ts";
+import { CacheError, DEFAULT_LIMITS, IndeterminateError } from "../../../src/index.ts";
+import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
+import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { operationCause } from "../../engine/kernel/cause.ts";
 import type { Mutable } from "../../engine/kernel/collections.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { framesOf, type ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
-import { dataOf, type KeyAccess, type Methods, outcomeOf, performCall } from "./key-accesses.ts";
+import {
+  dataOf,
+  type KeyAccess,
+  type Methods,
+  outcomeOf,
+  performCall,
+  type Recorder,
+} from "./perform-call.ts";
+import type { NodeOptions } from "../configuration/deployed-options.ts";
 
 export interface CallRequest {
   readonly machine: string;
@@ -19,8 +29,6 @@ export interface CallRequest {
 
 export interface RecordedCall {
   readonly namespace: string | null;
-  /** A read that the simulator has added after the script, to find lost writes. */
-  readonly isFinal: boolean;
   /** Its kind is always `call`. The accesses say what it has done to each key. */
   readonly operation: Mutable<Operation>;
   readonly accesses: Map<string, KeyAccess>;
@@ -41,8 +49,20 @@ export class ScriptCalls {
   /** Makes the reads after the script, so that a counterexample does not pass them off as calls of the script. */
   private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();
+  private readonly recorder: Omit<Recorder, "accesses">;
 
-  constructor(simulation: Simulation, loop: ScriptLoop) {
+  constructor(
+    simulation: Simulation,
+    loop: ScriptLoop,
+    { limits, defaultTtlMs, ttlJitter = 0 }: NodeOptions,
+  ) {
+    const ttlMsMax = limits?.ttlMsMax ?? DEFAULT_LIMITS.ttlMsMax;
+    this.recorder = {
+      nowUs: () => simulation.kernel.nowUs,
+      defaultTtlMs: defaultTtlMs ?? Math.min(DEFAULT_TTL_MS, ttlMsMax),
+      lockTtlMs: Math.min(LOCK_TTL_MS, ttlMsMax),
+      ttlJitter,
+    };
     this.simulation = simulation;
     this.loop = loop;
   }
@@ -83,7 +103,7 @@ export class ScriptCalls {
     const id = `${client.id}#${++client.callCount}`;
     const operation = openOperation(id, client.id, request, kernel.nowUs);
     const accesses = new Map<string, KeyAccess>();
-    this.recorded.push({ namespace, isFinal: this.loop.isOver, operation, accesses });
+    this.recorded.push({ namespace, operation, accesses });
 
     const settle = (settled: Settled): void => {
       if (!this.open.delete(operation)) return;
@@ -100,7 +120,7 @@ export class ScriptCalls {
     };
     const perform = async (): Promise<void> => {
       try {
-        settle({ value: await performCall(target(), method, args, accesses) });
+        settle({ value: await performCall(target(), method, args, { ...this.recorder, accesses }) });
       } catch (error) {
         settle({ error });
       }

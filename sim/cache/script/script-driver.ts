@@ -10,8 +10,9 @@ import { scheduleFaults } from "../../engine/run/schedule-faults.ts";
 import { createScriptFaults } from "../../engine/run/script/script-faults.ts";
 import { type ScriptFailure, type ScriptLimits, ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
+import { possibleWrites } from "../specification/commands.ts";
 import { createSim, type ScriptRun } from "./create-sim.ts";
-import type { Methods } from "./key-accesses.ts";
+import type { Methods } from "./perform-call.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import type { ScriptCluster } from "./script-cluster.ts";
 import { scriptHistory } from "./script-history.ts";
@@ -37,7 +38,7 @@ export function scriptDriver(
   return async (simulation, { invariants }) => {
     const { plan, kernel } = simulation;
     const loop = new ScriptLoop(kernel, options);
-    const calls = new ScriptCalls(simulation, loop);
+    const calls = new ScriptCalls(simulation, loop, options.cache);
     const run: ScriptRun = { simulation, loop, cluster, calls, faults: createScriptFaults(simulation, loop) };
     cluster.onCrash = (name) => calls.machineCrashed(name);
     const { atLeader } = simulation.observed;
@@ -45,7 +46,12 @@ export function scriptDriver(
 
     function phases(healMs: number, settleMs = kernel.nowUs / 1000): Phases {
       const endMs = kernel.nowUs / 1000;
-      const history = scriptHistory(calls.recorded, options.cache, plan.clockSkewMs ?? 0, notes.unchecked);
+      const history = scriptHistory(
+        calls.recorded,
+        options.cache,
+        { ...plan, faults: [...run.faults.all] },
+        notes.unchecked,
+      );
       const homes = new Map(history.map(({ client, machine }) => [client, machine]));
       const performed: Plan = {
         ...plan,
@@ -115,8 +121,9 @@ async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun):
   const { machines } = plan.cluster;
   const keys = new Map<string, { namespace: string | null; key: string }>();
   for (const { namespace, operation, accesses } of calls.recorded) {
-    for (const [key, { written, error }] of accesses) {
-      if (written !== undefined && error === undefined && operation.result === "ok")
+    for (const [key, { commands, error }] of accesses) {
+      const isWritten = commands.flatMap(possibleWrites).some(({ value }) => value !== null);
+      if (isWritten && error === undefined && operation.result === "ok")
         keys.set(JSON.stringify([namespace, key]), { namespace, key });
     }
   }

@@ -1,138 +1,155 @@
-/**
- * Converts the calls of a script to a history for the register checkers. A read that they cannot judge stays in the history as a
- * plain `call`. Leaving out a read can hide a violation but never causes one, and each reason is reported.
- */
-import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
+/** The history of a script: one operation for each key that a call concerns, with its commands. */
+import type { KeyPage, ListOptions } from "../../../src/operations/key-listing.ts";
+import { runningBest } from "../../engine/check/register/running-best.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import { groupBy, type Mutable } from "../../engine/kernel/collections.ts";
-import { type KeyAccess, outcomeOf } from "./key-accesses.ts";
+import type { KeyCommand } from "../../engine/contract/key-command.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { groupBy, memoized, type Mutable } from "../../engine/kernel/collections.ts";
+import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
+import { possibleWrites } from "../specification/commands.ts";
+import { stepsOf } from "../specification/key-steps.ts";
+import { isRead } from "../specification/search-order.ts";
+import { historyKeyOf } from "../specification/store-events.ts";
+import { type KeyAccess, outcomeOf } from "./perform-call.ts";
+import { addRegisterView, type ScriptOperation } from "./register-view.ts";
 import type { RecordedCall } from "./script-calls.ts";
-import { createWriteIndex } from "./write-index.ts";
 import type { NodeOptions } from "../configuration/deployed-options.ts";
 
-interface Entry {
+/** The methods that a near copy can answer. */
+const NEAR_READS: ReadonlySet<string> = new Set([
+  "get",
+  "lookup",
+  "getMany",
+  "getOrLoad",
+  "lookupOrLoad",
+  "getOrLoadMany",
+]);
+const NEAR_STALE_MS = 1000;
+
+interface WrittenKey {
   readonly namespace: string | null;
-  readonly operation: Mutable<Operation>;
-  readonly isFinal: boolean;
-  readonly access: KeyAccess;
+  readonly key: string;
+  readonly firstUs: number;
+  readonly tags: Set<string>;
+  readonly loaded: Set<string | null>;
 }
 
-/** Reads of a key that end at or after `fromUs` cannot be checked. */
-interface Horizon {
-  readonly fromUs: number;
-  readonly reads: string;
-}
-
-const UNMODELLED: ReadonlySet<string> = new Set(["lock", "listKeys", "countKeys", "remainingMs"]);
-const BULK_CHANGES: ReadonlySet<string> = new Set(["clear", "deleteTag", "importFrom"]);
-
-/** @param unchecked receives a phrase for each kind of call that the checkers will not see */
+/** @param unchecked receives a phrase for each kind of call that no check judges */
 export function scriptHistory(
   calls: readonly RecordedCall[],
-  options: NodeOptions,
-  clockSkewMs: number,
+  { nearCopies }: NodeOptions,
+  plan: Plan,
   unchecked: Set<string>,
 ): Operation[] {
-  const { defaultTtlMs = DEFAULT_TTL_MS } = options;
-  const entries = calls.flatMap((call) => entriesOf(call, defaultTtlMs));
-  const bulk = calls.filter(({ operation: { f = "", result } }) => BULK_CHANGES.has(f) && result !== "fail");
-  const weakening = (["limits", "nearCopies", "ttlJitter"] as const)
-    .filter((name) => Boolean(options[name]))
-    .map((name) => ({ fromUs: 0, reads: `all reads, because cache.${name} is set` }));
-  for (const { operation } of calls)
-    if (UNMODELLED.has(operation.f ?? "")) unchecked.add(`the results of ${operation.f}()`);
-  for (const ofKey of groupBy(entries, ({ operation }) => operation.key).values()) {
-    const horizons = [
-      ...weakening,
-      ...changeHorizons(ofKey, bulk),
-      ...expiryHorizon(ofKey, defaultTtlMs, clockSkewMs),
-    ];
-    labelValues(ofKey, horizons, unchecked);
+  const written = writtenKeys(calls);
+  const nearMs = nearCopies === undefined ? 0 : (nearCopies.staleMsMax ?? NEAR_STALE_MS);
+  const nearUs = Math.ceil((nearMs * 1000) / (1 - clockDriftPpmMax(plan.faults) / 1e6));
+  const history = calls.flatMap((call) => operationsOf(call, written, nearUs));
+  if (history.some(({ f }) => f === "countKeys")) unchecked.add("the results of countKeys()");
+  for (const operations of groupBy(history, ({ key }) => key).values()) {
+    allowForConcurrentWrites(operations);
+    addRegisterView(operations, 2000 * (plan.clockSkewMs ?? 0));
   }
-  return entries.map(({ operation }) => operation);
+  return history;
 }
 
-function entriesOf(
-  { namespace, isFinal, operation: call, accesses }: RecordedCall,
-  defaultTtlMs: number,
-): Entry[] {
-  const all: [string, KeyAccess][] = accesses.size > 0 ? [...accesses] : [[call.key, { kind: "call" }]];
-  return all.map(([key, access], index) => {
-    const { kind, written, ttlMs = defaultTtlMs, effect, error } = access;
-    const operation: Mutable<Operation> = {
-      ...call,
-      id: index === 0 ? call.id : `${call.id}.${index + 1}`,
-      key: namespace === null ? key : `${namespace} › ${key}`,
-      kind: access.unchecked === undefined ? kind : "call",
+function writtenKeys(calls: readonly RecordedCall[]): Map<string, WrittenKey> {
+  const keys = new Map<string, WrittenKey>();
+  for (const { namespace, operation, accesses } of calls) {
+    for (const [key, { commands }] of accesses) {
+      for (const command of commands.filter((each) => possibleWrites(each).length > 0)) {
+        const { tags, loaded } = memoized(keys, historyKeyOf(namespace, key), (): WrittenKey => {
+          return { namespace, key, firstUs: operation.callUs, tags: new Set(), loaded: new Set() };
+        });
+        if ("tags" in command) for (const tag of command.tags) tags.add(tag);
+        if (command.type === "load") loaded.add(command.value);
+      }
+    }
+  }
+  return keys;
+}
+
+function operationsOf(
+  call: RecordedCall,
+  written: ReadonlyMap<string, WrittenKey>,
+  nearUs: number,
+): ScriptOperation[] {
+  const { namespace, operation: whole, accesses } = call;
+  const own: [string, KeyAccess][] = accesses.size > 0 ? [...accesses] : [[whole.key, { commands: [] }]];
+  const parts: (readonly [string, KeyAccess])[] = [
+    ...own.map(([key, access]) => [historyKeyOf(namespace, key), access] as const),
+    ...bulkCommands(call, written, nearUs).map(([key, command]): [string, KeyAccess] => [
+      key,
+      { commands: [command] },
+    ]),
+  ];
+  return parts.map(([key, { commands, error, loaded }], index) => {
+    const id = index === 0 ? whole.id : `${whole.id}.${index + 1}`;
+    const operation: Mutable<ScriptOperation> = {
+      ...whole,
+      id,
+      key,
+      commands,
       ...(error !== undefined && outcomeOf(error)),
     };
-    if ((written !== undefined || kind === "touch") && typeof ttlMs === "number")
-      operation.ttlMs = ttlMs === Infinity && kind !== "touch" ? null : ttlMs;
-    if (effect !== undefined) operation.effect = effect;
-    else if (operation.kind === "getOrLoad") operation.effect = "wrote";
-    // A load may begin and store its value after its caller has given up.
-    if (kind === "getOrLoad" && operation.result === "fail")
+    // A value that no loader of the key has returned must have come from the cache.
+    if (loaded !== undefined && written.get(key)?.loaded.has(loaded) !== true)
+      operation.commands = [...commands, { type: "read", found: loaded }];
+    // A load may store its value after its caller has given up.
+    if (operation.result === "fail" && commands.some(({ type }) => type === "load"))
       Object.assign(operation, { result: "indeterminate", returnUs: Infinity });
-    return { namespace, isFinal, operation, access };
+    // A near copy is always a hit. In a namespace, the call may also use the generation from before a `clear`.
+    const mayBeNear =
+      namespace !== null || commands.some((each) => each.type === "read" && each.found !== null);
+    if (nearUs > 0 && mayBeNear && NEAR_READS.has(whole.f ?? "")) operation.outdatedUs = nearUs;
+    return operation;
   });
 }
 
-/** Calls that may have changed the key in a way that the history does not show. */
-function changeHorizons(entries: readonly Entry[], bulk: readonly RecordedCall[]): Horizon[] {
-  const concerns = ({ namespace, operation: { f } }: RecordedCall): boolean =>
-    f === "deleteTag"
-      ? entries.some(({ access }) => access.hasTags === true)
-      : f !== "clear" || namespace === entries[0]?.namespace;
-  const after = ({ callUs }: Operation, what: string): Horizon => ({
-    fromUs: callUs,
-    reads: `reads of a key after ${what}`,
-  });
+/** The commands of a call that does not name its keys. `importFrom` has none, because it must not change a key that the cluster knows. */
+function bulkCommands(
+  { namespace, operation }: RecordedCall,
+  written: ReadonlyMap<string, WrittenKey>,
+  nearUs: number,
+): [string, KeyCommand][] {
+  const { f, key: tag, result, returnUs, input, output } = operation;
+  const untilUs = result === "ok" ? returnUs : Infinity;
+  const forKeys = (command: KeyCommand, concerns: (key: WrittenKey) => boolean): [string, KeyCommand][] =>
+    [...written]
+      .filter(([, each]) => each.firstUs - nearUs <= untilUs && concerns(each))
+      .map(([key]) => [key, command]);
+  if (result === "fail") return [];
+  if (f === "clear") return forKeys({ type: "delete" }, (each) => each.namespace === namespace);
+  if (f === "deleteTag") return forKeys({ type: f, tag }, (each) => each.tags.has(tag));
+  if (f !== "listKeys" || result !== "ok") return [];
+  const { namespace: listed = null, from = 0 } = (input as ListOptions[] | null)?.[0] ?? {};
+  const page = output as unknown as KeyPage;
+  const keys = new Set(page.keys);
+  const isComplete = from === 0 && page.next === null;
   return [
-    ...bulk.filter(concerns).map(({ operation }) => after(operation, `${operation.f}()`)),
-    ...entries.flatMap(({ operation, access }) =>
-      access.unchecked === undefined || operation.result === "fail" ? [] : after(operation, access.unchecked),
+    ...page.keys.map((key): [string, KeyCommand] => [
+      historyKeyOf(listed, key),
+      { type: "list", isListed: true },
+    ]),
+    ...forKeys(
+      { type: "list", isListed: false },
+      (each) => isComplete && each.namespace === listed && !keys.has(each.key),
     ),
   ];
 }
 
-/** An update without a TTL inherits an expiry time. That is no earlier than the first expiry of any value of the key. */
-function expiryHorizon(entries: readonly Entry[], defaultTtlMs: number, clockSkewMs: number): Horizon[] {
-  const first = entries.find(({ access }) => access.ttlMs === "kept")?.operation;
-  if (first === undefined) return [];
-  const expiryUs = entries.reduce(
-    (us, { operation: { callUs, ttlMs } }) => Math.min(us, callUs + (ttlMs ?? Infinity) * 1000),
-    first.callUs + defaultTtlMs * 1000,
+/** A listing guarantees nothing for a key that is being changed. A near copy of a key that has not changed lately is up to date. */
+function allowForConcurrentWrites(operations: readonly Mutable<ScriptOperation>[]): void {
+  const changes = operations.flatMap((each) => stepsOf(each, each.commands)).filter((step) => !isRead(step));
+  const lastToEnd = runningBest(
+    changes,
+    ({ fromUs }) => fromUs,
+    ({ untilUs }) => untilUs,
   );
-  const fromUs = Math.max(first.callUs, expiryUs - 2 * clockSkewMs * 1000);
-  return [{ fromUs, reads: "reads of a value that was updated without a TTL, once it may have expired" }];
-}
-
-function labelValues(entries: readonly Entry[], horizons: readonly Horizon[], unchecked: Set<string>): void {
-  const index = createWriteIndex(entries.map(({ operation }) => operation));
-  const textOfVersion = new Map<unknown, string | null | undefined>();
-  for (const { operation, access } of entries) {
-    const { read, written, versions } = access;
-    if (written !== undefined) operation.value = index.add(operation, written);
-    const version = written === undefined ? versions?.read : versions?.written;
-    if (typeof version === "string") textOfVersion.set(version, written ?? read);
-  }
-  for (const { operation, access, isFinal } of entries) {
-    const horizon = horizons.find(({ fromUs }) => operation.returnUs >= fromUs);
-    // A successful touch shows that a value was there, so it is a read too.
-    if (horizon !== undefined && operation.effect === "touched") operation.result = "indeterminate";
-    const { read = textOfVersion.get(access.versions?.read) } = access;
-    if (read === undefined || operation.result !== "ok") continue;
-    const source = read === null ? null : index.sourceOf(operation, read);
-    if (horizon !== undefined || source === undefined) {
-      // A final read that several current writes can explain has shown that nothing was lost.
-      if (horizon !== undefined || !isFinal)
-        unchecked.add(
-          horizon?.reads ?? "reads of a value that several overlapping or indeterminate writes stored",
-        );
-      if (operation.kind !== "set") operation.kind = "call";
-    } else if (operation.kind === "get") operation.value = source;
-    else if (operation.kind === "touch") Object.assign(operation, { effect: "found", found: null });
-    else if (source !== null)
-      Object.assign(operation, { kind: "compareAndSet", effect: "wrote", expected: source });
+  for (const operation of operations) {
+    const { f, callUs, returnUs, outdatedUs = 0 } = operation;
+    const isQuiet = (lastToEnd.upTo(returnUs)?.untilUs ?? -Infinity) < callUs - outdatedUs;
+    if (!isQuiet && f === "listKeys") operation.commands = [];
+    if (isQuiet && outdatedUs > 0) delete operation.outdatedUs;
   }
 }

@@ -85,6 +85,7 @@ const CHECKED = [
   "no-resurrection",
   "no-expired-hit",
   "acknowledged-writes-survive",
+  "exclusive-locks",
   "no-unhandled-rejection",
 ];
 const ON_REQUEST = ["replicas-converge"];

@@ -4,10 +4,11 @@
  *
  * With `set a; set b; set a; get -> a` in sequence, the first write was overwritten before the read began, so the read has seen
  * the third. With `set a; set a; set b; get -> a` both were overwritten: the read is stale whichever it saw, and gets the later one.
- * If two writes of `a` overlap, either may be the source. A guess could raise a false alarm, so the read is left out.
+ * If two writes of `a` overlap, either may be the source. A guess could raise a false alarm, so only the specification judges the read.
  */
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import { countBelow, countUpTo } from "../../engine/check/register/sorted-search.ts";
+import { latestUseUs } from "../../engine/check/register/touches.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 
@@ -16,6 +17,8 @@ export interface WriteIndex {
   add(write: Operation, text: string): string;
   /** The label of the write that a read has seen, or undefined if several are possible. */
   sourceOf(read: Operation, text: string): string | undefined;
+  /** A write that has taken effect before this time was overwritten before the read began. */
+  overwrittenUs(read: Operation): number;
 }
 
 const isCertain = ({ result, effect }: Operation): boolean => result === "ok" && effect !== "loaded";
@@ -35,12 +38,14 @@ interface SameWrites {
 export function createWriteIndex(operations: readonly Operation[]): WriteIndex {
   const writesOf = new Map<string, SameWrites>();
   const labels = new Set<string>();
-  const isTouched = operations.some(({ kind }) => kind === "touch");
+  const isTouched = operations.some(({ f }) => f === "touch");
   const lastOverwrite = runningBest(
     operations.filter((each) => isCertain(each) && ["set", "delete", "getOrLoad"].includes(each.kind)),
     ({ returnUs }) => returnUs,
     ({ callUs }) => callUs,
   );
+  const overwrittenBefore = (read: Operation): number =>
+    lastOverwrite.below(read.callUs)?.callUs ?? -Infinity;
 
   function newLabel(text: string, { id }: Operation): string {
     let label = text.startsWith('"') ? (JSON.parse(text) as string) : text;
@@ -50,6 +55,7 @@ export function createWriteIndex(operations: readonly Operation[]): WriteIndex {
   }
 
   return {
+    overwrittenUs: overwrittenBefore,
     add(write, text) {
       const same = memoized(writesOf, text, () => ({ writes: [], callsUs: [], endsUs: [] }));
       same.writes.push(write);
@@ -62,8 +68,8 @@ export function createWriteIndex(operations: readonly Operation[]): WriteIndex {
       const hasBegun = (write: Operation): boolean =>
         write !== read && write.result !== "fail" && write.callUs <= read.returnUs;
       const isLive = (write: Operation): boolean =>
-        hasBegun(write) && (isTouched || read.callUs <= write.returnUs + (write.ttlMs ?? Infinity) * 1000);
-      const overwrittenUs = lastOverwrite.below(read.callUs)?.callUs ?? -Infinity;
+        hasBegun(write) && (isTouched || read.callUs <= latestUseUs(write));
+      const overwrittenUs = overwrittenBefore(read);
       const current = writes
         .slice(countBelow(endsUs, overwrittenUs), countUpTo(callsUs, read.returnUs))
         .filter((write) => isLive(write) && effectEndUs(write) >= overwrittenUs);

@@ -2,6 +2,7 @@
  * What the clients saw: every operation with its start, its end and its result, in virtual time. The
  * consistency checkers know nothing else of a run.
  */
+import type { KeyCommand } from "./key-command.ts";
 
 /** What an operation does to its key, if that is a register. `call` is any other operation. */
 export type OperationKind = "get" | "set" | "delete" | "compareAndSet" | "touch" | "getOrLoad" | "call";
@@ -79,6 +80,10 @@ export interface Operation extends RegisterView {
   };
   /** In a measurement, set if a getOrLoad had to wait for a loader, even for that of another client. */
   readonly isLoaded?: true;
+  /** In a script: all that the call has done to this key. The fields of `RegisterView` show only a part of that. */
+  readonly commands?: readonly KeyCommand[];
+  /** In a script: how outdated the result may be, because a near copy may have answered. */
+  readonly outdatedUs?: number;
   readonly result: ResultKind;
   /**
    * Why the operation did not end `ok`: a short stable code such as "unavailable", "deadline", "crashed",

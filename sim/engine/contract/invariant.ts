@@ -166,6 +166,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly expiryAllowanceUs?: number;
   /** The calls of loaders, in the order in which they began. */
   readonly loads: readonly Load[];
+  /** What machines have reported about stored keys, such as evictions, in time order. Left out for real processes. */
+  readonly keyEvents?: readonly { readonly event: string; readonly key: string; readonly atUs: number }[];
   readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
   readonly health?: readonly IncarnationHealth[];
@@ -292,6 +294,8 @@ export interface Evidence {
   readonly waived: number;
   /** A fixed text that says why the check cannot see its data, and what to do. Runs that never check it fail as untested. */
   readonly blindSpot?: string | undefined;
+  /** Set if a search gave up, for the reason in `blindSpot`. A single such run makes the verdict untested. */
+  readonly isUndecided?: true | undefined;
 }
 
 /** Whether an operation is among an invariant's `exemptOperations`, or ended after the guarantee did. */

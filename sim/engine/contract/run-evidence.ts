@@ -56,6 +56,7 @@ function addCounts(a: GuaranteeEvidence, b: GuaranteeEvidence | undefined): Guar
     checked: a.checked + b.checked,
     waived: a.waived + b.waived,
     ...(blindSpot !== undefined && { blindSpot }),
+    ...((a.isUndecided ?? b.isUndecided) && { isUndecided: true }),
     ...((a.isRequested ?? b.isRequested) && { isRequested: true }),
   };
 }
@@ -81,7 +82,8 @@ export function missingEvidence(evidence: RunEvidence | undefined): MissingEvide
       "that was neither deleted nor expired. Check the policy's get and set, and that the limits leave room for a value";
     return [{ reason: "no-hit", summary }];
   }
-  return guarantees.filter(isAlwaysWaived).flatMap(({ name, isRequested, blindSpot }): MissingEvidence[] => {
+  const unproven = guarantees.filter((each) => isAlwaysWaived(each) || each.isUndecided === true);
+  return unproven.flatMap(({ name, isRequested, blindSpot }): MissingEvidence[] => {
     if (blindSpot === undefined && isRequested !== true) return [];
     const summary =
       blindSpot === undefined

@@ -116,6 +116,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     standalone: system.workload.standalone,
     ...earlyExpiryOf(plan, history, meter?.allowanceUs(history, crashedAtUs.size)),
     loads: clients.loads(),
+    keyEvents: [...world.hooks.keyEvents],
     audit: audit.incarnations(),
     health: health.incarnations(),
     ...(simulation.statuses !== undefined && { statuses: simulation.statuses }),

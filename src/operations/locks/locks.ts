@@ -41,7 +41,7 @@ const OPTIONS = Object.keys({ ttlMs: true, waitMs: true, deadlineMs: true } sati
   keyof LockOptions,
   true
 >);
-const TTL_MS = 10_000;
+export const LOCK_TTL_MS = 10_000;
 /** What nobody renews any more is forgotten after so long, and counts until then. */
 const KEPT_MS = 3_600_000;
 /** How long those who wait for a lock leave it alone, at first and at most. */
@@ -148,7 +148,7 @@ export function createLocks(
 
   return async (key, options) => {
     const {
-      ttlMs = Math.min(TTL_MS, limits.ttlMsMax),
+      ttlMs = Math.min(LOCK_TTL_MS, limits.ttlMsMax),
       waitMs = 0,
       deadlineMs = timing.deadlineMs,
     } = options ?? {};

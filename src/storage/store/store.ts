@@ -114,7 +114,7 @@ export interface Store {
 }
 
 export interface StoreOptions extends RoomOptions {
-  readonly hooks?: Pick<Hooks, "holds" | "witness"> | undefined;
+  readonly hooks?: Pick<Hooks, "holds" | "onKey" | "witness"> | undefined;
   /** How long expired and deleted records are kept; null for those that are kept until they are dropped. */
   readonly graceMs: number | null;
   /** How long after its expiry a value is freed, while the heap has room. `Infinity` by default. */
@@ -246,15 +246,27 @@ export function createStore(
     while (room.mustEvict(draft.records)) {
       const key = tooLarge.pop()?.key ?? evictor.next(draft.records, nowMs);
       if (key === undefined) break;
+      hooks?.onKey?.("evicted", key);
       freeValue(draft, key);
     }
     return draft.changes.length - before;
+  }
+
+  let isLimitWatched = hooks?.onKey !== undefined;
+
+  /** Policies reserve capacity for writes in progress, so they may reject a value before the store is full. */
+  function reportNearLimit(records: RecordMap, isTooLarge = false): void {
+    if (!isLimitWatched || (!isTooLarge && room.freeShare(records) > 0.5 && !room.isHeapShort(records)))
+      return;
+    isLimitWatched = false;
+    hooks?.onKey?.("near-limit", "");
   }
 
   /** @param rest the state with whatever else changes */
   function commit({ records, changes }: Draft, rest: CacheState = state.deref()): void {
     const before = recordsOf(state);
     if (records === before) return;
+    reportNearLimit(records);
     const next = copyOf(rest);
     next.records = records;
     state.reset(next);
@@ -291,6 +303,7 @@ export function createStore(
       state.reset(withParts(state.deref(), { records: draft.records }));
   }
   evictAtStart();
+  reportNearLimit(recordsOf(state));
 
   function keepOnly(keys: readonly string[]): void {
     const before = recordsOf(state);
@@ -365,7 +378,11 @@ export function createStore(
       commit(draft, countEvictions(state.deref(), draft.changes.length));
     },
     isFull: (held) => room.isFull(withRoom(), held),
-    fits: (record) => room.fits(record),
+    fits(record) {
+      const fits = room.fits(record);
+      if (!fits) reportNearLimit(latest(), true);
+      return fits;
+    },
     roomForEntry(growth, entry) {
       const records = withRoom();
       const found = room.forEntry(records, growth, entry);

@@ -239,13 +239,33 @@ describe("checks of calls", () => {
     },
   );
 
-  test("a read that two overlapping writes can explain is reported as unchecked", async () => {
+  test("a read that overlapping writes can explain is checked, and countKeys is reported as unchecked", async () => {
     const unchecked: string[] = [];
-    await simulate({ ...ONE, onUnchecked: (calls) => unchecked.push(calls) }, (sim) =>
-      Promise.all(sim.nodes.map((name) => sim.node(name).set("k", 1))).then(() => sim.node("n1").get("k")),
-    );
-    expect(unchecked).toEqual([expect.stringContaining("overlapping")]);
+    await simulate({ ...ONE, onUnchecked: (calls) => unchecked.push(calls) }, async (sim) => {
+      await Promise.all(sim.nodes.map((name) => sim.node(name).set("k", 1)));
+      await sim.node("n1").get("k");
+      await sim.node("n1").countKeys();
+    });
+    expect(unchecked).toEqual(["the results of countKeys()"]);
   });
+
+  test.each([
+    ["goes up and down", (round: number) => (round % 2 === 0 ? 1 : -1)],
+    ["grows by any amount", () => Math.ceil(Math.random() * 100)],
+  ])("a busy counter that %s is checked although crashes leave many outcomes unknown", (_, amountOf) =>
+    simulate(
+      { ...ONE, policy: "paxos", durability: "journal", seed: undefined, seeds: amount(1, 6) },
+      async (sim) => {
+        const clients = Array.from({ length: 30 }, async (_client, index) => {
+          const node = sim.node(`n${1 + (index % 3)}`);
+          for (let round = 0; round < 8; round++)
+            await node.increment("k", amountOf(round)).catch(() => sim.sleep(50));
+        });
+        for (const name of sim.nodes) await sim.sleep(60).then(() => sim.restart(name));
+        await Promise.all(clients);
+      },
+    ),
+  );
 
   test("tags, negative entries, locks, snapshots, new members and the audit log work through a node", () =>
     simulate({ ...ONE, policy: "paxos", spares: 1 }, async (sim) => {

@@ -258,7 +258,7 @@ describe("a wrong answer is noticed:", () => {
     expect(violations).toMatchObject([
       {
         invariant: "increments",
-        summary: expect.stringMatching(/counted to \d, though only \d increments had begun/) as unknown,
+        summary: expect.stringMatching(/counted to \d, which no order/) as unknown,
       },
     ]);
   });

@@ -69,3 +69,18 @@ test("an evicted value must not return after a miss", () => {
   expect(broken(EVICTING, "c1 set a 0..1", "c2 get - 2..3", hit)).toEqual(["linearizable"]);
   expect(broken(EVICTING, "c1 set a 0..4", "c2 get - 2..3", hit)).toEqual([]);
 });
+
+test("only an eviction of the same key, since its last write, excuses a miss", () => {
+  const lines = history("c1 set a 0..1", "c1 set b 10..11", "c2 get - 5001..5002");
+  const { key } = defined(lines[0]);
+  function brokenAfter(...evictions: [key: string, atUs: number][]): string[] {
+    const keyEvents = evictions.map(([evicted, atUs]) => ({ event: "evicted", key: evicted, atUs }));
+    const run = { ...record(lines), plan: EVICTING, keyEvents };
+    return JUDGED.filter(
+      (name) => defined(invariants.find((each) => each.name === name)).check(run).length > 0,
+    );
+  }
+  expect(brokenAfter([key, 20_000])).toEqual([]);
+  expect(brokenAfter()).toEqual(JUDGED);
+  expect(brokenAfter([key, 5000], ["other", 20_000], [key, 6_000_000])).toEqual(JUDGED);
+});

@@ -34,6 +34,9 @@ export function keyHistories(
       ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
     );
     const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
+    // The order of a register would mislead if the violation is about a condition, a load or a tag.
+    if (proof !== undefined && found.verdict === "order")
+      return unordered(key, placesOf(record.history.filter((each) => each.key === key)));
     const blocked = new Set(placesOf(found.blocked));
     // A compareAndSet that wrote is a read and, directly after it, a set: it is shown once, where it wrote.
     const points = new Map(
@@ -57,9 +60,13 @@ function callsByKey(
   calls: readonly Operation[],
   placesOf: (operations: readonly Operation[]) => number[],
 ): KeyHistory[] {
-  return [...groupBy(calls, ({ key }) => key)].slice(0, KEYS_MAX).map(([key, own]) => {
-    return { key, operations: placesOf(own), verdict: "none", isOfProof: false, points: [], blocked: [] };
-  });
+  return [...groupBy(calls, ({ key }) => key)]
+    .slice(0, KEYS_MAX)
+    .map(([key, own]) => unordered(key, placesOf(own)));
+}
+
+function unordered(key: string, operations: number[]): KeyHistory {
+  return { key, operations, verdict: "none", isOfProof: false, points: [], blocked: [] };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { isTransaction, transactionOf } from "../../../engine/check/formats/transaction-parts.ts";
 import { shownData } from "../../../engine/check/transactions/shown.ts";
 import type { Data, Operation } from "../../../engine/contract/history.ts";
+import type { KeyCommand } from "../../../engine/contract/key-command.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { titledLines } from "../text/columns.ts";
@@ -8,6 +9,7 @@ import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { bulleted, INDENT, indented, paragraph, wrap } from "../text/wrap.ts";
+import { argumentsText, isPlainCommand, outcomeTexts } from "./command-text.ts";
 
 const KEY_LENGTH_MAX = 40;
 const VALUE_LENGTH_MAX = 60;
@@ -89,8 +91,11 @@ export function requestText(request: {
   readonly ttlMs?: number | null | undefined;
   readonly f?: string | undefined;
   readonly input?: Data | undefined;
+  readonly commands?: readonly KeyCommand[];
 }): string {
-  const { kind, key = "", value, ttlMs, f, input } = request;
+  const { kind, key = "", value, ttlMs, f, input, commands: [command] = [] } = request;
+  if (command !== undefined && (f !== kind || !isPlainCommand(command)))
+    return `${visible(f ?? kind)} ${visibleAtMost(key, KEY_LENGTH_MAX)}${visibleAtMost(argumentsText(command), TRANSACTION_LENGTH_MAX)}`;
   if (kind === "call") {
     const transaction = transactionText(input);
     if (transaction !== null) return visibleAtMost(`${f ?? kind}: ${transaction}`, TRANSACTION_LENGTH_MAX);
@@ -126,10 +131,16 @@ export function resultText({
   effect,
   found = null,
   output,
-}: Pick<Operation, "kind" | "result" | "value" | "error" | "effect" | "found" | "output">): string {
+  commands = [],
+}: Pick<
+  Operation,
+  "commands" | "kind" | "result" | "value" | "error" | "effect" | "found" | "output"
+>): string {
   const why = error === null ? "" : ` (${visibleAtMost(error, VALUE_LENGTH_MAX)})`;
   const isRead = kind === "get" || effect === "found";
   if (result !== "ok") return `${result}${why}`;
+  if (commands.some((command) => kind === "call" || !isPlainCommand(command)))
+    return visibleAtMost(["ok", ...commands.flatMap(outcomeTexts)].join(", "), TRANSACTION_LENGTH_MAX);
   if (kind === "call") {
     const read = readText(output);
     if (read !== null) return visibleAtMost(read === "" ? "ok" : `ok, ${read}`, TRANSACTION_LENGTH_MAX);

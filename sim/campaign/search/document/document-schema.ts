@@ -140,6 +140,7 @@ export const evidenceSchema = z.strictObject({
           "Further ones that were excused, for example by eviction or the fault budget.",
         ),
         blindSpot: text.optional().describe("Why the check could not see its data."),
+        isUndecided: z.literal(true).optional().describe("A search gave up in some run."),
         isRequested: z.literal(true).optional().describe("The scenario or a flag names the invariant."),
       }),
     )

@@ -13,6 +13,8 @@ export interface MachineHooks {
   sometimes(probe: string): void;
   /** A step that a fault can wait for, and that is no coverage mark. */
   reaches?(step: string): void;
+  /** Records an event that checks need to know about, such as an eviction. It is no part of the trace. */
+  onKey?(event: string, key: string): void;
   /** Throws a {@link MachineStopped} if the machine crashes at this point. */
   crashpoint(point: string): void;
 }
@@ -36,7 +38,14 @@ export interface HookOptions {
   readonly untilUs: number;
 }
 
+interface KeyEvent {
+  readonly event: string;
+  readonly key: string;
+  readonly atUs: number;
+}
+
 export interface HookBoard {
+  readonly keyEvents: readonly KeyEvent[];
   /** When each of the probes fired first that did, in microseconds. */
   readonly reached: ReadonlyMap<string, number>;
   /** How often each of them fired. */
@@ -79,6 +88,7 @@ export function createHookBoard(
   const hits = new Map<string, number>();
   const taken = new Set<string>();
   const sprungPoints = new Set<string>();
+  const keyEvents: KeyEvent[] = [];
   const traps = new Map<object, Trap>();
 
   function sprungAt(machine: string, point: string): Ambush | null {
@@ -91,6 +101,7 @@ export function createHookBoard(
   }
 
   return {
+    keyEvents,
     reached,
     hits,
     taken,
@@ -123,6 +134,9 @@ export function createHookBoard(
         },
         reaches(step) {
           if (incarnation.isAlive) moments.note(incarnation.id, "reaches", step);
+        },
+        onKey(event, key) {
+          if (incarnation.isAlive) keyEvents.push({ event, key, atUs: kernel.nowUs });
         },
         crashpoint(point) {
           if (traps.size === 0 || !incarnation.isAlive) return;

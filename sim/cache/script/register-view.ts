@@ -1,0 +1,125 @@
+/**
+ * The guarantees below linearizability, and the fast check of that one, are defined for a register with unique values. This labels the
+ * operations of a script for them. An operation that is no plain read or write of one known value keeps the kind `call`, and so does
+ * a read that such an operation can explain. The specification still judges both.
+ */
+import { runningBest } from "../../engine/check/register/running-best.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { KeyCommand } from "../../engine/contract/key-command.ts";
+import type { Mutable } from "../../engine/kernel/collections.ts";
+import { foundBy, type PossibleWrite, possibleWrites } from "../specification/commands.ts";
+import type { Step } from "../specification/key-state.ts";
+import { stepsOf, versionsIn } from "../specification/key-steps.ts";
+import { createWriteIndex } from "./write-index.ts";
+
+export type ScriptOperation = Operation & { readonly commands: readonly KeyCommand[] };
+
+type Write = PossibleWrite & { readonly step: Step };
+
+/** @param operations all operations on one key */
+export function addRegisterView(operations: readonly Mutable<ScriptOperation>[], allowanceUs: number): void {
+  const steps = operations.flatMap((each) => stepsOf(each, each.commands));
+  const writes = steps.flatMap((step) => possibleWrites(step.command).map((write) => ({ ...write, step })));
+  const texts = new Map(operations.map((each) => [each, viewAsWrite(each, writes)]));
+  const index = createWriteIndex(operations);
+  for (const [operation, text] of texts) if (text !== null) operation.value = index.add(operation, text);
+
+  const hidden = writes.filter(({ step }) => step.operation.kind === "call");
+  const clears = steps.filter(({ operation }) => operation.f === "clear");
+  const lastLoss = runningBest(writes, createLossTimes(writes, allowanceUs), ({ step }) => step.untilUs);
+  const isPlain = hidden.length === 0 && writes.every(({ tags = [] }) => tags.length === 0);
+  const versions = versionsIn(steps);
+
+  /** The label of the write that a read has seen, null for a miss, or undefined if the register cannot tell. */
+  function sourceOf(read: Operation, found: string | null | undefined): string | null | undefined {
+    const lasts = ({ fromUs, untilUs }: Step, sinceUs: number): boolean =>
+      fromUs <= read.returnUs && untilUs >= sinceUs;
+    // Under a policy that is not linearizable, calls during a `clear` may disagree on the generation.
+    if (
+      found === undefined ||
+      read.outdatedUs !== undefined ||
+      clears.some((step) => lasts(step, read.callUs))
+    )
+      return undefined;
+    const sinceUs = index.overwrittenUs(read);
+    if (found === null)
+      return (lastLoss.upTo(read.returnUs)?.step.untilUs ?? NaN) >= sinceUs ? undefined : null;
+    const isHidden = hidden.some(
+      ({ step, value = String(Number(found)) }) => value === found && lasts(step, 0),
+    );
+    return isHidden ? undefined : index.sourceOf(read, found);
+  }
+
+  for (const operation of operations) {
+    const { kind, result, commands, f } = operation;
+    const [command] = commands;
+    if (result !== "ok" && (f === "get" || f === "lookup" || f === "read")) operation.kind = "get";
+    if (command?.type === "touch") Object.assign(operation, { kind: "touch", ttlMs: command.ttlMs });
+    if (command === undefined || result !== "ok") continue;
+    const replaced =
+      command.type === "compareAndSet" && kind === "set" ? versions.get(command.expected ?? "") : undefined;
+    const source = sourceOf(operation, replaced?.value ?? foundBy(command));
+    if (command.type === "touch") {
+      if (source === null) Object.assign(operation, { effect: "found", found: null });
+      else if (command.isTouched !== true) operation.kind = "call";
+      else if (isPlain && clears.length === 0) operation.effect = "touched";
+    } else if (kind === "call" && source !== undefined)
+      Object.assign(operation, { kind: "get", value: source });
+    else if (kind === "set" && typeof source === "string" && isPlain)
+      Object.assign(operation, { kind: "compareAndSet", effect: "wrote", expected: source });
+  }
+}
+
+/** Whether the script has got a result that the register view leaves out. */
+export function isBeyondRegister({ client, kind, result, commands = [] }: Operation): boolean {
+  const hasResult = commands.some(
+    (each) => each.type === "exists" || each.type === "list" || foundBy(each) !== undefined,
+  );
+  return hasResult && kind === "call" && result === "ok" && client !== "final";
+}
+
+/** Sets the kind of an operation that writes or deletes. @returns the value that it writes, if any */
+function viewAsWrite(operation: Mutable<ScriptOperation>, all: readonly Write[]): string | null {
+  const { commands, result, returnUs, outdatedUs } = operation;
+  const command = commands.find((each) => possibleWrites(each).length > 0);
+  if (command === undefined || outdatedUs !== undefined) return null;
+  const [{ value, ttl }] = possibleWrites(command) as [PossibleWrite];
+  if (value === undefined || (command.type === "load" && value === null)) return null;
+  if (command.type === "update") {
+    const outcomes = command.attempts
+      .filter(({ isDiscarded }) => isDiscarded !== true)
+      .map(({ next }) => JSON.stringify(next));
+    if (new Set(outcomes).size > 1) return null;
+  }
+  if (command.type === "deleteTag") {
+    const survives = ({ step, value: other, tags = [] }: Write): boolean =>
+      other !== null && step.fromUs <= returnUs && !tags.includes(command.tag);
+    if (result !== "ok" || all.some(survives)) return null;
+  }
+  operation.kind = value === null ? "delete" : "set";
+  if (value !== null && ttl !== undefined && ttl.isKept !== true && ttl.maxMs < Infinity)
+    operation.ttlMs = ttl.maxMs + (ttl.staleMs ?? 0);
+  if (command.type === "load") {
+    const effect = command.isStored === true ? "wrote" : "loaded";
+    Object.assign(operation, { kind: "getOrLoad", effect, takenUs: command.loader.untilUs });
+  }
+  return value;
+}
+
+/** For each write, the time from which it can explain a miss for a reason that the register does not show. */
+function createLossTimes(writes: readonly Write[], allowanceUs: number): (write: Write) => number {
+  const expiryUs = ({ step, ttl }: Write): number =>
+    step.fromUs + Math.floor((ttl?.minMs ?? Infinity) * 1000) - allowanceUs;
+  const firstExpiryUs = writes.reduce((us, write) => Math.min(us, expiryUs(write)), Infinity);
+  const tagDeletions = writes.map(({ step }) => step).filter(({ command }) => command.type === "deleteTag");
+  return (write) => {
+    const { step, value, ttl, tags = [] } = write;
+    const isHidden = step.operation.kind === "call";
+    if (value === null || ttl === undefined) return isHidden ? step.fromUs : Infinity;
+    const isExact = !isHidden && ttl.minMs === step.operation.ttlMs;
+    const deletion =
+      tags.length === 0 ? undefined : tagDeletions.find(({ untilUs }) => untilUs >= step.fromUs);
+    const endUs = ttl.isKept === true ? firstExpiryUs : isExact ? Infinity : expiryUs(write);
+    return Math.max(step.fromUs, Math.min(endUs, deletion?.fromUs ?? Infinity));
+  };
+}

@@ -1,0 +1,92 @@
+/** The commands of an operation, and the values that a command can read and write. */
+import type { Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { KeyCommand, Ttl } from "../../engine/contract/key-command.ts";
+
+type Loader = Extract<KeyCommand, { type: "load" }>["loader"];
+
+/** A loader whose times are not known may have run at the last moment. */
+const UNKNOWN_LOADER: Loader = { fromUs: Infinity, untilUs: Infinity };
+
+/** A script records its commands. Those of a plan follow from the fields of its operations, which costs nothing while it runs. */
+export function createCommandReader({
+  plan,
+  loads,
+  keyEvents,
+}: RunRecord): (operation: Operation) => readonly KeyCommand[] {
+  const loaders = new Map(loads.map((load) => [load.operation, load]));
+  const { ttlJitter = 0 } = plan.nodeOptions ?? {};
+  // The loaders of real processes run outside the simulator.
+  const loaderOf = ({ id, effect }: Operation): Loader | undefined =>
+    keyEvents === undefined
+      ? UNKNOWN_LOADER
+      : (loaders.get(id) ?? (effect === "wrote" ? UNKNOWN_LOADER : undefined));
+  return (operation) => operation.commands ?? plannedCommands(operation, loaderOf(operation), ttlJitter);
+}
+
+/** The values of a plan are unique, so a value also serves as its version. `no-expired-hit` checks their latest expiry times. */
+function plannedCommands(
+  operation: Operation,
+  loader: Loader | undefined,
+  ttlJitter: number,
+): readonly KeyCommand[] {
+  const { kind, value, ttlMs, result, effect, expected = null, found = null } = operation;
+  const ttl = { minMs: ttlMs === null ? Infinity : ttlMs * (1 - ttlJitter), maxMs: Infinity };
+  if (kind === "call") return [];
+  if (kind === "get") return result === "ok" ? [{ type: "read", found: value }] : [];
+  if (kind === "delete") return [{ type: "delete" }];
+  if (kind === "compareAndSet" && expected !== null && value !== null)
+    return [{ type: kind, expected, value, ttl, ...(effect === "found" && { isSet: false, found }) }];
+  if (effect === "found") return [{ type: "read", found }];
+  if (kind === "touch") return [{ type: kind, ttlMs: ttlMs ?? Infinity }];
+  if (kind === "compareAndSet" || value === null) return [];
+  if (kind === "set") return [{ type: kind, value, ttl }];
+  return loader === undefined ? [] : [{ type: "load", value, ttl, loader, isStored: effect === "wrote" }];
+}
+
+export interface PossibleWrite {
+  /** Null for a removal, and undefined for a number that is not known. */
+  readonly value: string | null | undefined;
+  readonly ttl?: Ttl;
+  readonly tags?: readonly string[];
+}
+
+/** What a command may leave in its key. At most one of these takes effect. */
+export function possibleWrites(command: KeyCommand): readonly PossibleWrite[] {
+  switch (command.type) {
+    case "set":
+    case "load":
+      return [command];
+    case "compareAndSet":
+      return command.isSet === false ? [] : [command];
+    case "delete":
+    case "deleteTag":
+      return [{ value: null }];
+    case "update":
+      return command.attempts.flatMap(({ next, isDiscarded }) => (isDiscarded === true ? [] : (next ?? [])));
+    case "increment":
+      return [{ value: command.sum === undefined ? undefined : String(command.sum), ttl: command.ttl }];
+    case "read":
+    case "exists":
+    case "list":
+    case "touch":
+    case "lock":
+      return [];
+  }
+}
+
+/** The value that a successful command has found: null for none, and undefined if its result does not tell. */
+export function foundBy(command: KeyCommand): string | null | undefined {
+  if (command.type === "read") return command.found;
+  if (command.type === "touch") return command.isTouched === false ? null : undefined;
+  if (command.type === "compareAndSet")
+    return command.isSet !== false && command.expected === null ? null : command.found;
+  if (command.type === "increment") {
+    const { sum = NaN, by } = command;
+    // A sum that starts from 0 may have found no value, and fractions cannot be subtracted exactly.
+    return sum !== by && Number.isInteger(sum) && Number.isInteger(by) ? String(sum - by) : undefined;
+  }
+  if (command.type !== "update") return undefined;
+  const [first, ...others] = command.attempts.filter(({ isDiscarded }) => isDiscarded !== true);
+  return others.every(({ found }) => found === first?.found) ? first?.found : undefined;
+}

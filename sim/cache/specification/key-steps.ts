@@ -1,0 +1,97 @@
+/** Prepares the operations on one key for the specification. */
+import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { KeyCommand } from "../../engine/contract/key-command.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { possibleWrites } from "./commands.ts";
+import type { KeyContext, Step } from "./key-state.ts";
+import { storeEventsOf } from "./store-events.ts";
+
+export function stepsOf(operation: Operation, commands: readonly KeyCommand[]): Step[] {
+  const { result, callUs, returnUs, outdatedUs = 0 } = operation;
+  const steps: Step[] = [];
+  const add = (command: KeyCommand, untilUs: number, startedByUs = returnUs): void =>
+    void steps.push({ operation, command, fromUs: callUs - outdatedUs, untilUs, startedByUs });
+  for (const command of result === "fail" ? [] : commands) {
+    if (command.type === "load") {
+      const { loader } = command;
+      const isStored = result === "ok" && command.isStored === true;
+      // A loader also runs if the cache cannot be read, but then its value is not stored.
+      if (isStored && loader.fromUs < Infinity) add({ type: "read", found: null }, loader.fromUs);
+      add(command, isStored ? returnUs : Infinity, loader.untilUs);
+    } else if (result === "ok") add(command, returnUs);
+    else {
+      const open = withoutResult(command);
+      if (open.type === "touch" || possibleWrites(open).length > 0) add(open, Infinity);
+    }
+  }
+  return steps;
+}
+
+/** When a history is cut short, the commands of its open operations still have the results that came later. */
+function withoutResult(command: KeyCommand): KeyCommand {
+  const { type } = command;
+  if (type === "touch") return { type, ttlMs: command.ttlMs };
+  if (type === "increment") return { type, by: command.by, ttl: command.ttl };
+  if (type === "update")
+    return { type, attempts: command.attempts.map((each) => ({ ...each, isDiscarded: false })) };
+  if (type !== "compareAndSet") return command;
+  return { type, expected: command.expected, value: command.value, ttl: command.ttl };
+}
+
+const overlap = (a: Step, b: Step): boolean => a.fromUs <= b.untilUs && b.fromUs <= a.untilUs;
+
+export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): KeyContext {
+  const { evictionAfter, ordersLoads } = storeEventsOf(run);
+  const { plan } = run;
+  // The allowance of a run includes the jitter of its longest TTL, whereas each command has its own.
+  const isForJitter =
+    plan.nodeOptions?.ttlJitter !== undefined &&
+    plan.cluster.ttlMode !== "relative" &&
+    run.keyEvents !== undefined;
+  const allowanceUs = expiryAllowanceUs(isForJitter ? { plan } : run);
+  const ofType = <Type extends KeyCommand["type"]>(type: Type) =>
+    steps.filter((step): step is Step<Extract<KeyCommand, { type: Type }>> => step.command.type === type);
+  const touches = ofType("touch");
+  const tagDeletions = ofType("deleteTag");
+  const touchEndsUs = new Map<Step, number>();
+  const touchEndUs = (touch: Step): number =>
+    touches.reduce(
+      (us, each) =>
+        overlap(each, touch) ? Math.min(us, each.fromUs + Math.floor(each.command.ttlMs * 1000)) : us,
+      Infinity,
+    );
+  return {
+    allowanceUs,
+    isExpiryFinal: allowanceUs === 0 && touches.length === 0,
+    // In earlier releases, an evicted value could return from another replica.
+    isEvictionFinal: plan.releases === undefined,
+    ordersLoads,
+    areValuesVersions: steps[0]?.operation.commands === undefined,
+    versions: versionsIn(ofType("compareAndSet").length > 0 ? steps : []),
+    evictionAfter: (us) => evictionAfter(key, us),
+    overlapsTagDeletion: (step, tags) =>
+      tagDeletions.some((each) => tags.includes(each.command.tag) && overlap(each, step)),
+    touchedUntilUs: (touch) => memoized(touchEndsUs, touch, () => touchEndUs(touch)),
+  };
+}
+
+export function versionsIn(steps: readonly Step[]): KeyContext["versions"] {
+  const versions = new Map<string, { value: string; seenUs: number }>();
+  for (const { command, operation } of steps) {
+    const seenUs = operation.returnUs;
+    const note = (version: string | null = null, value: string | null = null): void => {
+      if (version !== null && value !== null && seenUs <= (versions.get(version)?.seenUs ?? Infinity))
+        versions.set(version, { value, seenUs });
+    };
+    if (command.type === "read") note(command.version, command.found);
+    else if (command.type === "update")
+      for (const { version, found } of command.attempts) note(version, found);
+    else if (command.type === "compareAndSet") {
+      note(command.version, command.isSet === true ? command.value : command.found);
+      if (operation.commands === undefined) note(command.expected, command.expected);
+    }
+  }
+  return versions;
+}

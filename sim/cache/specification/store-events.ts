@@ -1,0 +1,54 @@
+/** What the nodes of a run have reported about their stores. Only these events weaken a check, and a setting alone never does. */
+import { namedKeyOf } from "../../../src/base/key-names.ts";
+import { countBelow } from "../../engine/check/register/sorted-search.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import { memoized, pushTo } from "../../engine/kernel/collections.ts";
+import { evicts, refuses } from "../adapter/cache-settings.ts";
+
+interface StoreEvents {
+  readonly hasEvicted: boolean;
+  /** Whether a node came near a limit of its store, so that it may have rejected a value. */
+  readonly wasNearLimit: boolean;
+  readonly ordersLoads: boolean;
+  /** When a node first evicted a key of the history at or after a time, or `Infinity`. */
+  readonly evictionAfter: (key: string, us: number) => number;
+}
+
+/** How the history of a script names a key. */
+export function historyKeyOf(namespace: string | null, key: string): string {
+  return namespace === null ? key : `${namespace} › ${key}`;
+}
+
+const summaries = new WeakMap<object, StoreEvents>();
+
+export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "keyEvents">): StoreEvents {
+  // Real processes and other releases report nothing, so whatever the settings allow may have happened at any time.
+  if (keyEvents === undefined || plan.releases !== undefined) {
+    return {
+      hasEvicted: evicts(plan),
+      wasNearLimit: evicts(plan) || refuses(plan),
+      ordersLoads: false,
+      evictionAfter: (_key, us) => (evicts(plan) ? us : Infinity),
+    };
+  }
+  return memoized(summaries, keyEvents, () => {
+    const evictionsUs = new Map<string, number[]>();
+    for (const { event, key, atUs } of keyEvents) {
+      const named = event === "evicted" ? namedKeyOf(key) : null;
+      if (named === null) continue;
+      // A protocol may keep the keys of a plan in a namespace, which the history does not show.
+      const namespace = plan.protocol === undefined ? (named.namespace ?? null) : null;
+      pushTo(evictionsUs, historyKeyOf(namespace, named.key), atUs);
+    }
+    const has = (wanted: string): boolean => keyEvents.some(({ event }) => event === wanted);
+    return {
+      hasEvicted: has("evicted"),
+      wasNearLimit: has("near-limit"),
+      ordersLoads: !has("loaded-without-fill"),
+      evictionAfter(key, us) {
+        const timesUs = evictionsUs.get(key) ?? [];
+        return timesUs[countBelow(timesUs, us)] ?? Infinity;
+      },
+    };
+  });
+}
