@@ -29,45 +29,44 @@ interface OptionalStep {
   readonly step: Step;
   readonly fromUs: number;
   readonly bit: bigint;
-  /** The bit of the identical step before it, or 0. */
-  readonly twin: bigint;
+  /** The bit of the step that must be taken before it, or 0. */
+  readonly previous: bigint;
 }
 
 /** A position costs time and memory for each step that overlaps it. */
 const EFFORT_PER_READY_STEP = 1 / 16;
 
 interface Breadth {
-  /** How many of the most urgent steps to try at each position. */
-  readonly readyMax: number;
+  /** Tries the steps of each machine only in the order in which that machine ended them. */
+  readonly isQueued: boolean;
   readonly optionalInRowMax: number;
 }
 
-const COMPLETE: Breadth = { readyMax: Infinity, optionalInRowMax: Infinity };
+const COMPLETE: Breadth = { isQueued: false, optionalInRowMax: Infinity };
 
 /**
- * Most calls take effect shortly before their response, and few of those without a response do at all. So a narrow search often
+ * A node usually performs the calls on a key in turn, and few of those without a response take effect. So a narrow search often
  * finds an order where the complete one gets lost. It cannot show that there is none.
  */
 const NARROW: readonly Breadth[] = [
-  { readyMax: 2, optionalInRowMax: 1 },
-  { readyMax: 4, optionalInRowMax: 1 },
-  { readyMax: 3, optionalInRowMax: 3 },
-  { readyMax: Infinity, optionalInRowMax: 1 },
-  { readyMax: Infinity, optionalInRowMax: 2 },
+  { isQueued: true, optionalInRowMax: 2 },
+  { isQueued: true, optionalInRowMax: Infinity },
+  { isQueued: false, optionalInRowMax: 1 },
+  { isQueued: false, optionalInRowMax: 2 },
 ];
 
 /** @param effortMax about how many steps to try before giving up */
 export function searchOrder(steps: readonly Step[], context: KeyContext, effortMax: number): Verdict {
   const quick = search(steps, context, COMPLETE, effortMax / 20);
   if (quick !== "undecided") return quick;
-  if (NARROW.some((breadth) => search(steps, context, breadth, effortMax / 10) === "legal")) return "legal";
-  return search(steps, context, COMPLETE, effortMax / 2);
+  if (NARROW.some((breadth) => search(steps, context, breadth, effortMax / 6) === "legal")) return "legal";
+  return search(steps, context, COMPLETE, effortMax / 4);
 }
 
 function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, effortMax: number): Verdict {
   const inOrder = steps.toSorted((a, b) => a.fromUs - b.fromUs);
   const required = inOrder.filter(({ untilUs }) => untilUs < Infinity);
-  const optional = optionalSteps(inOrder);
+  const optional = optionalSteps(inOrder, breadth);
   const losesNeededValue = createLookahead(required, optional, context);
   const isNew = createMemory();
   let effort = 0;
@@ -86,7 +85,7 @@ function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, e
     const unread = ready.filter((index) => !fits(required[index] as Step));
     if (unread.length < ready.length)
       return void (yield { state, next, skipped: unread, used, optionalInRow: 0 });
-    for (const index of ready.slice(0, breadth.readyMax)) {
+    for (const index of breadth.isQueued ? firstOfEachMachine(required, ready) : ready) {
       for (const after of tryStep(position, required[index] as Step)) {
         effort += ready.length * EFFORT_PER_READY_STEP;
         const taken = {
@@ -102,7 +101,7 @@ function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, e
     if (optionalInRow >= breadth.optionalInRowMax) return undefined;
     // All of these are noted before any is explored, so that rule 2 discards longer ways to the same states.
     yield* optional
-      .filter(({ fromUs, bit, twin }) => fromUs <= limitUs && (used & (bit | twin)) === twin)
+      .filter(({ fromUs, bit, previous }) => fromUs <= limitUs && (used & (bit | previous)) === previous)
       .flatMap(({ step, bit }) =>
         tryStep(position, step).map((after) => ({
           ...position,
@@ -145,24 +144,37 @@ function readySteps(required: readonly Step[], position: Position) {
   return { ready, next, limitUs };
 }
 
+function firstOfEachMachine(required: readonly Step[], ready: readonly number[]): number[] {
+  const queues = groupBy(ready, (index) => (required[index] as Step).operation.machine);
+  return Array.from(queues.values(), ([first]) => first as number);
+}
+
+/** Forms chains whose steps can only be taken in turn: identical steps, or in a narrow search the calls that one crash has ended. */
+function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalStep[] {
+  const chains = groupBy(
+    steps.filter(({ untilUs }) => untilUs === Infinity),
+    ({ command, operation }) => JSON.stringify(isQueued ? [operation.machine, operation.returnUs] : command),
+  );
+  let bit = 1n;
+  const all = [...chains.values()].flatMap((chain) => {
+    const shared = isQueued ? null : representativeOf(chain);
+    return chain.map((step, index) => {
+      bit <<= 1n;
+      return { step: shared ?? step, fromUs: step.fromUs, bit, previous: index === 0 ? 0n : bit >> 1n };
+    });
+  });
+  return all.sort((a, b) => a.fromUs - b.fromUs);
+}
+
 /**
  * Identical steps become interchangeable if each counts its TTL from any time between the first call and the last response. That can
  * only excuse more, and only for a write that was repeated with an unknown outcome each time.
  */
-function optionalSteps(steps: readonly Step[]): OptionalStep[] {
-  const groups = groupBy(steps, ({ command, untilUs }) =>
-    untilUs === Infinity ? JSON.stringify(command) : null,
-  );
-  let bit = 1n;
-  const all = [...groups.values()].flatMap((twins) => {
-    const startedByUs = twins.reduce((us, each) => Math.max(us, each.startedByUs), 0);
-    const step = { ...(twins[0] as Step), startedByUs };
-    return twins.map(({ fromUs }, index) => {
-      bit <<= 1n;
-      return { step, fromUs, bit, twin: index === 0 ? 0n : bit >> 1n };
-    });
-  });
-  return all.sort((a, b) => a.fromUs - b.fromUs);
+function representativeOf(identical: readonly Step[]): Step {
+  return {
+    ...(identical[0] as Step),
+    startedByUs: identical.reduce((us, each) => Math.max(us, each.startedByUs), 0),
+  };
 }
 
 /** Returns a function that notes a position, and says whether it can lead anywhere new. */
