@@ -18,6 +18,8 @@ export const LEFT_OUT: readonly string[] = [
   "invariants",
   "expect",
   "policies",
+  "config",
+  "cache",
   "measure",
   "enforced",
   "rate",
