@@ -168,7 +168,7 @@ export async function openNode(
     },
     ownIncarnation,
     records,
-    found.status === "whole" && found.droppedBytes === 0,
+    found.status === "whole" && (found.droppedBytes === 0 || (await cutTornTail(disk, found))),
     records.isVoted.bind(records),
   );
   const log = options.hooks?.journal?.watch(started, ownIncarnation) ?? started;
@@ -190,6 +190,13 @@ export async function openNode(
     reportDiscard(node, { reason: "damaged-log", records: found.discarded, detail });
   }
   return { node, resolved, log: started };
+}
+
+/** Resolves to whether the log ends with a whole entry now, so that it can go on if the disk has no space for a new one. */
+async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean> {
+  if (disk.truncate === undefined || droppedAt === undefined) return false;
+  await disk.truncate(droppedAt);
+  return true;
 }
 
 /**

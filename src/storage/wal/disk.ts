@@ -43,6 +43,8 @@ export interface Disk {
    * replaces the file meanwhile. `replace` is used where this is left out.
    */
   compact?(parts: Iterable<Uint8Array>): Promise<void>;
+  /** Cuts off a torn tail, durably. Without this, a node that has crashed needs space for a new file to start. */
+  truncate?(length: number): Promise<void>;
   /** Without a reserve, a log that has filled its disk cannot be compacted until something else frees space. */
   readonly reserve?: DiskReserve | undefined;
   /** Preserves the present file, which is damaged and about to be replaced. Resolves to where it is kept, or null. */

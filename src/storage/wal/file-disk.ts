@@ -373,6 +373,12 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     append: (bytes, purposeOf) => ask("append", bytes, undefined, purposeOf),
     appendFirst: (bytes) => ask("append", bytes, undefined, () => "state"),
     reserve: { resize: resizeReserve, hasSpaceFor: (bytes) => inTurn(() => spare.probe(bytes)) },
+    truncate: (kept) =>
+      ask("other", NO_BYTES, async () => {
+        await (await opened()).truncate(kept);
+        length = kept;
+        await syncFile();
+      }),
     async keepDamaged() {
       let keptPath: string | null = null;
       await ask("other", NO_BYTES, async () => {

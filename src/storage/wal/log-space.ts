@@ -9,7 +9,7 @@ export interface LiveSize {
 
 /** A log is compacted when it exceeds this many times its last compacted size, plus the slack. */
 const GROWTH_MAX = 2;
-/** When space is short, growth by this share justifies a compaction. */
+/** When space is short, a change by this share justifies a compaction. */
 const CHANGE_MIN = 1 / 16;
 /** The bytes of an entry besides its key and value, until a rewrite of enough records has measured them. */
 const OVERHEAD = { bytes: 64, recordsMin: 16 };
@@ -17,7 +17,7 @@ const OVERHEAD = { bytes: 64, recordsMin: 16 };
 const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
 /** Compactions on a full disk take at most about a tenth of the time. */
 const PAUSE_FACTOR = 10;
-/** A pause ends early when the live data has shrunk to this share. */
+/** The pause after a failure ends early when the live data has shrunk to this share. */
 const PAUSE_ENDS_AT = 1 / 4;
 
 export class LogSpace {
@@ -59,7 +59,7 @@ export class LogSpace {
   mayReclaim(live: LiveSize, nowMs: number): boolean {
     if (this.isPaused(live, nowMs)) return false;
     if (this.hasFailed || this.bytes > this.compactedBytes * (1 + CHANGE_MIN)) return true;
-    return this.estimate(live) < this.liveAtRewrite * (nowMs < this.pausedUntilMs ? PAUSE_ENDS_AT : 1);
+    return this.estimate(live) < this.liveAtRewrite * (nowMs < this.pausedUntilMs ? 1 - CHANGE_MIN : 1);
   }
 
   /** @param writtenBytes the length of the new file; null if the disk had no space for it */

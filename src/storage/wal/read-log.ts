@@ -34,6 +34,8 @@ export interface FoundLog {
   readonly votes: ReadonlySet<string>;
   /** Bytes after the last entry that is as it was written, as far as they were looked at. */
   readonly droppedBytes: number;
+  /** Where those bytes begin, if there are any. */
+  readonly droppedAt?: number;
   /** Earlier releases cannot read it then. */
   readonly hasPatches?: boolean;
   /** The damage is what a power cut can leave of an unsynced append, so the records are up to date. */
@@ -105,6 +107,7 @@ export async function readLog(
       life,
       records: makeRoom(await replayed.all(giveWay)),
       droppedBytes,
+      ...(droppedBytes > 0 && { droppedAt: offset - droppedBytes }),
       ...(patches.hasPatches && { hasPatches: true }),
       ...(isTorn && unpatched === null && { isTorn }),
       problem: problem ?? unpatched,

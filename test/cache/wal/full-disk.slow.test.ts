@@ -84,6 +84,9 @@ describe("a log that filled its disk without a reserve, as in earlier releases",
   async function startFull() {
     const started = await start("multi-paxos", 3, false);
     await expect(started.fill((write) => write % KEYS)).rejects.toMatchObject({ code: "indeterminate" });
+    // The nodes are killed in the middle of an append.
+    for (const name of started.cluster.names) started.cluster.crash(name);
+    for (const volume of started.volumes) await volume.open().append(Uint8Array.of(1, 2, 3), () => "state");
     await started.restart();
     await expect(started.set(1000)).rejects.toThrow(/disk/);
     return started;
