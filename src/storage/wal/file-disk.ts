@@ -118,16 +118,16 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     for (const { resolve } of appends) resolve();
   }
 
-  /** Otherwise new data would take the space that was freed for deletions. */
+  /** Otherwise new data would take the space that was freed for deletions, or for a background compaction. */
   async function repayReserve(): Promise<void> {
-    await spare.restore();
+    if (tail === null) await spare.restore();
     if (spare.hasLent) throw new DiskError("disk-full", `${path}: no space left besides the reserve`);
   }
 
   /** Rejects the appends that may not use the reserve, and all of them if the disk has failed. */
   async function appendFromReserve(appends: readonly Job[], firstProblem: DiskError): Promise<void> {
     let problem = firstProblem;
-    for (const { purpose, members } of runsOf(appends, purposeFor)) {
+    for (const { purpose, members } of runsOf(appends)) {
       try {
         if (problem.code !== "disk-full" || purpose === null) throw problem;
         const bytes = Buffer.concat(members.map((job) => job.bytes));
@@ -138,11 +138,6 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
         for (const { reject } of members) reject(problem);
       }
     }
-  }
-
-  /** A background compaction may take all free space for a moment, which must not fail other writes. */
-  function purposeFor({ purposeOf }: Job): AppendPurpose | null {
-    return purposeOf?.() ?? (tail === null ? null : "deletion");
   }
 
   /** Runs work on the reserve between two writes. Resolves to false if the disk is closed. */
@@ -156,7 +151,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     const wanted = BASE_BYTES + bytes;
     // Resolves to whether another step is needed.
     const step = async (): Promise<boolean> => {
-      if (tail !== null) return false;
+      if (tail !== null && spare.hasLent) return false;
       const hasGrown = await spare.growTo(Math.min(wanted, spare.bytes + RESERVE_STEP_BYTES));
       if (hasGrown && spare.bytes < wanted) return true;
       // A reserve that is too small for a compaction would only take space from the log.
@@ -405,11 +400,12 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   };
 }
 
+function purposeFor({ purposeOf }: Job): AppendPurpose | null {
+  return purposeOf?.() ?? null;
+}
+
 /** Groups consecutive appends that have the same purpose. */
-function runsOf(
-  appends: readonly Job[],
-  purposeFor: (job: Job) => AppendPurpose | null,
-): readonly AppendRun[] {
+function runsOf(appends: readonly Job[]): readonly AppendRun[] {
   const runs: AppendRun[] = [];
   for (const job of appends) {
     const [purpose, last] = [purposeFor(job), runs.at(-1)];

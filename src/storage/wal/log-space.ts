@@ -24,6 +24,8 @@ export class LogSpace {
   /** The length of the log, including appends in flight. */
   bytes = 0;
   private compactedBytes = 0;
+  /** The same without the appends that arrived during the compaction. */
+  private writtenBytes = 0;
   private overheadBytes = OVERHEAD.bytes;
   /** The estimates of live data at the last successful rewrite, the last attempt, and the last reservation. */
   private liveAtRewrite = 0;
@@ -58,7 +60,7 @@ export class LogSpace {
   /** Whether a compaction may free enough to be worth its cost, given that space is short. */
   mayReclaim(live: LiveSize, nowMs: number): boolean {
     if (this.isPaused(live, nowMs)) return false;
-    if (this.hasFailed || this.bytes > this.compactedBytes * (1 + CHANGE_MIN)) return true;
+    if (this.hasFailed || this.bytes > this.writtenBytes * (1 + CHANGE_MIN)) return true;
     return this.estimate(live) < this.liveAtRewrite * (nowMs < this.pausedUntilMs ? 1 - CHANGE_MIN : 1);
   }
 
@@ -74,6 +76,7 @@ export class LogSpace {
       if (live.size >= OVERHEAD.recordsMin)
         this.overheadBytes = Math.max(0, writtenBytes - live.bytes) / live.size;
       this.compactedBytes = this.bytes;
+      this.writtenBytes = writtenBytes;
       this.liveAtRewrite = this.estimate(live);
     }
     this.bytesAtAttempt = this.bytes;

@@ -400,13 +400,13 @@ class DiskLog implements RecordLog {
   }
 
   private afterAppend(): void {
-    if (!this.isIdle()) return;
     const { space } = this;
     const live = this.liveSize();
+    if (space.hasOutgrownReserve(live) && !this.isFull) void this.reserve();
+    if (!this.isIdle()) return;
     if (space.isOvergrown() && !this.isMostlyLive() && !space.isPaused(live, this.nowMs()))
       void this.compact();
     else if (this.isFull) this.reclaim();
-    else if (space.hasOutgrownReserve(live)) void this.reserve();
   }
 
   private afterRewrite(): void {
@@ -529,11 +529,17 @@ class DiskLog implements RecordLog {
   }
 
   private async compact(isLong = this.space.bytes > ASIDE_BYTES_MIN): Promise<void> {
+    const isAside = isLong && this.options.disk.compact !== undefined;
     try {
-      await this.rewrite(isLong && this.options.disk.compact !== undefined);
+      await this.rewrite(isAside);
+      // Writes that found no space meanwhile are in neither file.
+      if (isAside && this.parked.size > 0) return void this.compact(false);
       this.afterRewrite();
     } catch (error) {
       if (!isDiskFull(error)) return this.fail(error);
+      // In the background, a rewrite also needs space for all appends that arrive meanwhile.
+      if (isAside && this.options.disk.reserve !== undefined && this.isIdle())
+        return void this.compact(false);
       // The old file goes on, and may have space for appends.
       this.resolveParked();
       if (this.isFull && this.isIdle() && !this.isProbing) void this.probe();

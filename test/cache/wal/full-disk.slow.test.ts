@@ -128,3 +128,16 @@ test("multi-paxos serves reads while no disk takes a single byte, also of a key 
   await cluster.await(cluster.node("n2").set("k", "newer"));
   expect(await cluster.await(cluster.node("n3").get("k"))).toBe("newer");
 });
+
+test("writes that arrive during a background compaction do not use up its reserve", async () => {
+  const keys = 100;
+  const disk = createSmallVolume(3.6 * keys * VALUE_BYTES).open();
+  const cluster = createManualCluster(1, { limits: { logSlackBytes: 1000 } });
+  const cache = await cluster.open("n1", { disk });
+  let writes = 0;
+  const writer = async (): Promise<void> => {
+    while (++writes < 8 * keys) await cache.set(`key${writes % keys}`, valueOf(writes), HOUR_MS);
+  };
+  await cluster.await(Promise.all(Array.from({ length: 10 }, writer)));
+  expect(cache.getStats().disk).toMatchObject({ refused: 0, failures: 0 });
+});
