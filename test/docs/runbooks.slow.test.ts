@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, test } from "vitest";
 import { root } from "../support/cli.ts";
 import { defined } from "../support/defined.ts";
 import { freePorts } from "../support/free-ports.ts";
@@ -102,7 +102,9 @@ async function expectOriginalData() {
     await expect.poll(() => send(node, "MGET", "price", "session")).toBe("*2\r\n$6\r\nlatest\r\n$-1\r\n");
 }
 
-beforeAll(async () => {
+// The tests share one cluster, which each runbook leaves with the original data.
+beforeEach(async () => {
+  if (running.size > 0) return;
   for (const node of ALL) start(node);
   for (const node of ALL) await expect.poll(() => readiness(node)).toBe(200);
   await write("MSET", "price", "outdated", "session", "valid");
