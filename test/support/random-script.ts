@@ -40,11 +40,10 @@ export async function randomScript(sim: Sim): Promise<void> {
   );
   async function client(): Promise<void> {
     for (let count = 0; count < 25; count++) {
-      await callsOf(sim, keys, pick(namespaces))
-        [pick(methods)]?.()
-        .catch((error: unknown) => {
-          if (!(error instanceof CacheError)) throw error;
-        });
+      const call = callsOf(sim, keys, pick(namespaces))[pick(methods)];
+      await call?.().catch((error: unknown) => {
+        if (!(error instanceof CacheError)) throw error;
+      });
       await sim.sleep(pick([0, 0, 0, 2, 20, 250]));
     }
   }
@@ -57,12 +56,15 @@ async function injectFaults(sim: Sim): Promise<void> {
     await sim.sleep(pick([5, 100, 400]));
     const name = pick(sim.nodes);
     const other = pick(sim.nodes.filter((each) => each !== name));
-    const fault = pick([
+    const fault = pick<() => { stop(): void } | undefined>([
       () => sim.partition([name]),
       () => sim.pause(name),
       () => sim.drop(name, other, 0.5),
       () => sim.delay(name, other, 80),
-      () => sim.crash(name),
+      () => {
+        sim.crash(name);
+        return undefined;
+      },
     ])();
     await sim.sleep(pick([30, 300, 1500]));
     if (fault === undefined) await sim.restart(name);

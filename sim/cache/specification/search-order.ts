@@ -146,7 +146,7 @@ function readySteps(required: readonly Step[], position: Position) {
 
 function firstOfEachMachine(required: readonly Step[], ready: readonly number[]): number[] {
   const queues = groupBy(ready, (index) => (required[index] as Step).operation.machine);
-  return Array.from(queues.values(), ([first]) => first as number);
+  return Array.from(queues.values(), ([first]) => first);
 }
 
 /** Forms chains whose steps can only be taken in turn: identical steps, or in a narrow search the calls that one crash has ended. */
