@@ -82,7 +82,7 @@ const inTurn = (...commands: KeyCommand[]): Call[] =>
 const stepsIn = ({ history }: RunRecord): Step[] =>
   history.flatMap((each) => stepsOf(each, each.commands ?? []));
 
-function verdictOf(run: RunRecord, effortMax = 100_000): string {
+function verdictOf(run: RunRecord, effortMax = 400_000): string {
   const steps = stepsIn(run);
   return searchOrder(steps, contextOf(run, "k", steps), effortMax);
 }
