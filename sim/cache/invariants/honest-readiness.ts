@@ -6,7 +6,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 import { type Operation, REFUSED } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
-import { lastingMembers } from "../../engine/contract/members.ts";
+import { lastingMembers, membersAtLast } from "../../engine/contract/members.ts";
 import type { StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
@@ -36,8 +36,25 @@ function outagesIn(run: RunRecord): Period[] {
     const reads = period.operations.filter(({ kind }) => kind === "get");
     const [fromUs, untilUs] = [(reads[0]?.returnUs ?? Infinity) + boundUsOf(run), reads.at(-1)?.callUs ?? 0];
     const samples = period.samples.filter(({ atUs }) => atUs > fromUs && atUs <= untilUs);
-    return samples.length === 0 ? [] : { ...period, samples };
+    return samples.length === 0 || !standForAllKeys(run, reads) ? [] : { ...period, samples };
   });
+}
+
+/**
+ * Whether failed reads show that no key could be read. If all keys need the same quorum, any key shows that. Otherwise one absent
+ * machine may block only some keys, so the reads must have had every member in every position among their replicas.
+ */
+function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: readonly Operation[]): boolean {
+  const { replication } = plan.cluster;
+  const memberCount = membersAtLast(plan).length;
+  const hasLostMajority = reads.some(
+    ({ callUs }) => callUs >= 1000 * (plan.overBudget?.forgettingFromMs ?? Infinity),
+  );
+  if (memberCount <= replication && (ownersLost > 0 || hasLostMajority)) return true;
+  const placements = reads.map(({ key }) => owners(key));
+  if (placements.includes(null)) return true;
+  const positions = new Set(placements.flatMap((replicas) => replicas?.map((id, at) => `${at} ${id}`) ?? []));
+  return positions.size >= memberCount * replication;
 }
 
 /** During a fault, a node may have a reason that its clients have not met yet. */

@@ -72,9 +72,32 @@ const fullDisk: Plan = {
 };
 
 describe("honest-readiness", () => {
-  test("catches a node that stays ready beyond the fault budget", async () => {
-    const summary = /^n1 reported ready at .* although all 5 operations/;
-    await expectCaught(regression("ready-without-a-majority"), withFixedReadiness(null), summary);
+  test.each(["multi-paxos", "chain"])(
+    "catches a node of %s that stays ready beyond the fault budget",
+    async (policy) => {
+      const summary = /^n1 reported ready at .* although all 5 operations/;
+      await expectCaught(
+        { ...regression("ready-without-a-majority"), policy },
+        withFixedReadiness(null),
+        summary,
+      );
+    },
+  );
+
+  test("accepts a ready node whose clients only read a key of the one absent machine", async () => {
+    const given = regression("ready-without-a-majority");
+    const plan: Plan = {
+      ...given,
+      policy: "chain",
+      overBudget: undefined,
+      // The tail of this key's chain is n3.
+      operations: given.operations.map((operation) => ({ ...operation, key: "k9" })),
+      faults: [{ kind: "crash", machine: "n3", startMs: 2000, endMs: 11_500, keepsDisk: true }],
+    };
+    const invariants = knownInvariants.filter(({ name }) => name === "honest-readiness");
+    const { violations, statistics } = await run(plan, { system: cacheSystem, invariants });
+    expect(statistics.operations.fail).toBe(5);
+    expect(violations).toEqual([]);
   });
 
   test("catches a node that is never ready", async () => {
