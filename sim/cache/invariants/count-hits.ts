@@ -8,6 +8,7 @@ import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../../engine/chec
 import type { RegisterOperation } from "../../engine/check/register/register-operation.ts";
 import { lastCalledOf, runningBest } from "../../engine/check/register/running-best.ts";
 import { MANY_MISSES, type RunEvidence } from "../../engine/contract/run-evidence.ts";
+import { storeEventsOf } from "../specification/store-events.ts";
 
 export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexplainedMisses"> {
   const run = sampleOf(whole);
@@ -27,8 +28,9 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   const misses = [...byKey(run.history).values()]
     .flatMap((operations) => missesOfLiveValues(operations, expiryAllowanceUs(run)))
     .filter(({ read }) => read.returnUs < lostFromUs);
-  // A short script may show on purpose that a fault loses a write.
+  // A short script may show on purpose that a fault or an eviction loses a write.
   const isUndisturbed = ({ write, read }: Miss): boolean =>
+    storeEventsOf(run).evictionAfter(read.key, write.callUs) > read.returnUs &&
     !faults.some(({ startMs, endMs }) => startMs * 1000 <= read.returnUs && endMs * 1000 >= write.callUs);
   return {
     hits,
