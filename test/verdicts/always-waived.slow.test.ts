@@ -1,0 +1,45 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { cli } from "../support/cli.ts";
+import { published } from "../support/published-schema.ts";
+import { projectOf } from "../support/user-project.ts";
+
+const LOSSY = `name: lossy
+story: The network loses more messages than the policy tolerates.
+policies: [abd]
+cluster: { machines: 3 }
+network: { loss: 40% }
+workload: { clients: 2, operations: 10, keys: 1 }
+`;
+const RUN = ["run", "lossy.yaml", "--seeds", "1..2", "--workers", "1"];
+
+test("a guarantee that is always waived is named, and the campaign passes", async () => {
+  const { code, stdout } = await cli([...RUN, "--json"], { cwd: projectOf({ "lossy.yaml": LOSSY }) });
+  // Each of the two runs writes one key of the workload, and one for each node to test its progress.
+  expect(published("run", stdout)).toMatchObject({
+    notTested: [expect.stringMatching(/^Always waived under abd: .*replicas-converge/)],
+    evidence: [
+      {
+        subject: "abd",
+        guarantees: expect.arrayContaining([{ name: "replicas-converge", checked: 0, waived: 2 * 4 }]),
+      },
+    ],
+  });
+  expect(code).toBe(0);
+});
+
+test("a requested check that is always waived fails, also after a merge with a baseline", async () => {
+  const cwd = projectOf({ "lossy.yaml": `${LOSSY}invariants: [linearizable, replicas-converge]\n` });
+  await cli([...RUN, "--output", "json=whole.json"], { cwd });
+  for (const shard of [1, 2])
+    await cli([...RUN, "--shard", `${shard}/2`, "--output", `json=${shard}.json`], { cwd });
+  const { code, stdout } = await cli(
+    ["merge", "2.json", "1.json", "--baseline", "whole.json", "--output", "json=merged.json"],
+    { cwd },
+  );
+  expect(stdout).toContain("replicas-converge was requested, but it was waived in every run");
+  expect(code).toBe(1);
+  const rowsIn = (file: string): unknown => JSON.parse(readFileSync(join(cwd, file), "utf8")).rows;
+  expect(rowsIn("merged.json")).toEqual(rowsIn("whole.json"));
+});

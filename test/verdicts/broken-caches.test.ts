@@ -1,0 +1,4 @@
+import { sampleOf, testCells } from "./table.ts";
+
+// The other entry points need a process, at least to replay a failure, so their sample is a slow test.
+testCells(sampleOf("simulate", 3));
