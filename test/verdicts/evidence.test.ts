@@ -55,6 +55,7 @@ describe("the counts of a run", () => {
   test("follow the waivers of the fault budget, unless the caller enforces the invariant anyway", () => {
     expect(countsIn(overBudget)).toMatchObject({
       linearizable: [2, 1],
+      regular: [2, 1],
       "acknowledged-writes-survive": [0, 1],
       "no-expired-hit": [1, 0],
     });
