@@ -1,4 +1,3 @@
-import { missingInOneRun } from "../../engine/contract/run-evidence.ts";
 import { expect, test } from "vitest";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
@@ -15,7 +14,7 @@ import { keptFolder, testStore } from "../search/plan-store.ts";
 import type { ScenarioGiven } from "./scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "./test-options.ts";
 import { failureAtCallerOf } from "./test-place.ts";
-import { failureText, missingEvidenceText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { failureText, missingEvidenceText, missingInOneRun, replayLineOf, unexpectedIn } from "./verdict.ts";
 
 export interface SimTesting {
   /**
@@ -92,7 +91,7 @@ export function createSimTesting(registry: Registry): SimTesting {
       const ranWith = registryOf(outcome, registry);
       const plan = withoutInvariantObjects(outcome.plan, ranWith);
       const unexpected = unexpectedIn(outcome, ranWith, isStrict);
-      const missing = missingInOneRun(outcome.evidence);
+      const missing = missingInOneRun(outcome);
       const pass = unexpected.length === 0 && missing.length === 0;
       const { testPath, currentTestName = "" } = expect.getState();
       const replayLine =

@@ -1,4 +1,5 @@
-import type { MissingEvidence } from "../../engine/contract/run-evidence.ts";
+import { untestedIn } from "../../engine/check/untested.ts";
+import { MANY_MISSES, missingEvidence } from "../../engine/contract/run-evidence.ts";
 import { relative } from "node:path";
 import { commandLine } from "../report/text/command-line.ts";
 import { renderViolation } from "../report/run/certificate.ts";
@@ -59,11 +60,26 @@ export function failureText(
   ]);
 }
 
+/** With fewer operations, a plan may consist of unsupported ones by chance, or after shrinking. */
+const MANY_OPERATIONS = 20;
+
+/** Why a run that is judged alone, such as one plan of a property test, proves nothing. A few misses may be chance there. */
+export function missingInOneRun({
+  evidence,
+  record,
+  plan,
+}: Outcome): readonly { readonly summary: string }[] {
+  const untested = plan.operations.length < MANY_OPERATIONS ? null : untestedIn(record);
+  if (untested?.reason === "skipped") return [untested];
+  const isChance = evidence !== undefined && evidence.unexplainedMisses < MANY_MISSES;
+  return missingEvidence(isChance ? { ...evidence, unexplainedMisses: 0 } : evidence);
+}
+
 /** The message of a test that found no violation, but had no chance to. */
 export function missingEvidenceText(
   test: string,
   policy: string,
-  missing: readonly MissingEvidence[],
+  missing: readonly { readonly summary: string }[],
 ): string {
   return message([`${test} leaves ${policy} untested:`, ...missing.map(({ summary }) => `  ${summary}`)]);
 }

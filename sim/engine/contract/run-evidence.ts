@@ -93,9 +93,3 @@ export function missingEvidence(evidence: RunEvidence | undefined): MissingEvide
     return [{ reason: "always-waived", invariant: name, summary }];
   });
 }
-
-/** The same for a run that is judged alone, such as one plan of a property test, in which a few misses may be chance. */
-export function missingInOneRun(evidence: RunEvidence | undefined): MissingEvidence[] {
-  const isChance = evidence !== undefined && evidence.unexplainedMisses < MANY_MISSES;
-  return missingEvidence(isChance ? { ...evidence, unexplainedMisses: 0 } : evidence);
-}

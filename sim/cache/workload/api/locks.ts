@@ -1,6 +1,6 @@
 /** Works under locks that other clients want as well. */
 import { ms } from "@phyxius/clock";
-import type { Data } from "../../../engine/contract/history.ts";
+import { type Data, REFUSED } from "../../../engine/contract/history.ts";
 import { IndeterminateError, type Lock, UnavailableError } from "../../../../src/index.ts";
 import {
   ANSWER_MS,
@@ -8,6 +8,7 @@ import {
   type ApiCall,
   choiceOf,
   endOf,
+  isFailure,
   failKnown,
   hasEnded,
   must,
@@ -59,8 +60,9 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
   const shift = { ttlMs: times * ttlMs, workMs: times * workMs, lookMs: times * LOOK_MS, hasCall };
   const sinceMs = apiCall.clock.now().monoMs;
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
-  // Whoever is in a hurry must bear with it.
-  if (error !== null && askMs === Infinity) throw error;
+  // A caller with a short deadline accepts a failure. But a cache without locks must not look as if it had tested them.
+  const isUnsupported = isFailure(error) && error.code === REFUSED;
+  if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
   if (lock === undefined) return null;
   try {
