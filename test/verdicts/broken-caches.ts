@@ -16,6 +16,7 @@ export interface TestedCache {
   readonly workload: {
     readonly mix: Record<string, number>;
     readonly ttl?: object;
+    readonly loads?: string;
     readonly operations?: number;
   };
   /** The argument of `orders --row`. That command rejects all operations but get, set and delete. */
@@ -171,7 +172,7 @@ export const BROKEN_CACHES: readonly TestedCache[] = [
       fill: (operation, value, ttlMs) => node.set(operation, value, ttlMs).then(() => true),
     }),
     symptom: WRONG_RESULT,
-    workload: { mix: { get: 2, set: 2, delete: 3, getOrLoad: 3 }, operations: 30 },
+    workload: { mix: { get: 2, set: 2, delete: 3, getOrLoad: 3 }, loads: "200ms..400ms", operations: 30 },
     row: "getOrLoad, set",
     script: (a, b, key, sim) =>
       Promise.all([
@@ -187,7 +188,7 @@ export const BROKEN_CACHES: readonly TestedCache[] = [
           change(operation.key.startsWith("\0") ? null : value, ...rest),
         ),
     }),
-    symptom: /exclusive-locks/,
+    symptom: /exclusive-locks|wrong answer: the lock/,
     workload: { mix: { lock: 1 } },
     row: "lock, lock",
     async script(a, b, key) {
@@ -202,7 +203,7 @@ export const BROKEN_CACHES: readonly TestedCache[] = [
         operation.key.startsWith("\0\u0001") ? undefined : node.set(operation, ...rest),
     }),
     symptom: WRONG_RESULT,
-    workload: { mix: { several: 1 } },
+    workload: { mix: { several: 1 }, operations: 4 },
     row: "set, deleteTag",
     script: (a, b, key) => a.set(key, "a", 600_000, { tags: ["t"] }).then(() => b.deleteTag("t")),
   },

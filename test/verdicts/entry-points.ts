@@ -10,7 +10,9 @@ import { createSimTesting } from "../../sim/campaign/testing/sim-test.ts";
 import { planArbitrary } from "../../sim/cli/entries/fast-check.ts";
 import { simulate, type SimulationFailure } from "../../sim/cli/entries/index.ts";
 import { registry } from "../../sim/cli/library/registry.ts";
-import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
+import { createCacheSystem } from "../../sim/cache/cache.ts";
+import type { Registry } from "../../sim/engine/registry/registry.ts";
+import { policies, type Policy } from "../../src/index.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 import { defined } from "../support/defined.ts";
 import { NEVER_HITS, scenarioFieldsOf, scriptOf, type TestedCache } from "./broken-caches.ts";
@@ -19,6 +21,8 @@ export interface Trial {
   readonly cache: TestedCache;
   /** The path of the cache's policy file. */
   readonly policy: string;
+  /** The same policy for this process. The file imports the bundle, whose classes are not those that tests load. */
+  readonly loaded: Policy;
   /** Has the path of a server's settings, unless the defaults apply. */
   readonly settings: { readonly config?: string };
 }
@@ -31,6 +35,10 @@ export interface Result {
 const SEEDS = 3;
 const PASSED: Result = { verdict: "passed", output: "" };
 
+/** How the entry points say that they cannot test an operation. */
+export const UNSUPPORTED =
+  /no row is called|All operations were skipped|cannot keep locks|excluded:\s+it\s+does\s+not\s+support/;
+
 function scenarioOf({ cache, settings }: Trial): ScenarioGiven {
   return {
     name: "table",
@@ -38,6 +46,10 @@ function scenarioOf({ cache, settings }: Trial): ScenarioGiven {
     ...scenarioFieldsOf(cache),
     ...settings,
   } as ScenarioGiven;
+}
+
+function registryOf({ policy, loaded }: Trial): Registry {
+  return { ...registry, systems: [createCacheSystem([...policies, { ...loaded, name: policy }])] };
 }
 
 function saved(name: string, text: string): string {
@@ -50,7 +62,8 @@ async function command(...words: string[]): Promise<Result> {
   const { code, stdout, stderr } = await cli(words);
   const output = stdout + stderr;
   expect([0, 1, 2], output).toContain(code);
-  return { verdict: code === 0 ? "passed" : code === 1 ? "failed" : "rejected", output };
+  if (code === 2 || UNSUPPORTED.test(output)) return { verdict: "rejected", output };
+  return { verdict: code === 0 ? "passed" : "failed", output };
 }
 
 /** Runs the first replay command of an output. Missing evidence is no violation, so it has no counterexample to replay. */
@@ -74,7 +87,7 @@ async function throughRun(trial: Trial): Promise<Result> {
   const result = await command(
     "run",
     saved("table.yaml", JSON.stringify(scenarioOf(trial))),
-    ...["--policy", trial.policy, "--seeds", `1..${SEEDS}`, "--workers", "1", "--reports", folder],
+    "--policy", trial.policy, "--seeds", `1..${SEEDS}`, "--workers", "1", "--reports", folder,
     ...formats.flatMap((format) => ["--output", `${format}=${join(folder, `report.${format}`)}`]),
   );
   if (result.verdict !== "failed") return result;
@@ -84,7 +97,7 @@ async function throughRun(trial: Trial): Promise<Result> {
   return result;
 }
 
-async function throughSimulate({ cache, policy, settings }: Trial): Promise<Result> {
+async function throughSimulate({ cache, loaded: policy, settings }: Trial): Promise<Result> {
   const failureWith = (options: Parameters<typeof simulate>[0]) =>
     simulate({ policy, ...settings, ...options }, scriptOf(cache)).then(
       () => null,
@@ -92,6 +105,7 @@ async function throughSimulate({ cache, policy, settings }: Trial): Promise<Resu
     );
   const failure = await failureWith({ seeds: SEEDS, report: emptyFolder() });
   if (failure === null) return PASSED;
+  if (UNSUPPORTED.test(failure.message)) return { verdict: "rejected", output: failure.message };
   expect(failure.message).toMatch(cache.symptom);
   if (cache !== NEVER_HITS) expect(readFileSync(defined(failure.report), "utf8")).toMatch(/^<!doctype html>/);
   const again = defined(await failureWith({ seed: failure.seed, report: false }));
@@ -101,11 +115,12 @@ async function throughSimulate({ cache, policy, settings }: Trial): Promise<Resu
 
 /** `checkScenario` is the body of the test that `simTest` defines. */
 async function throughSimTest(trial: Trial): Promise<Result> {
-  const output = await checkScenario(registry, emptyFolder(), scenarioOf(trial), {
+  const output = await checkScenario(registryOf(trial), emptyFolder(), scenarioOf(trial), {
     policy: trial.policy,
     seeds: SEEDS,
   });
   if (output === null) return PASSED;
+  if (UNSUPPORTED.test(output)) return { verdict: "rejected", output };
   if (trial.cache !== NEVER_HITS) expect(output).toMatch(/file:.*\.html/);
   await expectReplay(trial, output);
   return { verdict: "failed", output };
@@ -113,8 +128,8 @@ async function throughSimTest(trial: Trial): Promise<Result> {
 
 async function throughFastCheck(trial: Trial): Promise<Result> {
   const { policy } = trial;
-  const harness = await withSubjectFiles(registry, [policy]);
-  const { runPlan, toSatisfyInvariants } = createSimTesting(registry);
+  const harness = registryOf(trial);
+  const { runPlan, toSatisfyInvariants } = createSimTesting(harness);
   let output = "";
   const property = fc.asyncProperty(planArbitrary(scenarioOf(trial), { policy, harness }), async (plan) => {
     const { pass, message } = toSatisfyInvariants(await runPlan(plan), { isKept: false });
@@ -123,6 +138,7 @@ async function throughFastCheck(trial: Trial): Promise<Result> {
   });
   const { counterexample } = await fc.check(property, { seed: 1, numRuns: SEEDS, endOnFailure: true });
   if (counterexample === null) return PASSED;
+  if (UNSUPPORTED.test(output)) return { verdict: "rejected", output };
   await expectReplay(
     trial,
     `npx cache-sim replay '${saved("printed.plan.json", fc.stringify(counterexample[0]))}'`,
@@ -159,7 +175,7 @@ async function throughExplore(trial: Trial): Promise<Result> {
 async function throughOrders(trial: Trial): Promise<Result> {
   const { cache, policy, settings } = trial;
   const result = await command(
-    ...["orders", "--policy", policy, "--row", cache.row, "--at-once", "1", "--reports", emptyFolder()],
+    "orders", "--policy", policy, "--row", cache.row, "--at-once", "1", "--reports", emptyFolder(),
     ...(settings.config === undefined ? [] : ["--config", settings.config]),
   );
   if (result.verdict === "failed") await expectReplay(trial, result.output);

@@ -64,6 +64,8 @@ function scriptFailure(
 
 test("irrelevant changes keep the verdict of a script", async () => {
   const property = fc.asyncProperty(fc.constantFrom(...BROKEN_CACHES), changes, async (cache, changed) => {
+    // A cache that evicts has no locks.
+    fc.pre(changed.options.eviction === undefined || !("lock" in cache.workload.mix));
     expect(await scriptFailure(cache, changed)).toMatch(cache.symptom);
     expect(await scriptFailure(repaired(cache), changed)).toBe("");
   });

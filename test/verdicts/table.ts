@@ -8,8 +8,15 @@ import { root } from "../support/cli.ts";
 import { defined } from "../support/defined.ts";
 import { composeDeployment, kubernetesDeployment, systemdDeployment } from "../support/deployments.ts";
 import { firstSeed } from "../support/depth.ts";
-import { BROKEN_CACHES, BROKEN_REGISTERS, policyText, repaired, type TestedCache } from "./broken-caches.ts";
-import { ENTRY_POINTS, type Trial } from "./entry-points.ts";
+import {
+  BROKEN_CACHES,
+  BROKEN_REGISTERS,
+  policyOf,
+  policyText,
+  repaired,
+  type TestedCache,
+} from "./broken-caches.ts";
+import { ENTRY_POINTS, type Trial, UNSUPPORTED } from "./entry-points.ts";
 
 interface Cell {
   readonly entryPoint: keyof typeof ENTRY_POINTS;
@@ -33,12 +40,15 @@ export const CELLS: readonly Cell[] = (Object.keys(ENTRY_POINTS) as Cell["entryP
     ]),
 );
 
-function isSupported({ entryPoint, cache }: Cell): boolean {
+function isSupported({ entryPoint, cache, deployment }: Cell): boolean {
+  // The deployment examples evict, and a cache that evicts has no locks.
+  if (deployment !== "defaults" && "lock" in cache.workload.mix) return false;
   return entryPoint !== "orders" || BROKEN_REGISTERS.includes(cache);
 }
 
-/** Disks multiply the interleavings. */
-function isCostly({ entryPoint, deployment }: Cell): boolean {
+/** Disks multiply the interleavings, and some operations of plans write hundreds of keys. */
+function isCostly({ entryPoint, deployment, cache: { workload } }: Cell): boolean {
+  if ("several" in workload.mix || "others" in workload.mix) return entryPoint !== "simulate";
   return entryPoint === "orders" && deployment !== "defaults";
 }
 
@@ -69,7 +79,7 @@ export function testCells(cells: readonly Cell[]): void {
       test(`${entryPoint} with ${deployment} rejects the operations of ${cache.name}`, async () => {
         expect(await resultOf(cache)).toEqual({
           verdict: "rejected",
-          output: expect.stringContaining("no row is called"),
+          output: expect.stringMatching(UNSUPPORTED),
         });
       });
       continue;
@@ -89,7 +99,8 @@ function writeTrial(project: string, cache: TestedCache, deployment: Cell["deplo
   const base = env?.["PHYXIUS_POLICY"] ?? "paxos";
   const policy = join(project, `${base}-${cache.name}.mjs`);
   writeFileSync(policy, policyText(cache, base));
-  if (env === undefined) return { cache, policy, settings: {} };
+  const loaded = policyOf(cache, base);
+  if (env === undefined) return { cache, policy, loaded, settings: {} };
   const config = join(project, `${deployment}.env`);
   writeFileSync(
     config,
@@ -99,5 +110,5 @@ function writeTrial(project: string, cache: TestedCache, deployment: Cell["deplo
       .map(([name, value]) => `${name}=${value}\n`)
       .join(""),
   );
-  return { cache, policy, settings: { config } };
+  return { cache, policy, loaded, settings: { config } };
 }
