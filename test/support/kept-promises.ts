@@ -44,9 +44,9 @@ export function testKeptPromises(
     ways.map((way, place) => ({ ...way, place })).filter(({ policy }) => policy.promises.length > 0),
   )("policy $name, in $durability, keeps its promises in", ({ policy, durability, place }) => {
     const until = Object.entries(policy.promisesUntil ?? {});
-    const declared: string[] = [...policy.promises, ...until.flatMap(([, promises]) => promises)];
+    const declared = new Set<string>([...policy.promises, ...until.flatMap(([, promises]) => promises)]);
     const promised = invariants.filter(
-      ({ name, isUnconditional }) => isUnconditional === true || declared.includes(name),
+      ({ name, isUnconditional }) => isUnconditional === true || declared.has(name),
     );
     const names = promised.map(({ name }) => name);
 

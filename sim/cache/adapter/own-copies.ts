@@ -47,7 +47,7 @@ export function ownCopiesOf(
     const [value] = values;
     // The rest of a copy, such as its time of arrival, may rightly differ between nodes.
     return value !== undefined && values.size === 1
-      ? [{ key, fingerprint: value, value: decode<string>(decodeStored(value).json) }]
+      ? [{ key, fingerprint: value, value: decode<string>(decodeStored(value).json ?? "null") }]
       : [{ key, fingerprint: text, value: text, isOpaque: true }];
   });
   return entries.sort((a, b) => compareTexts(a.key, b.key));
