@@ -40,6 +40,7 @@ export const rejectionsHaveCauses = defineInvariant({
   check(run) {
     const stored = new Set<string>();
     const fullMachines = new Set<string>();
+    const lastFailureUs = new Map<string, number>();
     const streaks = findStreaks(run.history, boundUsOf(run.plan), (operation) => {
       const { kind, key, machine, result, error } = operation;
       if (kind !== "set") return "ignored";
@@ -54,7 +55,11 @@ export const rejectionsHaveCauses = defineInvariant({
         fullMachines.add(machine);
         stored.delete(key);
       }
-      return hasCause(run, operation) ? "ends" : "continues";
+      const sinceUs = lastFailureUs.get(machine) ?? operation.callUs;
+      lastFailureUs.set(machine, operation.callUs);
+      return hasCause(run, operation) || faultBeganOrEnded(run.plan, sinceUs, operation.callUs)
+        ? "ends"
+        : "continues";
     });
     return streaks.map((streak) => describe(run, streak));
   },
@@ -64,6 +69,13 @@ function boundUsOf({ timing, deadlineMs }: Plan): number {
   const { healthMs, expiryMs, repairMs } = { ...DEFAULT_TIMING, ...timing };
   const boundMs = BOUND.periods * Math.max(healthMs, expiryMs, repairMs) + BOUND.deadlines * deadlineMs;
   return 1000 * Math.max(BOUND.msMin, boundMs);
+}
+
+/** A crash or a restart between two attempts may set a recovery back, so the bound counts from there. */
+function faultBeganOrEnded({ faults }: Plan, fromUs: number, untilUs: number): boolean {
+  return faults.some(({ startMs, endMs }) =>
+    [startMs, endMs].some((ms) => fromUs < 1000 * ms && 1000 * ms <= untilUs),
+  );
 }
 
 function hasCause(run: RunRecord, write: Operation): boolean {
