@@ -34,10 +34,18 @@ export interface Hooks {
    * store may reject values from now on.
    */
   readonly onKey?:
-    ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string) => void) | undefined;
+    | ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string, before?: StoreContents) => void)
+    | undefined;
   readonly witness?: Witness | undefined;
   /** Sizes to use in place of the usual ones. */
   readonly sizes?: Partial<Sizes> | undefined;
+}
+
+/** What a store holds just before its configured limits make it evict a value. */
+interface StoreContents {
+  readonly values: () => Iterable<{ readonly key: string; readonly value: string | null }>;
+  readonly recordsMax: number;
+  readonly bytesMax: number;
 }
 
 export function sizeOf({ sizes }: Pick<Hooks, "sizes">, name: keyof Sizes): number {

@@ -3,6 +3,9 @@ import { acknowledgedWritesSurvive } from "../../engine/check/invariants/acknowl
 import { atomicTransactions } from "./atomic-transactions.ts";
 import { auditComplete } from "../../engine/check/invariants/audit-complete.ts";
 import { bounds } from "../../engine/check/invariants/bounds.ts";
+import { alsoChecking } from "../../engine/check/counterexample.ts";
+import { expiredNegativeEntries } from "./negative-entries.ts";
+import { needlessEvictions } from "./needless-evictions.ts";
 import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
 import { withSpecification } from "./with-specification.ts";
@@ -59,7 +62,7 @@ export const invariants: readonly Invariant[] = [
     writesFollowReads,
     noThinAir,
     noResurrection,
-    createNoExpiredHit({ copies: "near" }),
+    alsoChecking(createNoExpiredHit({ copies: "near" }), expiredNegativeEntries),
     judgingHits(acknowledgedWritesSurvive),
   ].map(onKeySample),
   hotKeysSurvive,
@@ -79,7 +82,7 @@ export const invariants: readonly Invariant[] = [
   auditComplete,
   healthFollowsHistory,
   statisticsAddUp,
-  bounds,
+  alsoChecking(bounds, needlessEvictions),
   noLeftovers,
   noContradiction,
   noEarlyFailures,

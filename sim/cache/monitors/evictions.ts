@@ -1,9 +1,30 @@
 /** Compares what a node evicts with what it may evict. */
 import type { CacheRecord } from "../../../src/index.ts";
+import type { Hooks } from "../../../src/base/hooks.ts";
 import { LOG_KEY } from "../../../src/base/key-names.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Insight, Witness } from "../../../src/base/witness.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
+
+/** A large store is recounted less often, so that an eviction costs about this many records on average. */
+const RECOUNTED_PER_EVICTION = 16;
+
+/** An eviction excuses misses, so this recounts the store instead of trusting the node's own sums. */
+export function recountingEvictions(report: (event: string, key: string) => void): Hooks["onKey"] {
+  let evictionsToSkip = 0;
+  return (event, key, before) => {
+    report(event, key);
+    if (before === undefined || evictionsToSkip-- > 0) return;
+    let count = 0;
+    let bytes = 0;
+    for (const record of before.values()) {
+      count++;
+      bytes += Buffer.byteLength(record.key) + Buffer.byteLength(record.value ?? "");
+    }
+    evictionsToSkip = Math.floor(count / RECOUNTED_PER_EVICTION);
+    if (count <= before.recordsMax && bytes <= before.bytesMax) report("evicted-within-limits", key);
+  };
+}
 
 /** Follows one incarnation of a node, from its first record on. */
 export interface EvictionWatch {

@@ -24,7 +24,7 @@ import { createBasicMonitor } from "./basic-monitor.ts";
 import { createNodeMonitor, type MonitorOptions } from "./node-monitor.ts";
 import { watchFailovers } from "./failovers.ts";
 import { watchKeptIncarnations } from "./kept-incarnations.ts";
-import { createEvictionWatch } from "./evictions.ts";
+import { createEvictionWatch, recountingEvictions } from "./evictions.ts";
 import { countingHolders } from "./acknowledged.ts";
 import { askingAgain } from "./repeated-questions.ts";
 import { keepingOrder } from "./primary-watch.ts";
@@ -116,6 +116,7 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings): Watches {
       holds: holdings.add,
       whenCutOff: holdings.whenCutOff,
       ...machine.hooks,
+      onKey: recountingEvictions((event, key) => machine.hooks.onKey?.(event, key)),
       sometimes(probe) {
         machine.hooks.sometimes(probe);
         monitor?.reached(probe);
@@ -167,6 +168,7 @@ function allWatches(incarnation: Incarnation, holdings: Holdings): Watches {
       holds: holdings.add,
       whenCutOff: holdings.whenCutOff,
       ...machine.hooks,
+      onKey: recountingEvictions((event, key) => machine.hooks.onKey?.(event, key)),
       sometimes(probe) {
         machine.hooks.sometimes(probe);
         failovers.reached(probe);

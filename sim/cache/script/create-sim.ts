@@ -104,7 +104,14 @@ export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRu
     random: () => loop.random(),
     clock: virtualClock(loop),
     sleep,
-    eventually,
+    async eventually(check, options) {
+      loop.openAssertions++;
+      try {
+        return await eventually(check, options);
+      } finally {
+        loop.openAssertions--;
+      }
+    },
     partition(some, others, options) {
       const method = "sim.partition";
       if (Array.isArray(options))

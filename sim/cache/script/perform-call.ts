@@ -17,7 +17,11 @@ export interface KeyAccess {
   error?: unknown;
   /** A value that the call returned as freshly loaded, perhaps by the loader of another call. */
   loaded?: string | null;
+  /** A load reported that there is no value. That may come from a loader or from a negative entry. */
+  isNegative?: true;
 }
+
+export const NEGATIVE_READ: KeyCommand = { type: "read", found: null, isNegative: true };
 
 export interface Recorder {
   /** Receives writes before they begin, since the call may never return. */
@@ -145,6 +149,7 @@ function noteRead(call: Call, result: object, key = call.args[0]): void {
   // `read` also returns Infinity under a policy that does not know when values expire.
   const left = value !== undefined && Number.isFinite(remainingMs) && { remainingMs };
   if (error !== undefined) accessOf(call, key).error = error;
+  else if (status === "negative") note(call, NEGATIVE_READ, key);
   else note(call, { type: "read", found: textOf(value), version, isStale: status === "stale", ...left }, key);
 }
 
@@ -219,7 +224,7 @@ async function load(call: Call): Promise<unknown> {
   ];
   if (typeof loader !== "function") return perform(call);
   const isMany = call.method === "getOrLoadMany";
-  const { ttlMs, staleMs = 0 } = options ?? {};
+  const { ttlMs, staleMs = 0, negativeTtlMs } = options ?? {};
   const loads = new Map<unknown, LoadCommand>();
   const byKey = <Each>(result: unknown): ReadonlyMap<unknown, Each> =>
     isMany ? (result instanceof Map ? result : new Map()) : new Map([[keys, result as Each]]);
@@ -240,6 +245,7 @@ async function load(call: Call): Promise<unknown> {
         value,
         ttl,
         tags: tagsIn(options),
+        ...(value === null && { negativeTtlMs }),
         loader: { fromUs, untilUs: call.nowUs() },
       };
       loads.set(key, command);
@@ -271,6 +277,7 @@ async function load(call: Call): Promise<unknown> {
   );
   for (const [key, each] of byKey<Loaded>(result)) {
     if (each.status === "hit" || each.status === "stale") noteRead(call, each, key);
+    if (each.status === "negative") accessOf(call, key).isNegative = true;
     if (each.status !== "loaded") continue;
     const own = loads.get(key);
     if (own?.value === textOf(each.value)) own.isStored = each.isStored;

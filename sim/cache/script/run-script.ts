@@ -16,14 +16,14 @@ import { outputText } from "../../engine/files/output.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { writeFileWholeSync } from "../../engine/files/write-file.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import { replay } from "../../engine/trace/replay.ts";
-import { isBeyondRegister } from "./register-view.ts";
+import { needlessEvictions } from "../invariants/needless-evictions.ts";
+import { gapsOf } from "./script-gaps.ts";
 import { createScriptCluster } from "./script-cluster.ts";
 import { scriptDriver, type ScriptNotes } from "./script-driver.ts";
 import type { ScriptSetup } from "./script-setup.ts";
@@ -72,15 +72,14 @@ async function runSeed(
   });
   const whyExpected = excusesOf(setup, outcome);
   const violations = outcome.violations.filter((each) => whyExpected(each) === null);
-  if (outcome.record.plan.overBudget?.forgettingFromMs !== undefined)
-    unchecked.add("consistency and durability after a majority of replicas may have lost their data");
-  if (clocksBeyondSkew(outcome.record.plan) !== null)
-    unchecked.add("guarantees that rely on clocks, because the skew exceeded the option clockSkewMs");
-  const isLinearizable = outcome.evidence?.guarantees.some(({ name }) => name === "linearizable") === true;
-  if (!isLinearizable && outcome.record.history.some(isBeyondRegister))
-    unchecked.add(
-      "results that only the invariant linearizable can judge, which the policy does not guarantee",
-    );
+  const gaps = gapsOf(outcome, notes, setup.policy);
+  for (const { unchecked: what } of gaps) unchecked.add(what);
+  const [reason] = [
+    ...needlessEvictions(outcome.record).map(({ summary }) => summary),
+    ...(setup.options.onUnchecked === undefined ? gaps.flatMap(({ failure }) => failure ?? []) : []),
+  ];
+  if (reason !== undefined && violations.length === 0)
+    notes.failure ??= { error: new Error(reason), isTooLong: false };
   if (notes.failure === null && violations.length === 0) return outcome;
 
   const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");

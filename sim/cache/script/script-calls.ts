@@ -39,6 +39,17 @@ type Settled = { readonly value: unknown } | { readonly error: unknown };
 /** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
 const RESPONSE_MS = 0.001;
 
+/** An application may send a write without waiting for it, but these calls are made only for their results. */
+const READS: ReadonlySet<string> = new Set([
+  "get",
+  "lookup",
+  "read",
+  "getMany",
+  "remainingMs",
+  "listKeys",
+  "countKeys",
+]);
+
 export class ScriptCalls {
   readonly recorded: RecordedCall[] = [];
   isClosed = false;
@@ -78,6 +89,7 @@ export class ScriptCalls {
     const { machine, method, args } = request;
     const what = `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`;
     const step = loop.begin(what, callee);
+    if (READS.has(method)) loop.expectAwait(step);
     return new Promise((resolve, reject) => {
       this.requireOpen(what);
       if (loop.isOver) return;

@@ -22,6 +22,10 @@ import type { NodeOptions } from "../configuration/deployed-options.ts";
 /** What a driver finds out besides the outcome of its run. */
 export interface ScriptNotes {
   failure: ScriptFailure | null;
+  /** What the script left running because of a missing `await`. */
+  unawaited?: string | null;
+  /** Describes a written key that no node could read after all faults had ended. */
+  unreadable?: string | null;
   readonly unchecked: Set<string>;
 }
 
@@ -72,6 +76,7 @@ export function scriptDriver(
       await boot(run);
       await loop.run(() => script(createSim(run)));
       notes.failure = loop.failure;
+      notes.unawaited = loop.unawaited;
       if (loop.failure !== null) return phases(kernel.nowUs / 1000);
 
       loop.schedule(0, () => run.faults.stopWhere(() => true));
@@ -81,10 +86,7 @@ export function scriptDriver(
       const healMs = kernel.nowUs / 1000;
       await runUntil(kernel, () => isReady(run), kernel.nowUs + RECOVERY_US);
       const settleMs = kernel.nowUs / 1000;
-      if (!(await readWrittenKeys(run)))
-        notes.unchecked.add(
-          "the survival of writes to keys that were still unreadable a minute after the script",
-        );
+      notes.unreadable = await readWrittenKeys(run);
       if (!invariants.some(({ isAtRest }) => isAtRest === true)) return phases(healMs, settleMs);
       const rest = await runToRest(simulation, invariants, RECOVERY_US, (machines) =>
         collectRecord(simulation, { ...phases(healMs, settleMs), machines }),
@@ -115,8 +117,8 @@ async function boot(run: ScriptRun): Promise<void> {
   );
 }
 
-/** Shows lost writes that the script did not look for. @returns whether every key could be read */
-async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun): Promise<boolean> {
+/** Shows lost writes that the script did not look for. @returns the key that stayed unreadable and its last error, if any */
+async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun): Promise<string | null> {
   const { plan, kernel } = simulation;
   const { machines } = plan.cluster;
   const keys = new Map<string, { namespace: string | null; key: string }>();
@@ -129,6 +131,7 @@ async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun):
   }
   const unread = [...keys.values()];
   let untilUs = kernel.nowUs + RECOVERY_US;
+  let lastError = "no response";
   function readNext(turn: number): void {
     const next = unread.at(-1);
     if (next === undefined || kernel.nowUs >= untilUs) return;
@@ -139,7 +142,11 @@ async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun):
     calls.send(
       { machine, namespace, method: "get", args: [key], target: () => part() as Methods },
       (settled) => {
-        if ("error" in settled) return void loop.schedule(RETRY_MS, () => readNext(turn + 1));
+        if ("error" in settled) {
+          lastError = String(settled.error);
+          return void loop.schedule(RETRY_MS, () => readNext(turn + 1));
+        }
+        lastError = "no response";
         unread.pop();
         untilUs = kernel.nowUs + RECOVERY_US;
         readNext(turn + 1);
@@ -148,5 +155,6 @@ async function readWrittenKeys({ simulation, loop, cluster, calls }: ScriptRun):
   }
   readNext(plan.seed % machines.length);
   await runUntil(kernel, () => unread.length === 0 || kernel.nowUs >= untilUs, Infinity);
-  return unread.length === 0;
+  const stuck = unread.at(-1);
+  return stuck === undefined ? null : `${JSON.stringify(stuck.key)} (${lastError})`;
 }

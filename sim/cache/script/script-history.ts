@@ -10,7 +10,7 @@ import { possibleWrites } from "../specification/commands.ts";
 import { stepsOf } from "../specification/key-steps.ts";
 import { isRead } from "../specification/search-order.ts";
 import { historyKeyOf } from "../specification/store-events.ts";
-import { type KeyAccess, outcomeOf } from "./perform-call.ts";
+import { type KeyAccess, NEGATIVE_READ, outcomeOf } from "./perform-call.ts";
 import { addRegisterView, type ScriptOperation } from "./register-view.ts";
 import type { RecordedCall } from "./script-calls.ts";
 import type { NodeOptions } from "../configuration/deployed-options.ts";
@@ -32,6 +32,8 @@ interface WrittenKey {
   readonly firstUs: number;
   readonly tags: Set<string>;
   readonly loaded: Set<string | null>;
+  /** The loads that found no value. While one lasts, calls on its node can share its result without reading the cache. */
+  readonly emptyLoads: Pick<Operation, "machine" | "callUs" | "returnUs">[];
 }
 
 /** @param unchecked receives a phrase for each kind of call that no check judges */
@@ -56,13 +58,23 @@ export function scriptHistory(
 function writtenKeys(calls: readonly RecordedCall[]): Map<string, WrittenKey> {
   const keys = new Map<string, WrittenKey>();
   for (const { namespace, operation, accesses } of calls) {
-    for (const [key, { commands }] of accesses) {
+    for (const [key, { commands, isNegative }] of accesses) {
       for (const command of commands.filter((each) => possibleWrites(each).length > 0)) {
-        const { tags, loaded } = memoized(keys, historyKeyOf(namespace, key), (): WrittenKey => {
-          return { namespace, key, firstUs: operation.callUs, tags: new Set(), loaded: new Set() };
+        const { tags, loaded, emptyLoads } = memoized(keys, historyKeyOf(namespace, key), (): WrittenKey => {
+          return {
+            namespace,
+            key,
+            firstUs: operation.callUs,
+            tags: new Set(),
+            loaded: new Set(),
+            emptyLoads: [],
+          };
         });
         if ("tags" in command) for (const tag of command.tags) tags.add(tag);
         if (command.type === "load") loaded.add(command.value);
+        // If its caller did not wait for the result, the end of a load is unknown.
+        if (command.type === "load" && command.value === null)
+          emptyLoads.push(isNegative ? operation : { ...operation, returnUs: Infinity });
       }
     }
   }
@@ -83,7 +95,7 @@ function operationsOf(
       { commands: [command] },
     ]),
   ];
-  return parts.map(([key, { commands, error, loaded }], index) => {
+  return parts.map(([key, { commands, error, loaded, isNegative }], index) => {
     const id = index === 0 ? whole.id : `${whole.id}.${index + 1}`;
     const operation: Mutable<ScriptOperation> = {
       ...whole,
@@ -95,6 +107,8 @@ function operationsOf(
     // A value that no loader of the key has returned must have come from the cache.
     if (loaded !== undefined && written.get(key)?.loaded.has(loaded) !== true)
       operation.commands = [...commands, { type: "read", found: loaded }];
+    if (isNegative && !mayShareEmptyLoad(whole, written.get(key)))
+      operation.commands = [...commands, NEGATIVE_READ];
     // A load may store its value after its caller has given up.
     if (operation.result === "fail" && commands.some(({ type }) => type === "load"))
       Object.assign(operation, { result: "indeterminate", returnUs: Infinity });
@@ -104,6 +118,12 @@ function operationsOf(
     if (nearUs > 0 && mayBeNear && NEAR_READS.has(whole.f ?? "")) operation.outdatedUs = nearUs;
     return operation;
   });
+}
+
+function mayShareEmptyLoad({ machine, callUs, returnUs }: Operation, key: WrittenKey | undefined): boolean {
+  return (key?.emptyLoads ?? []).some(
+    (load) => load.machine === machine && load.callUs <= returnUs && callUs <= load.returnUs,
+  );
 }
 
 /** The commands of a call that does not name its keys. `importFrom` has none, because it must not change a key that the cluster knows. */

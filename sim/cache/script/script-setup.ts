@@ -45,7 +45,7 @@ export interface SimulateOptions extends ClusterChoice, ScriptLimits {
   readonly seed?: number | undefined;
   /** Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files. */
   readonly invariants?: readonly GivenInvariant[] | undefined;
-  /** Called at the end for each kind of call that the built-in checks could not judge. Default: prints a warning, once per process. */
+  /** Called at the end for each kind of call that the built-in checks could not judge. Default: a warning, but a failure for a missing `await` or a cluster that does not recover. */
   readonly onUnchecked?: ((calls: string) => void) | undefined;
   /** The folder for the HTML report of a failure, or `false` for no report. Default: `node_modules/.cache/cache-sim-scripts`. */
   readonly report?: string | false | undefined;

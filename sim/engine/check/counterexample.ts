@@ -26,6 +26,15 @@ export function defineInvariant(
   };
 }
 
+/** Extends an invariant with a further way to violate it. */
+export function alsoChecking(
+  invariant: Invariant,
+  check: (run: RunRecord) => readonly Counterexample[],
+): Invariant {
+  const further = defineInvariant({ ...invariant, check });
+  return { ...invariant, check: (run) => [...invariant.check(run), ...further.check(run)] };
+}
+
 /** Checks each key as a register, for at most one counterexample. */
 export function checkKeys(
   history: History,

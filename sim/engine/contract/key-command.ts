@@ -10,6 +10,8 @@ export type KeyCommand =
       readonly remainingMs?: number | undefined;
       /** The value was returned as stale, after its TTL. */
       readonly isStale?: boolean;
+      /** The key had an entry which says that a loader found no value. */
+      readonly isNegative?: boolean;
     }
   /** A call has shown that the key has a value, but not which. */
   | { readonly type: "exists"; readonly remainingMs?: number }
@@ -39,6 +41,8 @@ export type KeyCommand =
       readonly value: string | null;
       readonly ttl: Ttl;
       readonly tags?: readonly string[];
+      /** How long the system may remember that the loader returned no value. */
+      readonly negativeTtlMs?: number | undefined;
       /** When the loader ran. That can be after the call has returned. */
       readonly loader: { readonly fromUs: number; readonly untilUs: number };
       readonly isStored?: boolean;

@@ -246,7 +246,17 @@ export function createStore(
     while (room.mustEvict(draft.records)) {
       const key = tooLarge.pop()?.key ?? evictor.next(draft.records, nowMs);
       if (key === undefined) break;
-      hooks?.onKey?.("evicted", key);
+      hooks?.onKey?.(
+        "evicted",
+        key,
+        room.isHeapShort(draft.records)
+          ? undefined
+          : {
+              values: () => draft.records.observed().values(VALUES),
+              recordsMax: options.recordsMax,
+              bytesMax: options.bytesMax ?? Infinity,
+            },
+      );
       freeValue(draft, key);
     }
     return draft.changes.length - before;

@@ -39,11 +39,19 @@ export const framesOf = ({ stack = "" }: ScriptStep): string[] =>
     .slice(1)
     .filter((frame) => !OWN_FRAME.test(frame));
 
+const describe = (step: ScriptStep): string => `  ${step.what} ${framesOf(step)[0]?.trim() ?? ""}`;
+
 export class ScriptLoop {
   readonly kernel: Kernel;
   /** The first error of the script or of one of its timers. */
   failure: ScriptFailure | null = null;
   isOver = false;
+  /** How many repeated assertions have neither passed nor failed yet. */
+  openAssertions = 0;
+  /** Describes what the script evidently forgot to await before it returned. */
+  unawaited: string | null = null;
+  /** Steps that are useless unless awaited, started since the script last woke up. Older ones may be deliberate background work. */
+  private readonly toAwait = new Set<ScriptStep>();
   private readonly limits: ScriptLimits;
   private readonly cause = backgroundCause("script");
   private readonly open = new Set<ScriptStep>();
@@ -65,6 +73,9 @@ export class ScriptLoop {
     const main = async (): Promise<void> => {
       try {
         await script();
+        const [step] = this.toAwait;
+        if (this.openAssertions > 0) this.unawaited = "sim.eventually()";
+        else if (step !== undefined) this.unawaited = describe(step).trim();
         this.finish();
       } catch (error) {
         this.fail(error);
@@ -98,15 +109,23 @@ export class ScriptLoop {
     return step;
   }
 
+  expectAwait(step: ScriptStep): void {
+    this.toAwait.add(step);
+  }
+
   end(step: ScriptStep): void {
     if (!this.open.delete(step)) return;
+    this.toAwait.clear();
     this.lastStep = step;
     this.lastStepUs = this.kernel.nowUs;
   }
 
   /** @returns a function that cancels the timer */
   setTimer(what: string, callee: Callee, delayMs: number, callback: () => void): () => void {
-    const step = this.begin(what, callee);
+    return this.startTimer(this.begin(what, callee), delayMs, callback);
+  }
+
+  private startTimer(step: ScriptStep, delayMs: number, callback: () => void): () => void {
     if (this.isOver) return () => {};
     this.longestTimerMs = Math.max(this.longestTimerMs, delayMs);
     const cancel = (): void => {
@@ -126,7 +145,17 @@ export class ScriptLoop {
   }
 
   sleep(what: string, callee: Callee, delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.setTimer(what, callee, delayMs, resolve));
+    const step = this.begin(what, callee);
+    const slept = new Promise<void>((resolve) => void this.startTimer(step, delayMs, resolve));
+    this.expectAwait(step);
+    // A timeout in `Promise.race` is meant to be left behind. The race calls `then`, which `await` does not.
+    const then = slept.then.bind(slept);
+    // oxlint-disable-next-line unicorn/no-thenable -- It is a promise already.
+    slept.then = (onValue, onError) => {
+      this.toAwait.delete(step);
+      return then(onValue, onError);
+    };
+    return slept;
   }
 
   fail(error: unknown, isTooLong = false): void {
@@ -151,7 +180,6 @@ export class ScriptLoop {
 
   private giveUp(reason: string): void {
     if (this.isOver) return;
-    const describe = (step: ScriptStep): string => `  ${step.what} ${framesOf(step)[0]?.trim() ?? ""}`;
     const open = [...this.open].slice(0, STEPS_SHOWN);
     const details =
       open.length > 0
