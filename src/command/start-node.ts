@@ -5,8 +5,9 @@ import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
 import { joinCluster } from "../cluster/join-cluster.ts";
 import type { Problem } from "../cluster/problems.ts";
+import { readCopies } from "../storage/wal/copies-file.ts";
 import { createFileDisk } from "../storage/wal/file-disk.ts";
-import { openCache } from "../node/open-cache.ts";
+import { openCache, readJournal } from "../node/open-cache.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import { messageOf } from "../base/errors.ts";
 import { withFirstName } from "../policies/index.ts";
@@ -16,6 +17,7 @@ import type { Log } from "./log.ts";
 import { capacityOptionsOf, DEFAULT_POLICY, isAlone } from "./node-options.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { identitiesOf } from "./tls.ts";
+import { UsageError } from "./usage-error.ts";
 
 const LISTEN_PORT = 7400;
 /** What only matters among others. */
@@ -59,17 +61,44 @@ export async function startNode(
   const before = noted ?? DEFAULT_POLICY;
   const { policy = before } = settings;
   const node = await startUnder(policy, settings, log, onProblem, further);
-  if (journal !== undefined) await importRecovered(node.cache, journal, log, further.signal);
-  if (journal === undefined || policy === before) return node;
+  if (journal === undefined) return node;
+  const savePolicy = (): Promise<void> =>
+    notePolicy(journal, policy).catch((error: unknown) =>
+      log(
+        "warn",
+        `the policy could not be saved in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
+      ),
+    );
   if (noted !== null && withFirstName(noted) !== withFirstName(policy))
     log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
-  await notePolicy(journal, policy).catch((error: unknown) =>
-    log(
-      "warn",
-      `the policy could not be saved in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
-    ),
-  );
+  if (policy !== before) await savePolicy();
+  // If the folder was emptied while the node ran, the rewritten log needs its policy again.
+  const restorePolicy = async (): Promise<void> => {
+    if ((await readPolicy(journal).catch(() => null)) === null) await savePolicy();
+  };
+  if (policy !== DEFAULT_POLICY)
+    node.cache.subscribe(() => void restorePolicy(), { type: "cache.disk.writable" });
+  await importRecovered(node.cache, journal, log, further.signal).catch(async (error: unknown) => {
+    await node.leave();
+    throw error;
+  });
   return node;
+}
+
+/** A member that starts alone would take the replication factor for 1, and drop the keys that this assigns to its peers. */
+async function requireNoPeers(
+  folder: string,
+  { clock, eviction }: Pick<Parameters<typeof readJournal>[2], "clock" | "eviction">,
+): Promise<void> {
+  const replication = await readCopies(folder);
+  if (replication === null) return;
+  const disk = createFileDisk(folder);
+  const { life } = await readJournal(disk, replication, { clock, eviction }).finally(() => disk.close());
+  const members = life?.membership?.configuration.members ?? [];
+  if (members.length <= 1) return;
+  throw new UsageError(
+    `${folder} belongs to the cluster of ${members.map(({ id }) => id).join(", ")}: set --members (PHYXIUS_MEMBERS). To run this node alone with its values, run "phyxius-cache recover" first`,
+  );
 }
 
 async function startUnder(
@@ -97,6 +126,7 @@ async function startUnder(
         `this node is alone: without --members it belongs to no cluster, so these have no effect: ${flags}`,
       );
     }
+    if (journal !== undefined) await requireNoPeers(journal, common);
     const disk = journal === undefined ? undefined : createFileDisk(journal);
     const cache = await openCache({ ...common, ...(disk && { disk, durability: "journal" }) });
     const leave = async (): Promise<void> => {

@@ -108,7 +108,11 @@ async function forgetVotes(records: RecordMap, clock: CacheOptions["clock"]): Pr
 }
 
 export function requireOwnLog({ node }: IncarnationState, self: string): void {
-  if (node !== self) throw invalid("disk", `the disk of ${node}`, `a separate disk for ${self}`);
+  if (node === self) return;
+  throw new InvalidArgumentError(
+    "invalid-options",
+    `option disk: expected a separate disk for ${self}, got the disk of ${node}. If this is ${node}, start it with that name and its members (--name, --members); otherwise give it an empty folder`,
+  );
 }
 
 /** A closure inside `openNode` would keep all records of the found log alive. */

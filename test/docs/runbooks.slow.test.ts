@@ -123,6 +123,20 @@ test("lost node", async () => {
   await expectOriginalData();
 });
 
+test("a member that starts without its cluster's settings fails, and leaves its log unchanged", async () => {
+  // This member has the name that a single server gives itself.
+  await stop(1, "SIGKILL");
+  const log = readFileSync(join(folderOf(1), "log"));
+  const env = { ...environmentOf(1), PHYXIUS_MEMBERS: undefined, PHYXIUS_LISTEN: undefined };
+  await expect(promisify(execFile)(process.execPath, [PROGRAM], { env, timeout: 60_000 })).rejects.toThrow(
+    "set --members",
+  );
+  expect(readFileSync(join(folderOf(1), "log"))).toEqual(log);
+  start(1);
+  await expect.poll(() => readiness(1)).toBe(200);
+  await expectOriginalData();
+});
+
 test("damaged log", async () => {
   await stop(AFFECTED, "SIGKILL");
   const log = readFileSync(join(folderOf(AFFECTED), "log"));

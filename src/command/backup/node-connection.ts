@@ -33,15 +33,15 @@ export async function connectToNode(settings: Settings): Promise<NodeConnection>
       `cannot connect to ${address}: ${messageOf(error).trim()}. Check that the node is ready, and check --host, --port and the TLS flags`,
     );
   });
-  // The replies are JSON or status texts, so none contains a line break.
+  // The replies are JSON or texts, whose only line breaks are CRLF.
   const lines = createInterface({ input: socket.setEncoding("latin1"), crlfDelay: Infinity })[
     Symbol.asyncIterator
   ]();
 
-  async function nextLine(): Promise<string> {
+  async function nextLine(detail = ". If the node uses TLS, pass --tls-ca or --tls-cert"): Promise<string> {
     const { done, value } = await lines.next();
     if (done !== true) return value;
-    throw new Error(`${address} closed the connection. If the node uses TLS, pass --tls-ca or --tls-cert`);
+    throw new Error(`${address} closed the connection${detail}`);
   }
 
   async function send(...words: readonly string[]): Promise<string> {
@@ -51,9 +51,8 @@ export async function connectToNode(settings: Settings): Promise<NodeConnection>
     const header = await nextLine();
     if (header.startsWith("+")) return header.slice(1);
     if (!header.startsWith("$")) throw errorOf(address, Buffer.from(header, "latin1").toString());
-    const body = await nextLine();
-    if (body.length !== Number(header.slice(1)))
-      throw new Error(`${address} closed the connection during a reply`);
+    let body = await nextLine();
+    while (body.length < Number(header.slice(1))) body += `\r\n${await nextLine(" during a reply")}`;
     return Buffer.from(body, "latin1").toString();
   }
 

@@ -29,7 +29,7 @@ interface RecoverOptions {
 
 const DEFAULT_REPLICATION = 3;
 const NEXT_STEP =
-  "Start this node as before, and the other nodes with empty folders. This node is ready once it has imported the values.";
+  "Do not recover a second node. Start this node as before, and the other nodes with empty folders. This node is ready once it has imported the values.";
 
 /** @throws UsageError, DiskError */
 export async function runRecover(settings: Settings, { isConfirmed, print }: RecoverOptions): Promise<void> {

@@ -6,11 +6,17 @@ import { replicaOf } from "../../node/replica.ts";
 import { COMPUTER } from "../../storage/wal/file-system.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
 import type { Log } from "../log.ts";
-import { restoreSnapshot } from "./restore-snapshot.ts";
+import { restoreSnapshot, summaryOf } from "./restore-snapshot.ts";
 
 export const recoveredSnapshotIn = (folder: string): string => join(folder, "recovered.snapshot");
 
-/** The file is deleted only when all values are stored, so the next start resumes an interrupted import. */
+const CONFLICT =
+  'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
+
+/**
+ * The file is deleted only when all values are stored, so the next start resumes an interrupted import.
+ * @throws Error if values are left, because readiness tells the operator that the recovery is complete
+ */
 export async function importRecovered(
   cache: Cache,
   folder: string,
@@ -23,17 +29,18 @@ export async function importRecovered(
   if (backups === undefined) return;
   log("info", `importing the values that were recovered from the previous cluster`, { file });
   try {
-    const summary = await restoreSnapshot(file, (entries) => {
+    const counts = await restoreSnapshot(file, (entries) => {
       signal?.throwIfAborted();
       return backups.importBatch(entries, "keep-newer");
     });
     await COMPUTER.rm(file);
     await syncFolder(COMPUTER, folder);
-    log("info", summary);
+    if (counts.superseded === 0) log("info", summaryOf(file, counts));
+    else log("warn", `${summaryOf(file, counts)} ${CONFLICT}`);
   } catch (error) {
-    log(
-      "error",
-      `the recovery is incomplete: ${messageOf(error)}. To finish it, run "phyxius-cache restore ${file}", and then delete that file`,
+    throw new Error(
+      `the recovery is incomplete: ${messageOf(error)}. The next start resumes it. To start without the remaining values, move ${file} away; "phyxius-cache restore" can import it later`,
+      { cause: error },
     );
   }
 }

@@ -1,31 +1,51 @@
 /** `backup` and `restore`, which work through a running node. Each returns a summary for the operator. */
+import { createSystemClock } from "@phyxius/clock";
 import { messageOf } from "../../base/errors.ts";
 import type { ImportResult } from "../../operations/backup/backups.ts";
 import type { ValuePage } from "../../operations/backup/cluster-values.ts";
 import type { ImportMode } from "../../operations/backup/import-entry.ts";
 import { COMPUTER } from "../../storage/wal/file-system.ts";
-import { type SnapshotEntry, writeSnapshot } from "../../storage/wal/snapshot-format.ts";
+import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../storage/wal/snapshot-format.ts";
 import type { Settings } from "../settings.ts";
 import { connectToNode, type NodeConnection, ReplyError } from "./node-connection.ts";
-import { LOCAL_FILES, restoreSnapshot, RETRY_PAUSES_MS, sleep } from "./restore-snapshot.ts";
+import { LOCAL_FILES, restoreSnapshot, RETRY_PAUSES_MS, sleep, summaryOf } from "./restore-snapshot.ts";
+
+/** A scheduled backup that runs just after a loss of data must not destroy the only copy of that data. */
+const SHRINK_FACTOR_MAX = 10;
 
 export async function runBackup(settings: Settings, file: string): Promise<string> {
   const node = await connectToNode(settings);
   try {
     // With a shared name, one of two overlapping backups could install the unfinished file of the other.
     const suffix = `.${COMPUTER.drawDigits()}.partial`;
-    return `Saved ${await writeSnapshot(LOCAL_FILES, file, suffix, clusterValues(node))} values to ${file}.`;
+    return `Saved ${await writeSnapshot(LOCAL_FILES, file, suffix, clusterValues(node, file))} values to ${file}.`;
   } finally {
     node.close();
   }
 }
 
-async function* clusterValues(node: NodeConnection): AsyncGenerator<SnapshotEntry> {
+async function* clusterValues(node: NodeConnection, file: string): AsyncGenerator<SnapshotEntry> {
+  let count = 0;
   for (let cursor: number | null = 0; cursor !== null;) {
     const page: ValuePage = await readPage(node, cursor, RETRY_PAUSES_MS);
     yield* page.entries;
+    count += page.entries.length;
     cursor = page.next;
   }
+  // A missing or damaged file needs no protection.
+  const previous = await countUnexpired(file).catch(() => 0);
+  if (previous > count * SHRINK_FACTOR_MAX)
+    throw new Error(
+      `${file} was not replaced: it has ${previous} unexpired values, but the cluster has only ${count}. If the cluster has lost data, restore that file. Otherwise delete it, or choose another name`,
+    );
+}
+
+async function countUnexpired(file: string): Promise<number> {
+  const { wallMs } = createSystemClock().now();
+  let count = 0;
+  for await (const entries of readSnapshot(LOCAL_FILES, file))
+    count += entries.filter(({ untilMs }) => untilMs > wallMs).length;
+  return count;
 }
 
 async function readPage(
@@ -48,12 +68,29 @@ async function readPage(
 export async function runRestore(settings: Settings, file: string, mode: ImportMode): Promise<string> {
   const node = await connectToNode(settings);
   try {
-    return await restoreSnapshot(
-      file,
-      async (entries) =>
-        JSON.parse(await node.send("SNAPSHOT.IMPORT", mode, JSON.stringify(entries))) as ImportResult[],
-    );
+    const evictedBefore = await evictionsOf(node);
+    let evicted = 0;
+    const evictionNote = (): string =>
+      `The node evicted ${evicted} values meanwhile, so restored values may be missing: raise --max-memory, and repeat the restore with --overwrite`;
+    const counts = await restoreSnapshot(file, async (entries) => {
+      const reply = await node.send("SNAPSHOT.IMPORT", mode, JSON.stringify(entries));
+      evicted = (await evictionsOf(node)) - evictedBefore;
+      return JSON.parse(reply) as ImportResult[];
+    }).catch((error: unknown) => {
+      throw evicted > 0 ? new Error(`${messageOf(error)}. ${evictionNote()}`, { cause: error }) : error;
+    });
+    const hint = counts.superseded > 0 ? " Pass --overwrite to restore those too." : "";
+    const summary = summaryOf(file, counts) + hint;
+    if (evicted > 0) throw new Error(`${summary} ${evictionNote()}`);
+    if (counts.total === counts.expired)
+      throw new Error(`${summary} The file has no live values: use another backup`);
+    if (counts.stored === 0 && counts.superseded > 0) throw new Error(summary);
+    return summary;
   } finally {
     node.close();
   }
+}
+
+async function evictionsOf(node: NodeConnection): Promise<number> {
+  return Number(/^evicted_keys:(\d+)/m.exec(await node.send("INFO", "stats"))?.[1] ?? 0);
 }

@@ -13,32 +13,35 @@ export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
 export const sleep = (delayMs: number): Promise<void> => createSystemClock().sleep(ms(delayMs));
 
 type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
-type Counts = Record<"stored" | "expired" | "superseded", number>;
+type Counts = Record<"total" | "stored" | "present" | "expired" | "superseded", number>;
 
 const BATCH_ENTRIES_MAX = 256;
 const UNDECIDABLE =
   "the cluster no longer remembers all of its deletes, so restoring could bring back deleted keys. Restore into a new cluster, or pass --overwrite to accept that and to replace newer values";
 
 /**
- * @returns a summary for the operator
  * @throws InvalidArgumentError for a damaged file, before anything is sent; Error if a value could not be stored
  */
 export async function restoreSnapshot(
   file: string,
   importBatch: ImportBatch,
   pause = sleep,
-): Promise<string> {
+): Promise<Counts> {
   let total = 0;
   for await (const entries of readSnapshot(LOCAL_FILES, file)) total += entries.length;
-  const counts: Counts = { stored: 0, expired: 0, superseded: 0 };
+  const counts: Counts = { total, stored: 0, present: 0, expired: 0, superseded: 0 };
 
   async function send(
     entries: readonly SnapshotEntry[],
     [pauseMs, ...laterPausesMs]: readonly number[],
+    isRetry = false,
   ): Promise<void> {
     const results = await importBatch(entries);
-    for (const result of results)
-      if (typeof result === "string" && result !== "undecidable") counts[result]++;
+    for (const result of results) {
+      // A write that timed out in an earlier attempt may have taken effect.
+      if (result === "present" && isRetry) counts.stored++;
+      else if (typeof result === "string" && result !== "undecidable") counts[result]++;
+    }
     if (results.includes("undecidable")) throw new Error(UNDECIDABLE);
     const failure = results.find((result) => typeof result !== "string");
     if (failure === undefined) return;
@@ -47,6 +50,7 @@ export async function restoreSnapshot(
     await send(
       entries.filter((_, index) => typeof results[index] !== "string"),
       laterPausesMs,
+      true,
     );
   }
 
@@ -61,17 +65,14 @@ export async function restoreSnapshot(
       { cause: error },
     );
   }
-  return summaryOf(file, total, counts);
+  return counts;
 }
 
-function summaryOf(file: string, total: number, { stored, expired, superseded }: Counts): string {
+export function summaryOf(file: string, { total, stored, present, expired, superseded }: Counts): string {
   return [
     `Restored ${stored} of ${total} values from ${file}.`,
+    ...(present > 0 ? [`The cluster already had ${present}.`] : []),
     ...(expired > 0 ? [`Skipped ${expired} that had expired.`] : []),
-    ...(superseded > 0
-      ? [
-          `Skipped ${superseded} that this cluster has already written or deleted (--overwrite restores them too).`,
-        ]
-      : []),
+    ...(superseded > 0 ? [`Skipped ${superseded} that this cluster has already written or deleted.`] : []),
   ].join(" ");
 }

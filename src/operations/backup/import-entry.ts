@@ -23,8 +23,11 @@ import type { PageSource } from "./cluster-values.ts";
 /** `overwrite` stores the value like a `set`, whatever the cluster knows of its key. */
 export type ImportMode = "keep-newer" | "overwrite";
 
-/** `superseded`: the key was written or deleted in this cluster. `undecidable`: the cluster has dropped tombstones. */
-export type ImportOutcome = "stored" | "expired" | "superseded" | "undecidable";
+/**
+ * `present`: the key has this value already. `superseded`: it was changed or deleted in this cluster. `undecidable`: the cluster has dropped
+ * tombstones.
+ */
+export type ImportOutcome = "stored" | "present" | "expired" | "superseded" | "undecidable";
 
 interface ImportTarget extends PageSource {
   readonly limits: Limits;
@@ -83,6 +86,7 @@ async function storeIfUnknown(
   const writing = client.begin("load", key, deadlineMs);
   try {
     const found = await operations.run(reading, policy.get);
+    if (found?.value === text) return "present";
     if (found !== null || reading.seen !== null) return "superseded";
     if (reading.forgotten > 0 || store.forgotten() > 0) return "undecidable";
     return await operations.run(writing, async (running) =>

@@ -47,6 +47,8 @@ export interface Disk {
   truncate?(length: number): Promise<void>;
   /** Without a reserve, a log that has filled its disk cannot be compacted until something else frees space. */
   readonly reserve?: DiskReserve | undefined;
+  /** Says how another program has removed, replaced or resized the file, or null if none has. `replace` repairs that. Never rejects. */
+  findOutsideChange?(): Promise<string | null>;
   /** Preserves the present file, which is damaged and about to be replaced. Resolves to where it is kept, or null. */
   keepDamaged?(): Promise<string | null>;
 }

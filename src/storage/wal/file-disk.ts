@@ -5,7 +5,7 @@
  * Appends and syncs that wait together become one write and one `fdatasync`: under load a sync is shared by
  * everybody who came while the one before was under way.
  */
-import { join } from "node:path";
+import { join, resolve as absolutePath } from "node:path";
 import { InvalidArgumentError } from "../../base/errors.ts";
 import { describe } from "../../base/names.ts";
 import { SIZES } from "../../base/sizes.ts";
@@ -47,7 +47,9 @@ const NO_BYTES = new Uint8Array(0);
 
 /** @param folder made when it is missing, with those above it */
 export function createFileDisk(folder: string): FileDisk {
-  return createDiskOn(COMPUTER, folder, SIZES.journalBytesPerPart);
+  // The log must stay where it is if the process changes its working directory.
+  const fixed = typeof folder === "string" && folder !== "" ? absolutePath(folder) : folder;
+  return createDiskOn(COMPUTER, fixed, SIZES.journalBytesPerPart);
 }
 
 /** @param bytesPerPart how much is written at a time when the file is replaced */
@@ -60,7 +62,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   }
   const path = join(folder, "log");
   const freshPath = join(folder, "log.new");
-  const spare = new ReservedSpace(computer, join(folder, "spare"));
+  let spare = new ReservedSpace(computer, join(folder, "spare"));
   let file: OpenFile | null = null;
   /** Bytes of the file as far as it is as it should be. */
   let length = 0;
@@ -341,6 +343,21 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     await ((await spare.growTo(BASE_BYTES)) ? spare.claim() : spare.restore());
   }
 
+  async function findOutsideChange(): Promise<string | null> {
+    let change: string | null = null;
+    await inTurn(async () => {
+      change = file === null ? null : await outsideChangeOf(computer, path, file, length);
+      if (change === null) return false;
+      // The reserve and the lock may be gone too. `replace` creates both again.
+      spare = new ReservedSpace(computer, join(folder, "spare"));
+      const held = lock;
+      lock = null;
+      await held?.release();
+      return true;
+    });
+    return change;
+  }
+
   async function readAt(offset: number, bytesMax: number): Promise<Uint8Array> {
     const handle = await openExisting();
     if (handle === null) return NO_BYTES;
@@ -382,6 +399,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       });
       return keptPath;
     },
+    ...(computer.isShared === true && { findOutsideChange }),
     sync: () => ask("sync"),
     replace: (parts) => ask("other", NO_BYTES, () => replace(parts)),
     async compact(parts) {
@@ -398,6 +416,21 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     },
     close,
   };
+}
+
+async function outsideChangeOf(
+  computer: Computer,
+  path: string,
+  file: OpenFile,
+  length: number,
+): Promise<string | null> {
+  try {
+    const [named, open] = [await computer.stat(path), await file.stat()];
+    const isSame = named.ino === (open.ino ?? named.ino) && open.size === length;
+    return isSame ? null : `${path} was overwritten while the node was running`;
+  } catch (error) {
+    return errorCode(error) === "ENOENT" ? `${path} was deleted or moved while the node was running` : null;
+  }
 }
 
 function purposeFor({ purposeOf }: Job): AppendPurpose | null {

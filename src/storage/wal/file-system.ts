@@ -37,7 +37,7 @@ export interface OpenFile {
   /** Writes all of it behind what was written like this before. */
   writeFile(data: string | Uint8Array): Promise<void>;
   truncate(length: number): Promise<void>;
-  stat(): Promise<{ readonly size: number }>;
+  stat(): Promise<{ readonly size: number; readonly ino?: number }>;
   sync(): Promise<void>;
   datasync(): Promise<void>;
   close(): Promise<void>;
@@ -45,6 +45,8 @@ export interface OpenFile {
 
 /** Functions of Node.js, whose errors have its codes. */
 export interface Computer {
+  /** Whether other programs can change files that are open here. */
+  readonly isShared?: boolean;
   open(path: string, flags: "r" | "r+" | "w+" | "wx"): Promise<OpenFile>;
   stat(path: string): Promise<{ readonly dev: number; readonly ino: number; readonly size: number }>;
   lstat(path: string): Promise<{ isFile(): boolean }>;
@@ -70,6 +72,7 @@ export interface Computer {
 }
 
 export const COMPUTER: Computer = {
+  isShared: true,
   open,
   stat,
   lstat,

@@ -14,7 +14,7 @@
  * without being confirmed, as when a confirmation is lost on its way.
  */
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
-import { type AppendPurpose, type Disk, isDiskFull } from "./disk.ts";
+import { type AppendPurpose, type Disk, DiskError, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
@@ -105,6 +105,7 @@ export interface RecordLogOptions {
 
 /** A full disk counts as writable again when it has space for the last rejected write, within these bounds. */
 const PROBE_BYTES = { min: 4096, max: 1_048_576 };
+const FILE_CHECK_MS = 1000;
 const NO_SIZE: LiveSize = { size: 0, bytes: 0 };
 /** Writes can wait until a shorter log is rewritten. */
 const ASIDE_BYTES_MIN = 1_048_576;
@@ -178,6 +179,7 @@ class DiskLog implements RecordLog {
   private rejectedBytes = 0;
   /** Runs while the disk is full. */
   private spaceTimer: TimerHandle | null = null;
+  private fileTimer: TimerHandle | null = null;
   private isProbing = false;
   /** Only an append can tell whether a disk without a reserve has space. */
   private probeWrite: Write | null = null;
@@ -202,6 +204,7 @@ class DiskLog implements RecordLog {
     if (this.isDue) void this.compact(true);
     else void this.reserve();
     this.isDue = false;
+    if (this.fileTimer === null) this.watchFile(false);
   }
 
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
@@ -260,6 +263,7 @@ class DiskLog implements RecordLog {
     this.isClosed = true;
     this.unsettled.clear();
     this.parked.clear();
+    this.fileTimer?.cancel();
     this.spaceTimer?.cancel();
     this.stopMending();
   }
@@ -453,6 +457,21 @@ class DiskLog implements RecordLog {
       this.watchSpace();
       this.seekSpace();
     });
+  }
+
+  /** Writes and syncs of a deleted file still succeed, but the next start would find none of them. */
+  private watchFile(needsReserve: boolean): void {
+    const { clock, disk } = this.options;
+    if (disk.findOutsideChange === undefined || this.isClosed) return;
+    this.fileTimer = after(inBackground(clock), FILE_CHECK_MS, () => void this.checkFile(needsReserve));
+  }
+
+  private async checkFile(needsReserve: boolean): Promise<void> {
+    if (!this.isIdle()) return this.watchFile(needsReserve);
+    const change = (await this.options.disk.findOutsideChange?.()) ?? null;
+    if (change !== null) this.fail(new DiskError("disk-failed", change));
+    else if (needsReserve) void this.reserve();
+    this.watchFile(change !== null);
   }
 
   private seekSpace(): void {

@@ -16,8 +16,8 @@ const certificate = (name: string) => join(import.meta.dirname, "../../support/c
 const ignore = () => {};
 const noPause = async () => {};
 
-async function serve(options: Partial<ServerOptions> = {}) {
-  const cache = createCache({ policy: "paxos" });
+async function serve(options: Partial<ServerOptions> = {}, setup: Parameters<typeof createCache>[0] = {}) {
+  const cache = createCache({ policy: "paxos", ...setup });
   const server = await startServer({ cache, sockets: createNodeSockets(), port: 0, ...options });
   onTestFinished(() => server.stop(0).then(() => cache.stop()));
   return { cache, port: server.endpoint.port };
@@ -40,6 +40,43 @@ describe("backup and restore", () => {
     expect(await reader.ask("TTL", "text")).toMatch(/^:(?:\d{3}|1000)\r/);
     await reader.ask("SELECT", "3");
     expect(await reader.ask("HGET", "hash", "field")).toBe("$5\r\nvalue\r\n");
+  });
+
+  async function backedUp() {
+    const [source, file] = [await serve(), newFile()];
+    for (let index = 0; index < 11; index++) await source.cache.set(`k${index}`, index);
+    await runBackup(source, file);
+    return { source, file };
+  }
+
+  test("a backup of a cluster that has lost its data leaves the previous file", async () => {
+    const [{ file }, emptied] = [await backedUp(), await serve()];
+    const before = readFileSync(file);
+    await emptied.cache.set("new", 1);
+    await expect(runBackup(emptied, file)).rejects.toThrow(
+      "11 unexpired values, but the cluster has only 1.",
+    );
+    expect(readFileSync(file)).toEqual(before);
+    await emptied.cache.set("newer", 1);
+    expect(await runBackup(emptied, file)).toContain("Saved 2");
+  });
+
+  test("a restore that stores nothing fails, unless the cluster has all values", async () => {
+    const { source, file } = await backedUp();
+    expect(await runRestore(source, file, "keep-newer")).toContain("already had 11");
+    await source.cache.delete("k1");
+    await expect(runRestore(source, file, "keep-newer")).rejects.toThrow("Pass --overwrite");
+    const empty = newFile();
+    await runBackup(await serve(), empty);
+    await expect(runRestore(source, empty, "overwrite")).rejects.toThrow("no live values");
+  });
+
+  test("a restore into too small a cluster fails", async () => {
+    const [{ file }, small] = [
+      await backedUp(),
+      await serve({}, { eviction: "lru", limits: { recordsMax: 8 } }),
+    ];
+    await expect(runRestore(small, file, "overwrite")).rejects.toThrow("raise --max-memory");
   });
 
   test("need the password and a trusted certificate", async () => {
@@ -67,9 +104,10 @@ describe("backup and restore", () => {
     const restore = (results: (count: number) => readonly unknown[]) =>
       restoreSnapshot(file, async ({ length }) => results(length) as never, noPause);
     const failure = { error: "no leader" };
-    expect(await restore((count) => (count === 2 ? [failure, "stored"] : ["stored"]))).toContain(
-      "Restored 2 of 2",
-    );
+    expect(await restore((count) => (count === 2 ? [failure, "stored"] : ["present"]))).toMatchObject({
+      stored: 2,
+      total: 2,
+    });
     await expect(restore((count) => [failure, "stored"].slice(0, count))).rejects.toThrow(
       "1 of 2 values: no leader",
     );
@@ -109,6 +147,21 @@ describe("recover", () => {
     expect((await cache.listKeys()).keys).toEqual(["kept"]);
     expect((await cache.listKeys({ namespace: "users" })).keys).toEqual(["kept"]);
     expect(existsSync(join(journal, "recovered.snapshot"))).toBe(false);
+  });
+
+  test("a node whose import fails does not start, and one that meets other values warns", async () => {
+    const journal = await survivor();
+    const file = join(journal, "recovered.snapshot");
+    writeFileSync(file, "damaged");
+    await expect(startNode({ journal }, ignore, ignore)).rejects.toThrow("the recovery is incomplete");
+    const { cache } = await serve();
+    await cache.set("kept", "from another survivor");
+    await cache.exportTo(file);
+    const lines: string[] = [];
+    await (
+      await startNode({ journal }, (level, text) => void lines.push(`${level} ${text}`), ignore)
+    ).leave();
+    expect(lines.at(-1)).toMatch(/^warn .*several nodes/);
   });
 
   test("rejects a damaged log and a folder without a log", async () => {

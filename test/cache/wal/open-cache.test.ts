@@ -271,7 +271,7 @@ describe("a journal that cannot be vouched for", () => {
     const before = cluster.disk("n1").bytes;
     cluster.replaceDisk("n2", cluster.disk("n1"));
     expect((await cluster.failure(cluster.open("n2"))).message).toBe(
-      "option disk: expected a separate disk for n2, got the disk of n1",
+      "option disk: expected a separate disk for n2, got the disk of n1. If this is n1, start it with that name and its members (--name, --members); otherwise give it an empty folder",
     );
     expect((await cluster.failure(cluster.open("n1", { incarnation: 1 }))).message).toBe(
       "option incarnation: expected no value, or more than 1 (the last incarnation in the write-ahead log), got 1",

@@ -1,0 +1,35 @@
+import { copyFileSync, existsSync, renameSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { startNode } from "../../../src/command/start-node.ts";
+import { emptyFolder } from "../../support/cli.ts";
+
+const ignore = () => {};
+const MISTAKES: Record<string, (folder: string) => void> = {
+  "moved away with its folder": (folder) => renameSync(folder, `${folder}.old`),
+  truncated: (folder) => truncateSync(join(folder, "log")),
+  "replaced by a copy"(folder) {
+    copyFileSync(join(folder, "log"), join(folder, "copy"));
+    renameSync(join(folder, "copy"), join(folder, "log"));
+  },
+};
+
+test.each(Object.entries(MISTAKES))(
+  "a running node reports and rewrites a log that was %s",
+  async (_, mistake) => {
+    const journal = join(emptyFolder(), "node");
+    const { cache, leave } = await startNode({ journal, policy: "quorum" }, ignore, ignore);
+    await cache.set("before", 1);
+    let events = "";
+    cache.subscribe((event) => void (events += JSON.stringify(event)), { type: "cache.disk." });
+    mistake(journal);
+    await expect.poll(() => events).toContain("cache.disk.writable");
+    expect(events).toContain("while the node was running");
+    await expect.poll(() => existsSync(join(journal, "policy"))).toBe(true);
+    await cache.set("after", 2);
+    await leave();
+    const next = await startNode({ journal }, ignore, ignore);
+    onTestFinished(() => next.leave());
+    expect([await next.cache.get("before"), await next.cache.get("after")]).toEqual([1, 2]);
+  },
+);
