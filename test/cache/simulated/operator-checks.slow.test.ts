@@ -5,10 +5,13 @@ import { cacheSystem, createCacheSystem } from "../../../sim/cache/cache.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { type Plan, planSchema } from "../../../sim/engine/contract/plan.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
+import { registry } from "../../../sim/cli/known.ts";
+import { planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { createCache, type Disk, openCache, policies } from "../../../src/index.ts";
 import { defined } from "../../support/defined.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
 
 const regression = (name: string): Plan =>
   planSchema.parse(JSON.parse(readFileSync(`scenarios/regressions/${name}.json`, "utf8")));
@@ -178,6 +181,20 @@ describe("no-outdated-hit", () => {
     const faults = damagedLog.faults.map((fault) => ({ ...fault, file: "misspelled" }));
     expect((await judged({ ...damagedLog, faults })).evidence).toEqual({ checked: 0, waived: 2 });
   });
+});
+
+test("restart-after-full-disks catches a node that acknowledges writes which its disk rejected", async () => {
+  const plan = planOf(
+    registry,
+    { scenario: loadedScenario("restart-after-full-disks"), policy: "multi-paxos" },
+    2,
+  );
+  const ignoresRejections = withDisk((disk) => ({
+    append: (bytes, purposeOf) => disk.append(bytes, purposeOf).catch(() => {}),
+  }));
+  // With discovery, nodes do not start through `openCache`, where the bug is planted.
+  const cluster = { ...plan.cluster, discovery: undefined };
+  await expectCaught({ ...plan, cluster, invariants: ["linearizable"] }, ignoresRejections, /found/);
 });
 
 describe("a foreign disk", () => {
