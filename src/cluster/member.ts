@@ -36,7 +36,11 @@ import { createWelcome } from "./compatibility.ts";
 /** How often a node looks around, besides when something happens: while it looks for a cluster, and in one. */
 const STEP_MS = { seeking: 50, running: 500 };
 
-const REPORTED_WHILE_STARTING = new Set<Problem["code"]>(["waiting", "clock-off", "outdated-log"]);
+const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
+  "waiting",
+  "clock-off",
+  "outdated-log",
+]);
 
 /** What the cache itself is made with. */
 export type MemberCacheOptions = Omit<

@@ -38,6 +38,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/contract/invariant-file.ts objects":
     "weak, and by the invariant; it says where that was defined",
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
+  "src/storage/wal/reserved-space.ts filler": "constant bytes, computed on first use",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/check/decisive-reads.ts readsByRun": "weak, and by the record of one run",
