@@ -94,7 +94,10 @@ async function send(node: number, ...words: string[]) {
   return client.ask(...words).finally(() => client.socket.destroy());
 }
 
-const write = (...words: string[]) => expect.poll(() => send(SURVIVOR, ...words)).toMatch(/^[+:]/);
+async function write(...words: string[]) {
+  await expect.poll(() => send(SURVIVOR, ...words)).toMatch(/^[+:]/);
+}
+
 const readiness = async (node: number) => (await fetch(`${httpOf(node)}/readyz`)).status;
 
 async function expectOriginalData() {
