@@ -147,6 +147,19 @@ export const BROKEN_CACHES: readonly TestedCache[] = [
     script: (a, b, key) => a.compareAndSet(key, null, "a").then(() => b.compareAndSet(key, null, "b")),
   },
   {
+    name: "set-if-absent-always-wins",
+    plant: (node) => ({
+      async compareAndSet(operation, expected, ...rest) {
+        const swap = await node.compareAndSet(operation, expected, ...rest);
+        return swap.isSet || expected !== null ? swap : node.compareAndSet(operation, swap.version, ...rest);
+      },
+    }),
+    symptom: /linearizable/,
+    workload: { mix: { get: 1, set: 2, delete: 1, compareAndSet: 3 } },
+    row: "compareAndSet, compareAndSet",
+    script: (a, b, key) => a.compareAndSet(key, null, "a").then(() => b.compareAndSet(key, null, "b")),
+  },
+  {
     name: "compare-and-set-never-wins",
     plant: (node) => ({
       compareAndSet: (operation, expected, ...rest) => node.compareAndSet(operation, `${expected}0`, ...rest),

@@ -4,7 +4,7 @@ import type { ServerCounts } from "../../../src/server/host.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
-import { type Operation, REFUSED } from "../../engine/contract/history.ts";
+import { type Operation, readsInsteadOfComparing, REFUSED } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
@@ -20,7 +20,7 @@ const UNCOUNTED: ReadonlySet<string | null> = new Set([STARTING, "stopped"]);
 const isSuccess = ({ result }: Operation): boolean => result === "ok";
 const isFailure = ({ result, error }: Operation): boolean => result !== "ok" && !UNCOUNTED.has(error ?? null);
 
-/** If the client knows no version, compareAndSet is a look-up. Otherwise it is a write. */
+/** If the client knows no version, compareAndSet may be a look-up. Otherwise it is a write. */
 const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
 
@@ -39,8 +39,8 @@ const TIMED = {
 /** Kinds of failures that say how a client's operation has ended. */
 const ERROR_KINDS = ["unavailable", "indeterminate", "store-full"] as const;
 
-function isRead({ kind, expected = null }: Operation): boolean {
-  return kind === "get" || (kind === "compareAndSet" && expected === null);
+function isRead(operation: Operation): boolean {
+  return operation.kind === "get" || readsInsteadOfComparing(operation);
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type Lookup,
   UnavailableError,
 } from "../../../src/index.ts";
-import { type OperationKind, REFUSED } from "../../engine/contract/history.ts";
+import { type OperationKind, readsInsteadOfComparing, REFUSED } from "../../engine/contract/history.ts";
 import type { CacheAnswer, CacheRequest, Loader } from "../workload/cache-input.ts";
 
 /**
@@ -39,8 +39,7 @@ export async function perform(
         return DONE;
       case "compareAndSet": {
         const { expected = null } = request;
-        // A client that knows no version must look first.
-        if (expected === null) return found(answerOf(await lookUp()));
+        if (readsInsteadOfComparing(request)) return found(answerOf(await lookUp()));
         const swap = await cache.compareAndSet<string>(key, expected, value, ttlMs, options);
         return swap.isSet
           ? { ...DONE, effect: "wrote", version: swap.version }

@@ -1,4 +1,5 @@
 /** Performs the operations of clients with a server that is a process. */
+import { readsInsteadOfComparing } from "../../engine/contract/history.ts";
 import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } from "./redis-client.ts";
@@ -38,11 +39,13 @@ export function isAnswering(port: number): Promise<boolean> {
 }
 
 /** The operations that depend on the present value. Clients know it, because each value is written once. */
-function changingWordsOf({ kind, key, value, ttlMs, expected = null }: CacheRequest): readonly string[] {
+function changingWordsOf(request: CacheRequest): readonly string[] {
+  const { kind, key, value, ttlMs, expected = null } = request;
   if (kind === "touch") return ttlMs === null ? ["PERSIST", key] : ["PEXPIRE", key, String(ttlMs)];
-  if (kind === "compareAndSet" && expected === null) return ["GET", key];
+  if (readsInsteadOfComparing(request)) return ["GET", key];
   const expiry = ttlMs === null ? [] : ["PX", String(ttlMs)];
-  const condition = kind === "compareAndSet" ? ["IFEQ", expected ?? "", "GET"] : [];
+  const comparison = expected === null ? ["NX"] : ["IFEQ", expected];
+  const condition = kind === "compareAndSet" ? [...comparison, "GET"] : [];
   return ["SET", key, value ?? "", ...condition, ...expiry];
 }
 
@@ -53,7 +56,7 @@ function answerOfChange(request: CacheRequest, reply: RedisReply & { text: strin
   if (kind === "get") return { ...done, value: text, version: text };
   if (kind === "touch") return { ...done, effect: text === "1" ? "touched" : "found" };
   if (kind !== "compareAndSet") return done;
-  return expected !== null && text === expected
+  return !readsInsteadOfComparing(request) && text === expected
     ? { ...done, effect: "wrote", version: request.value }
     : { ...done, value: text, effect: "found", version: text };
 }

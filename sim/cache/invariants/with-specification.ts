@@ -74,7 +74,17 @@ function searchKeys(run: RunRecord): ReadonlyMap<string, KeyVerdict> {
   );
 }
 
-function exceedsRegister({ kind, commands, effect, expected = null, found }: Operation): boolean {
+function exceedsRegister({
+  kind,
+  commands,
+  effect,
+  expected = null,
+  expectsAbsent,
+  found,
+  result,
+}: Operation): boolean {
+  // A set-if-absent that has found a value is a plain read.
+  if (expectsAbsent === true) return result !== "fail" && typeof found !== "string";
   if (commands === undefined)
     return kind === "getOrLoad" ? effect !== "found" : expected !== null && found === expected;
   return commands.some((command) => {

@@ -1,5 +1,5 @@
 /** The commands of an operation, and the values that a command can read and write. */
-import type { Operation } from "../../engine/contract/history.ts";
+import { type Operation, readsInsteadOfComparing } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { KeyCommand, Ttl } from "../../engine/contract/key-command.ts";
 
@@ -35,7 +35,7 @@ function plannedCommands(
   if (kind === "call") return [];
   if (kind === "get") return result === "ok" ? [{ type: "read", found: value }] : [];
   if (kind === "delete") return [{ type: "delete" }];
-  if (kind === "compareAndSet" && expected !== null && value !== null)
+  if (kind === "compareAndSet" && !readsInsteadOfComparing(operation) && value !== null)
     return [{ type: kind, expected, value, ttl, ...(effect === "found" && { isSet: false, found }) }];
   if (effect === "found") return [{ type: "read", found }];
   if (kind === "touch") return [{ type: kind, ttlMs: ttlMs ?? Infinity }];

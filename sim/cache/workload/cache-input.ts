@@ -21,9 +21,9 @@ export const INPUTS = {
   delete: z.strictObject({}),
   /**
    * Replaces the value that its client saw last, if the key still has it. A client that knows no value only
-   * reads.
+   * reads, unless `orIfAbsent` is set: then it expects the key to be absent.
    */
-  compareAndSet: z.strictObject(written),
+  compareAndSet: z.strictObject({ ...written, orIfAbsent: z.literal(true).optional() }),
   /** Extends the time to live of the present value. */
   touch: z.strictObject({ ttlMs: millis.gt(0) }),
   getOrLoad: z.strictObject({
@@ -43,7 +43,7 @@ export const EDGE_INPUT = API_INPUT.extend({ check: z.enum(FUZZER_NAMES).optiona
 
 export type EdgeInput = z.infer<typeof EDGE_INPUT>;
 export type CacheOperation = keyof typeof INPUTS;
-export type CacheInput = Partial<z.infer<typeof INPUTS.getOrLoad>>;
+export type CacheInput = Partial<z.infer<typeof INPUTS.getOrLoad> & z.infer<typeof INPUTS.compareAndSet>>;
 
 /** The input of an operation that has been checked. */
 export function inputOf({ input }: Pick<PlanOperation, "input">): CacheInput {
@@ -57,9 +57,11 @@ export interface CacheRequest extends OperationRequest {
   readonly ttlMs: number | null;
   /**
    * For compareAndSet: the version to replace, from an earlier answer to this client. Null if it knows none.
-   * The node then looks the key up and returns its version.
+   * The node then looks the key up and returns its version, unless `expectsAbsent` is set.
    */
   readonly expected?: string | null;
+  /** For compareAndSet: write only if the key has no value. */
+  readonly expectsAbsent?: boolean;
   /** For compareAndSet: the value with that version. */
   readonly replaces?: string | null;
   /** For getOrLoad: loads the value if the system asks for it. It may be called once. */

@@ -43,7 +43,11 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
         return Object.assign(request, { loader: loadLog.loaderFor(operation, machine, onLate) });
       if (kind !== "compareAndSet") return request;
       const known = knowledge?.expected(operation);
-      return Object.assign(request, { expected: known?.version ?? null, replaces: known?.value ?? null });
+      return Object.assign(request, {
+        expected: known?.version ?? null,
+        replaces: known?.value ?? null,
+        expectsAbsent: known === undefined && inputOf(operation).orIfAbsent === true,
+      });
     },
     answered(operation, answer) {
       if (answer.error !== "crashed") inDoubt.delete(operation.input);
@@ -78,6 +82,7 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
         ttlMs,
       };
       if (kind === "compareAndSet") view.expected = (request as CacheRequest | null)?.replaces ?? null;
+      if ((request as CacheRequest | null)?.expectsAbsent === true) view.expectsAbsent = true;
       if (effect !== undefined) view.effect = effect;
       if (effect === "found") view.found = found;
       if (answer.result === "ok") view.output = outputOf(view);

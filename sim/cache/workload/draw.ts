@@ -8,6 +8,9 @@ import { drawRedisOperation } from "./redis-input.ts";
 
 type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" | "waitForOthersMs">;
 
+/** How often a client that knows no value expects an absent key in its compareAndSet. Otherwise it reads the key. */
+const IF_ABSENT_SHARE = 0.5;
+
 /** Draws an operation on the cache and its input. Each value is written once in a run. */
 export function drawOperation(turn: Turn): Asked {
   const { draw, client, number } = turn;
@@ -21,9 +24,18 @@ export function drawOperation(turn: Turn): Asked {
   const isTouch = f === "touch";
   const isMortal = ttl !== undefined && (isTouch || draw.uniform("ttl") < ttl.share);
   const length = valueLength === undefined ? 0 : draw.int("length", valueLength.min, valueLength.max);
-  const input: { value?: string; ttlMs?: number; loadMs?: number; waitForOthersMs?: number } = {};
+  const input: {
+    value?: string;
+    ttlMs?: number;
+    loadMs?: number;
+    waitForOthersMs?: number;
+    orIfAbsent?: true;
+  } = {};
   if (!isTouch) input.value = `${client}:${number}`.padEnd(length, ".");
   if (isMortal) input.ttlMs = drawTtlMs(ttl, turn);
+  // The `cas` of a recorded trace never creates a key.
+  if (f === "compareAndSet" && turn.recorded === undefined && draw.uniform("absent") < IF_ABSENT_SHARE)
+    input.orIfAbsent = true;
   if (f === "getOrLoad") {
     input.loadMs = wholeMicros(draw.between("load", loads.min, loads.max));
     if (waitForOthersMs !== undefined) input.waitForOthersMs = waitForOthersMs;

@@ -34,8 +34,8 @@ export function isPlanned({ client }: { readonly client: string }): boolean {
  *
  * - `wrote`: its value was stored. compareAndSet: in place of the expected value, in one atomic step.
  *   getOrLoad: its own loader returned the value, and the system stored it.
- * - `found`: it read a value or a miss. compareAndSet: another value than the expected one, or it expected
- *   none. getOrLoad: also if another client's loader returned the value. touch: always a miss.
+ * - `found`: it read a value or a miss. compareAndSet: another value than the expected one, or it only
+ *   read. getOrLoad: also if another client's loader returned the value. touch: always a miss.
  * - `touched`: the existing value may live longer.
  * - `loaded`: a loader returned the value, and the system did not confirm that it stored it.
  */
@@ -104,13 +104,20 @@ export interface RegisterView {
   readonly ttlMs: number | null;
   /**
    * For compareAndSet: the value that it was to replace. Null if the client knew none; the operation then
-   * only reads.
+   * only reads, unless `expectsAbsent` is set.
    */
   readonly expected?: string | null;
+  /** For compareAndSet: it was to write only if the key had no value. */
+  readonly expectsAbsent?: boolean;
   /** What the operation did, if it ended `ok` and its kind allows several effects. */
   readonly effect?: OperationEffect;
   /** The value that it found, if that is its effect. Null for a miss. */
   readonly found?: string | null;
+}
+
+/** Whether this is a compareAndSet whose client had nothing to compare with, and read the key instead. */
+export function readsInsteadOfComparing({ kind, expected = null, expectsAbsent }: RegisterView): boolean {
+  return kind === "compareAndSet" && expected === null && expectsAbsent !== true;
 }
 
 /** Operations in the order of their calls; simultaneous ones are ordered by client, then by number. */

@@ -1,4 +1,4 @@
-import type { Operation } from "../../contract/history.ts";
+import { type Operation, readsInsteadOfComparing } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { placeByTime } from "./place-by-time.ts";
 import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
@@ -13,17 +13,22 @@ import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
  */
 export function recordedRun(run: Pick<RunRecord, "history" | "plan" | "expiryAllowanceUs">): RecordedHistory {
   const { history, plan, expiryAllowanceUs: allowanceUs } = run;
-  const operations = placeByTime(history.flatMap((operation, index) => recorded(operation, index) ?? []));
+  const hasTtls = history.some(({ ttlMs }) => ttlMs !== null);
+  const operations = placeByTime(
+    history.flatMap((operation, index) => recorded(operation, index, hasTtls) ?? []),
+  );
   // Whatever makes values end early, in the words of a history: clocks that are wrong.
   const clockSkewMs = allowanceUs === undefined ? plan.clockSkewMs : allowanceUs / 2000;
   return { operations, ...(clockSkewMs !== undefined && { clockSkewMs }) };
 }
 
-function recorded(operation: Operation, index: number): RecordedOperation | null {
+function recorded(operation: Operation, index: number, hasTtls: boolean): RecordedOperation | null {
   const { client, kind, key, ttlMs, callUs, returnUs, effect, found = null, expected = null } = operation;
   if (kind === "call") return recordedCall(operation, index);
-  const isSwap = kind === "compareAndSet" && effect !== "found" && expected !== null;
-  const isOnlyLook = kind === "compareAndSet" && expected === null;
+  const isOnlyLook = readsInsteadOfComparing(operation);
+  // Register checkers cannot judge a cas from nil where values expire, so it is a plain write there.
+  const hasCondition = expected !== null || (!isOnlyLook && !hasTtls);
+  const isSwap = kind === "compareAndSet" && effect !== "found" && hasCondition;
   const isRead = kind === "get" || effect === "found" || isOnlyLook;
   if (!isRead && (kind === "touch" || (isSwap && operation.result === "fail"))) return null;
   // What was loaded may or may not have been stored.

@@ -84,7 +84,7 @@ const mix = z.strictObject({
   compareAndSet: weight
     .default(0)
     .describe(
-      "Compare-and-set against the value that the client last saw. A client that has seen none reads instead.",
+      "Compare-and-set against the value that the client last saw. A client that has seen none either expects an absent key or reads instead.",
     ),
   touch: weight
     .default(0)
