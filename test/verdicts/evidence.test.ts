@@ -2,12 +2,15 @@ import { describe, expect, test } from "vitest";
 import { cacheSystem, createCacheSystem } from "../../sim/cache/cache.ts";
 import { countHits } from "../../sim/cache/invariants/count-hits.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
+import { campaignWarnings } from "../../sim/campaign/report/campaign/warnings.ts";
 import { untestedFindings } from "../../sim/campaign/search/findings.ts";
 import { emptyTally, mergeTallies } from "../../sim/campaign/search/tally.ts";
 import { checkScenario } from "../../sim/campaign/testing/check-scenario.ts";
 import { simulate } from "../../sim/cli/entries/index.ts";
+import { registry } from "../../sim/cli/library/registry.ts";
 import type { RunRecord } from "../../sim/engine/contract/invariant.ts";
-import type { RunEvidence } from "../../sim/engine/contract/run-evidence.ts";
+import { type RunEvidence, withRequested } from "../../sim/engine/contract/run-evidence.ts";
+import type { ScenarioInput } from "../../sim/engine/plan/scenario/scenario.ts";
 import { collectEvidence } from "../../sim/engine/run/collect-evidence.ts";
 import { type Policy, policyNamed } from "../../src/index.ts";
 import { history, record } from "../engine/check/history-builder.ts";
@@ -93,6 +96,8 @@ describe("the verdict of a campaign", () => {
     guarantees: [{ name: "linearizable", checked, waived, isRequested }],
   });
   const misses = { ...counts(1, 0), hits: 0, unexplainedMisses: 1 };
+  const faults = (happened: number, isShipped = false): RunEvidence =>
+    defined(withRequested({ ...counts(1, 0), faults: { planned: 2, happened } }, { isShipped }));
   const rowOf = (policy: string, ...runs: RunEvidence[]) => ({
     scenario: "any",
     policy,
@@ -104,6 +109,10 @@ describe("the verdict of a campaign", () => {
   });
 
   test.each([
+    ["no fault happens", [rowOf("a", faults(0), counts(1, 0)), rowOf("b", faults(1))], ["a no-fault"]],
+    ["a fault happens in another seed", [rowOf("a", faults(0), faults(1))], []],
+    ["a fault happens in another scenario", [rowOf("a", faults(0)), rowOf("a", faults(1))], []],
+    ["no fault of a shipped scenario happens", [rowOf("a", faults(0, true))], []],
     ["no run hits", [rowOf("a", misses, misses)], ["a no-hit"]],
     ["another seed hits", [rowOf("a", misses, counts(1, 0))], []],
     ["another scenario hits", [rowOf("a", misses), rowOf("a", counts(1, 0))], []],
@@ -118,6 +127,44 @@ describe("the verdict of a campaign", () => {
     ["a check that nobody requested is always waived", [rowOf("a", counts(0, 1))], []],
   ])("if %s", (_, rows, expected) => {
     expect(untestedFindings(rows).map(({ policy, name }) => `${policy} ${name}`)).toEqual(expected);
+  });
+
+  test("warns of each scenario whose faults never happened", () => {
+    const rows = [
+      { ...rowOf("a", faults(0)), scenario: "idle" },
+      rowOf("a", faults(1)),
+      rowOf("b", faults(0, true)),
+    ];
+    expect(campaignWarnings(rows)).toEqual([
+      "No planned fault happened under a in: idle",
+      "No planned fault happened under b in: any",
+    ]);
+  });
+});
+
+describe("a fault that waits for a message which only abd sends", () => {
+  const scenario: ScenarioInput = {
+    name: "trigger",
+    story: "A replica pauses after it has stored a value.",
+    cluster: { machines: 3 },
+    workload: { clients: 2, operations: 10, keys: 1 },
+    phases: { safety: "2s", settle: "3s", audit: "3s" },
+    faults: [
+      { kind: "pause", count: 3, lasts: "5ms", when: { sends: "store-reply", number: 1, within: "1s" } },
+    ],
+  };
+
+  test("leaves paxos untested in simTest", async () => {
+    const check = (policy: string) =>
+      checkScenario(registry, "unused", scenario, { policy, seeds: 1, failingPlans: "never" });
+    expect(await check("paxos")).toContain("No planned fault happened");
+    expect(await check("abd")).toBeNull();
+  });
+
+  test("leaves paxos untested in a script", async () => {
+    await expect(
+      simulate({ scenario, policy: "paxos", seeds: 1 }, (sim) => sim.node("n1").set("k", "a")),
+    ).rejects.toThrow("No planned fault happened");
   });
 });
 

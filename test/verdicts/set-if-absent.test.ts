@@ -1,3 +1,4 @@
+import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { createCacheSystem } from "../../sim/cache/cache.ts";
 import { inputOf } from "../../sim/cache/workload/cache-input.ts";
@@ -70,7 +71,7 @@ test.each([broken.name, "compare-and-set-always-wins"])(
   "the counterexample of %s renders as HTML",
   async (name) => {
     const replayed = await replayOf(cacheNamed(name));
-    const { operations } = defined(replayed.outcome.violations[0]);
+    const { operations, summary } = defined(replayed.outcome.violations[0]);
     expect(operations.map(({ f }) => f)).toContain("compareAndSet");
     const page = htmlPage(replayed, {
       command: "replay",
@@ -78,6 +79,8 @@ test.each([broken.name, "compare-and-set-always-wins"])(
       writer: { code: "1", node: "v20" },
     });
     expect(page).toMatch(/^<!doctype html>/);
-    expect(page).toContain("compareAndSet");
+    const packed = defined(/id="payload"[^>]*>([^<]*)/.exec(page)?.[1]);
+    const payload: unknown = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString());
+    expect(payload).toHaveProperty("violations.0.summary", summary);
   },
 );

@@ -1,6 +1,7 @@
 /** Runs a script with each of its seeds, and turns a failure into the error of a test. */
 import { missingEvidenceText } from "../../campaign/testing/verdict.ts";
 import {
+  hasMissedAllFaults,
   mergeEvidence,
   missingEvidence,
   type RunEvidence,
@@ -45,11 +46,13 @@ const SCRIPT = "script";
 
 /** @throws SimulationFailure for the first seed that fails, or if all seeds together lack evidence */
 export async function runScript(setup: ScriptSetup, script: Script, unchecked: Set<string>): Promise<void> {
-  const { seeds, policy, required } = setup;
+  const { seeds, policy, required, isShipped } = setup;
   let evidence: RunEvidence | undefined;
   for (let seed = seeds.first; seed <= seeds.last; seed++)
     evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, unchecked)).evidence);
-  const missing = missingEvidence(withRequested(evidence, required));
+  const missing = missingEvidence(withRequested(evidence, { invariants: required, isShipped }));
+  if (hasMissedAllFaults(evidence))
+    unchecked.add("the faults of the scenario, because none of them happened");
   if (missing.length === 0) return;
   const error = new Error(missingEvidenceText("The script", policy.name, missing));
   throw Object.assign(error, { seed: seeds.first, violations: [] });

@@ -97,6 +97,8 @@ export interface ScriptSetup {
   readonly seeds: SeedRange;
   /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
   readonly required: readonly string[];
+  /** Whether the background scenario is one of the package's. */
+  readonly isShipped: boolean;
   /** Lines for the user about options and fields that have no effect. */
   readonly notes: readonly string[];
   planFor(seed: number): Plan;
@@ -136,6 +138,7 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
     policy: findSubject(registry.systems, job.policy)?.guarantees as Policy,
     seeds,
     required: added.names,
+    isShipped: base?.isShipped === true,
     notes: [
       ...deployment.notes,
       ...(base?.configuration?.notes ?? []),

@@ -159,7 +159,9 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
   const unproven = rows.flatMap((row) => {
     const missing = missingEvidence(sums.get(row.policy));
     return missingEvidence(row.tally.evidence)
-      .filter((own) => missing.some(({ invariant }) => invariant === own.invariant))
+      .filter((own) =>
+        missing.some(({ reason, invariant }) => reason === own.reason && invariant === own.invariant),
+      )
       .map((own) => findingIn(row, "untested", problemOf(own, row.tally), own.summary));
   });
   return [...idle, ...unproven];

@@ -220,8 +220,11 @@ async function tallyRun(context: BatchContext, seed: number, ran: Outcome): Prom
   const outcome =
     measures.length === 0 ? ran : await withCompanionRuns(ran, measures, watched(context, ran.plan, 1));
   const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
-  const requested = [...(job.scenario.invariants ?? []), ...(job.invariantFiles ?? [])];
-  const counted = tallyOutcome(seed, seen, isFailure, expectations, requested);
+  const invariants = [...(job.scenario.invariants ?? []), ...(job.invariantFiles ?? [])];
+  const counted = tallyOutcome(seed, seen, isFailure, expectations, {
+    invariants,
+    isShipped: job.scenario.isShipped,
+  });
   const isReduced = ran.plan.monitors === "basic" && skipsCostlyMonitors(job.scenario);
   const tally = isReduced ? { ...counted, operations: { ...counted.operations, longRuns: 1 } } : counted;
   return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;

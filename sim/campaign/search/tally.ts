@@ -1,4 +1,9 @@
-import { mergeEvidence, type RunEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
+import {
+  mergeEvidence,
+  type Requested,
+  type RunEvidence,
+  withRequested,
+} from "../../engine/contract/run-evidence.ts";
 import type { Expectation } from "../../engine/check/measures/expectations.ts";
 import { untestedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
@@ -151,14 +156,14 @@ export const emptyTally: JobTally = {
 /**
  * @param isFailure returns whether a violation breaks a promise; only those get a fingerprint
  * @param expectations the bounds that the scenario has for the subject
- * @param requested the invariants that the scenario or the command line names
+ * @param requested what the scenario and the command line ask to test
  */
 export function tallyOutcome(
   seed: number,
   outcome: Outcome,
   isFailure: (violation: Violation) => boolean = () => false,
   expectations: readonly Expectation[] = [],
-  requested: readonly string[] = [],
+  requested: Requested = {},
 ): JobTally {
   const { statistics, violations, plan, record } = outcome;
   const shapeOf = (violation: Violation): readonly string[] | undefined =>

@@ -1,5 +1,7 @@
 import {
+  hasMissedAllFaults,
   mergeEvidence,
+  missedFaultsText,
   missingEvidence,
   type RunEvidence,
   withRequested,
@@ -57,6 +59,7 @@ import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, missingEvidenceText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { warnOnce } from "./warn-once.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
@@ -218,10 +221,13 @@ export async function checkScenario(
     return outputText(
       `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
     );
+  const { name, invariants = [], isShipped } = job.scenario;
   const missing = missingEvidence(
-    withRequested(evidence, [...(job.scenario.invariants ?? []), ...added.names]),
+    withRequested(evidence, { invariants: [...invariants, ...added.names], isShipped }),
   );
-  return missing.length === 0 ? null : missingEvidenceText(job.scenario.name, job.policy, missing);
+  if (missing.length > 0) return missingEvidenceText(name, job.policy, missing);
+  if (hasMissedAllFaults(evidence)) warnOnce(missedFaultsText(job.policy, [name]));
+  return null;
 }
 
 /** A regression that tests nothing fails. The plan of a seed only warns, since its failure may not have needed its faults. */

@@ -58,7 +58,7 @@ export { recordTwice, replay, run, type RunChoice, runTwice } from "../library/r
 export { explain, readRegression, replayRegression, shrink } from "../library/search.ts";
 export type { History, Operation, OperationKind, ResultKind } from "../../engine/contract/history.ts";
 export type { Evidence, Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
-export type { GuaranteeEvidence, RunEvidence } from "../../engine/contract/run-evidence.ts";
+export type { FaultEvidence, GuaranteeEvidence, RunEvidence } from "../../engine/contract/run-evidence.ts";
 export type { NamedInvariant, OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
 export { createRecordingReader, type RecordingReader } from "../../engine/files/recordings.ts";
 export { RecordingError } from "../../engine/plan/recorded/recording.ts";

@@ -8,6 +8,14 @@ export interface GuaranteeEvidence extends Evidence {
   readonly isRequested?: true | undefined;
 }
 
+export interface FaultEvidence {
+  readonly planned: number;
+  /** The others waited in vain for their trigger, or the fault budget held them back. */
+  readonly happened: number;
+  /** Set if the user's own scenario has planned them. */
+  readonly isRequested?: true | undefined;
+}
+
 /** The evidence of one run, or the sum of several. */
 export interface RunEvidence {
   /** The reads that returned a stored value. */
@@ -16,20 +24,34 @@ export interface RunEvidence {
   readonly unexplainedMisses: number;
   /** The invariants whose violation would have been a failure, sorted by name. */
   readonly guarantees: readonly GuaranteeEvidence[];
+  /** Left out if no fault was planned. */
+  readonly faults?: FaultEvidence | undefined;
 }
 
 /** So many misses without a hit, in a single run, are neither chance nor the effect of a fault. */
 export const MANY_MISSES = 10;
 
+/** What the user has asked to test. */
+export interface Requested {
+  readonly invariants?: readonly string[] | undefined;
+  /** The package's scenarios serve all policies, so their triggers need not apply to each one. */
+  readonly isShipped?: boolean | undefined;
+}
+
 export function withRequested(
   evidence: RunEvidence | undefined,
-  requested: readonly string[] = [],
+  { invariants = [], isShipped = false }: Requested,
 ): RunEvidence | undefined {
-  if (evidence === undefined || requested.length === 0) return evidence;
+  if (evidence === undefined) return evidence;
   const guarantees = evidence.guarantees.map((each): GuaranteeEvidence =>
-    requested.includes(each.name) ? { ...each, isRequested: true } : each,
+    invariants.includes(each.name) ? { ...each, isRequested: true } : each,
   );
-  return { ...evidence, guarantees };
+  const { faults } = evidence;
+  return {
+    ...evidence,
+    guarantees,
+    ...(faults && !isShipped && { faults: { ...faults, isRequested: true } }),
+  };
 }
 
 /** Associative and commutative, so the sum does not depend on workers or shards. */
@@ -41,11 +63,31 @@ export function mergeEvidence(
   const byName = new Map<string, GuaranteeEvidence>();
   for (const each of a.guarantees) byName.set(each.name, each);
   for (const each of b.guarantees) byName.set(each.name, addCounts(each, byName.get(each.name)));
+  const faults = addFaults(a.faults, b.faults);
   return {
     hits: a.hits + b.hits,
     unexplainedMisses: a.unexplainedMisses + b.unexplainedMisses,
     guarantees: [...byName.values()].sort((one, other) => compareTexts(one.name, other.name)),
+    ...(faults && { faults }),
   };
+}
+
+function addFaults(a: FaultEvidence | undefined, b: FaultEvidence | undefined): FaultEvidence | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return {
+    planned: a.planned + b.planned,
+    happened: a.happened + b.happened,
+    ...((a.isRequested ?? b.isRequested) && { isRequested: true }),
+  };
+}
+
+export function hasMissedAllFaults(evidence: RunEvidence | undefined): boolean {
+  return evidence?.faults?.happened === 0;
+}
+
+/** The warning for scenarios whose runs have missed all their faults. */
+export function missedFaultsText(policy: string, scenarios: readonly string[]): string {
+  return `No planned fault happened under ${policy} in: ${scenarios.join(", ")}`;
 }
 
 function addCounts(a: GuaranteeEvidence, b: GuaranteeEvidence | undefined): GuaranteeEvidence {
@@ -66,7 +108,7 @@ export function isAlwaysWaived({ checked, waived }: Evidence): boolean {
 }
 
 export interface MissingEvidence {
-  readonly reason: "no-hit" | "always-waived";
+  readonly reason: "no-hit" | "no-fault" | "always-waived";
   readonly summary: string;
   /** Left out if the reason concerns all guarantees. */
   readonly invariant?: string;
@@ -75,7 +117,18 @@ export interface MissingEvidence {
 /** Why runs without a violation still do not pass. A guarantee that no operation concerned is no reason. */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];
-  const { hits, unexplainedMisses, guarantees } = evidence;
+  return [...missingChecks(evidence), ...missingFaults(evidence)];
+}
+
+function missingFaults({ faults }: RunEvidence): MissingEvidence[] {
+  if (faults?.isRequested !== true || faults.happened > 0) return [];
+  const summary =
+    `No planned fault happened (0 of ${faults.planned}). Check that the policy takes the step that "when" or "target" ` +
+    "names and that the fault budget allows the fault, or run more seeds";
+  return [{ reason: "no-fault", summary }];
+}
+
+function missingChecks({ hits, unexplainedMisses, guarantees }: RunEvidence): MissingEvidence[] {
   if (hits === 0 && unexplainedMisses > 0) {
     const summary =
       `No read ever returned a value, although ${unexplainedMisses} of them followed an acknowledged write ` +

@@ -8,11 +8,16 @@ import { clocksBeyondSkew } from "../plan/clock-band.ts";
 import { waiversIn } from "./judge.ts";
 import type { RunOptions } from "./run-options.ts";
 
-/** Counts what each guarantee has checked and waived, by the same waivers that `judge` applies to violations. */
+/**
+ * Counts what each guarantee has checked and waived, by the same waivers that `judge` applies to violations.
+ *
+ * @param plannedFaults how many faults the plan had before a script or the liveness check added its own
+ */
 export function collectEvidence(
   record: RunRecord,
   { system, invariants, required = [] }: Pick<RunOptions, "system" | "invariants" | "required">,
   guarantees: SubjectGuarantees | undefined,
+  plannedFaults = 0,
 ): RunEvidence {
   const promised = guarantees === undefined ? [] : promisedIn(record, guarantees);
   const waiverOf = waiversIn(record, guarantees);
@@ -34,6 +39,9 @@ export function collectEvidence(
         ...evidenceOf(invariant, record, waivedFromUs(invariant)),
       }))
       .sort((a, b) => compareTexts(a.name, b.name)),
+    ...(plannedFaults > 0 && {
+      faults: { planned: plannedFaults, happened: plannedFaults - (record.missedFaults?.length ?? 0) },
+    }),
   };
 }
 

@@ -70,7 +70,7 @@ function checkHistory(simulation: Simulation, phases: Phases, options: RunOption
       withSharedViews(record.history, () => ({
         record,
         violations: check(record),
-        evidence: collectEvidence(record, options, guarantees),
+        evidence: collectEvidence(record, options, guarantees, plan.faults.length),
       }))),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),

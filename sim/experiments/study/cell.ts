@@ -163,7 +163,7 @@ async function runSeed(
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: outcome.record.plan.overBudget !== undefined,
-      evidence: withRequested(outcome.evidence, scenario.invariants),
+      evidence: withRequested(outcome.evidence, scenario),
       dropReasons: [...dropReasons],
       ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,

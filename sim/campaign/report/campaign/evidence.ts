@@ -1,7 +1,12 @@
 /** What the guarantees of a campaign were checked on. */
-import { isAlwaysWaived, type RunEvidence } from "../../../engine/contract/run-evidence.ts";
+import {
+  hasMissedAllFaults,
+  isAlwaysWaived,
+  missedFaultsText,
+  type RunEvidence,
+} from "../../../engine/contract/run-evidence.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { sumOf } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { evidenceBySubject } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, counted } from "../text/units.ts";
@@ -27,6 +32,19 @@ export function alwaysWaivedTexts(rows: readonly CampaignRow[]): string[] {
     const names = guarantees.filter(isAlwaysWaived).map(({ name }) => name);
     return names.length === 0 ? [] : `Always waived under ${subjectName(subject)}: ${names.join(", ")}`;
   });
+}
+
+/** Names the scenarios that ran without any of their faults. */
+export function missedFaultTexts(rows: readonly CampaignRow[]): string[] {
+  const missed = rows.filter(({ tally }) => hasMissedAllFaults(tally.evidence));
+  return Array.from(
+    groupBy(missed, ({ policy }) => policy),
+    ([subject, own]) =>
+      missedFaultsText(
+        subjectName(subject),
+        own.map(({ scenario }) => scenario),
+      ),
+  );
 }
 
 /** The counts of each subject, for `--full`. */

@@ -68,6 +68,11 @@ function whatOf({ kind, name }: Finding): string {
     bound: name,
     error: `error ${name}`,
     nondeterminism: "not deterministic",
-    untested: name === "always-waived" ? "a guarantee was not tested" : "nothing was tested",
+    untested:
+      name === "always-waived"
+        ? "a guarantee was not tested"
+        : name === "no-fault"
+          ? "no fault was tested"
+          : "nothing was tested",
   }[kind];
 }

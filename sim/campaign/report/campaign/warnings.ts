@@ -12,7 +12,7 @@ import type { CampaignDocument } from "../../search/document/document.ts";
 import { renderCheckWarnings } from "./check-warnings.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
-import { alwaysWaivedTexts } from "./evidence.ts";
+import { alwaysWaivedTexts, missedFaultTexts } from "./evidence.ts";
 
 const UNREACHABLE_MAX = 10;
 
@@ -42,6 +42,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   return [
     ...unanswered,
     ...alwaysWaivedTexts(rows),
+    ...missedFaultTexts(rows),
     ...assertionWarnings(rows),
     ...unreachable.map((text) => `Unreachable: ${text}`),
     ...codeCoverageLines(all),

@@ -145,6 +145,16 @@ export const evidenceSchema = z.strictObject({
       }),
     )
     .readonly(),
+  faults: z
+    .strictObject({
+      planned: count,
+      happened: count.describe(
+        "The others waited in vain for their trigger, or the fault budget held them back.",
+      ),
+      isRequested: z.literal(true).optional().describe("The user's own scenario has planned them."),
+    })
+    .optional()
+    .describe("Left out if no fault was planned."),
 });
 
 const tally = z.strictObject({

@@ -1,6 +1,7 @@
 import type { Conduct } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import type { Arrivals } from "../../study/arrivals.ts";
+import { hasMissedAllFaults, missedFaultsText } from "../../../engine/contract/run-evidence.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { dropReasonText } from "../../../campaign/report/campaign/dropped-faults.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
@@ -52,7 +53,16 @@ function faultTexts({ rows, seeds }: StudyReport): string[] {
     rows.flatMap(({ droppedFaults = [] }) => droppedFaults),
     ({ reason }) => reason,
   );
+  const missed = groupBy(rows, ({ policy, evidence }) => (hasMissedAllFaults(evidence) ? policy : null));
   return [
+    ...Array.from(
+      missed,
+      ([policy, own]) =>
+        `${missedFaultsText(
+          policy,
+          own.map(({ condition }) => condition),
+        )}.`,
+    ),
     ...(overBudget === 0
       ? []
       : [
