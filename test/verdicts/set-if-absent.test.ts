@@ -67,20 +67,34 @@ test.each([
   },
 );
 
-test.each([broken.name, "compare-and-set-always-wins"])(
-  "the counterexample of %s renders as HTML",
-  async (name) => {
-    const replayed = await replayOf(cacheNamed(name));
-    const { operations, summary } = defined(replayed.outcome.violations[0]);
-    expect(operations.map(({ f }) => f)).toContain("compareAndSet");
-    const page = htmlPage(replayed, {
-      command: "replay",
-      whyExpected: () => null,
-      writer: { code: "1", node: "v20" },
-    });
-    expect(page).toMatch(/^<!doctype html>/);
-    const packed = defined(/id="payload"[^>]*>([^<]*)/.exec(page)?.[1]);
-    const payload: unknown = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString());
-    expect(payload).toHaveProperty("violations.0.summary", summary);
-  },
-);
+/** So many writes overlap that the report gives up ordering the whole key, and orders only the counterexample. */
+function crowded(plan: Plan): Plan {
+  const clients = Array.from({ length: 16 }, (_, at) => ({ id: `w${at}`, machine: "n1" }));
+  const writes = clients.map(({ id }) => ({
+    id: `${id}#1`,
+    client: id,
+    atMs: 0,
+    f: "set",
+    key: "k1",
+    input: { value: id },
+  }));
+  return { ...plan, clients: [...plan.clients, ...clients], operations: [...writes, ...plan.operations] };
+}
+
+test.each([
+  [broken.name, undefined],
+  ["compare-and-set-always-wins", crowded],
+])("the counterexample of %s renders as HTML", async (name, edit) => {
+  const replayed = await replayOf(cacheNamed(name), edit);
+  const { operations, summary } = defined(replayed.outcome.violations[0]);
+  expect(operations.map(({ f }) => f)).toContain("compareAndSet");
+  const page = htmlPage(replayed, {
+    command: "replay",
+    whyExpected: () => null,
+    writer: { code: "1", node: "v20" },
+  });
+  expect(page).toMatch(/^<!doctype html>/);
+  const packed = defined(/id="payload"[^>]*>([^<]*)/.exec(page)?.[1]);
+  const payload: unknown = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString());
+  expect(payload).toHaveProperty("violations.0.summary", summary);
+});

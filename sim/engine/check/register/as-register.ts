@@ -9,7 +9,7 @@ import type { RegisterOperation } from "./register-operation.ts";
  * - A *compareAndSet* that wrote is a read of what it replaced and a set that replaces it, each at any moment of its
  *   own interval; that the set comes directly after is said by `replaces`. One that found another value is a read of
  *   that. One without an answer is such a set if its value was seen, and otherwise a set that may never have
- *   happened: then whatever it replaced says nothing. One that expects an absent key is a plain set here, and the cache's
+ *   happened: then whatever it replaced says nothing. One that expects an absent key is a plain set here, and the system's
  *   specification checks its condition.
  * - A *touch* that found nothing is a read of nothing. One that may have touched lets values live longer: see
  *   `touches.ts`. That some value was there is judged by `touches-of-nothing.ts`.
