@@ -36,6 +36,15 @@ export interface Hooks {
   readonly onKey?:
     | ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string, before?: StoreContents) => void)
     | undefined;
+  /**
+   * Reports that this node knows a log entry to be committed, for the invariant `commits-agree`. `entry` is JSON data that must be equal
+   * on all nodes. `group` names the log, if there are several. Undefined outside a simulation, so call it with `?.`.
+   */
+  readonly committed?:
+    | ((commit: { readonly group?: string; readonly index: number; readonly entry: unknown }) => void)
+    | undefined;
+  /** Reports that this node has become the leader of a term, for the invariant `one-leader-per-term`. Undefined outside a simulation. */
+  readonly elected?: ((election: { readonly group?: string; readonly term: number }) => void) | undefined;
   readonly witness?: Witness | undefined;
   /** Sizes to use in place of the usual ones. */
   readonly sizes?: Partial<Sizes> | undefined;
