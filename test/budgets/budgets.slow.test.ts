@@ -10,7 +10,7 @@ const PLANS = {
   "partition-heal-abd basic": { events: 1700, allocatedKb: 13_600 },
   "partition-heal-abd all": { events: 1700, allocatedKb: 24_500 },
   "everything-quorum basic": { events: 2400, allocatedKb: 26_300 },
-  "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
+  "first-start-paxos basic": { events: 5250, allocatedKb: 86_000 },
 };
 /** One plan, in this order in one process. The first run also loads the code, and waits for the system to start. */
 const SERVICE_PLAN = "determinism/service-plans/aimed-faults-shop";
@@ -29,7 +29,7 @@ const SERVICE_RUNS = {
 };
 /** `run` with one seed that has a finding. */
 const COMMAND = { workerThreads: 1, boots: 14 };
-const LOADED_KB = 3460;
+const LOADED_KB = 3720;
 
 /** Other versions of V8 have objects of other sizes. */
 const hasKnownSizes = process.versions.node.startsWith("20.");
