@@ -15,6 +15,8 @@ import type {
   PolicyNode,
 } from "../../src/index.ts";
 import { type NodeParts, PARTS } from "../../src/node/parts.ts";
+import { MULTI_PAXOS_PARTS, type MultiPaxosParts } from "../../src/policies/multi-paxos/parts.ts";
+import { createMultiPaxos, multiPaxos } from "../../src/policies/multi-paxos.ts";
 import { PAXOS_PARTS, type PaxosParts } from "../../src/policies/paxos/parts.ts";
 import { createPaxos, paxos } from "../../src/policies/paxos.ts";
 import { openCacheOf } from "../../src/node/open-cache.ts";
@@ -98,6 +100,25 @@ export function withNode(
 /** The policy `paxos` with parts of its own that are not what they should be. */
 export function withPaxosParts(parts: Partial<PaxosParts>): Defect {
   return { policy: { ...paxos, create: (kit) => createPaxos(kit, { ...PAXOS_PARTS, ...parts }) } };
+}
+
+/** Plants subclasses in `multi-paxos`. Also returns the defective policy alone, for `simulate()`. */
+export function plantInMultiPaxos(parts: Partial<MultiPaxosParts>): Planted & { readonly policy: Policy } {
+  const policy: Policy = {
+    ...multiPaxos,
+    create: (kit) => createMultiPaxos(kit, { ...MULTI_PAXOS_PARTS, ...parts }),
+  };
+  return { ...plant(multiPaxos, { policy }), policy };
+}
+
+/** The policy with a kit that reports a record as stored while it is only in memory. */
+export function withoutWaitingForDisk(policy: Policy): Policy {
+  return withKit(policy, ({ keep, store }) => ({
+    keep(record, done) {
+      keep(record, () => {});
+      done(store.apply(record) ? "kept" : "full");
+    },
+  }));
 }
 
 /** What is asked of whom, and how many have to answer. */

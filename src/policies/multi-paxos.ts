@@ -17,6 +17,7 @@ import { createClient } from "./multi-paxos/client.ts";
 import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
 import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
+import { MULTI_PAXOS_PARTS, type MultiPaxosParts } from "./multi-paxos/parts.ts";
 import { REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
@@ -95,10 +96,10 @@ function leaseMsOf(parameters: PolicyParameters): number {
   return parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
 }
 
-function createMultiPaxos(kit: PolicyKit): PolicyNode {
+export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_PAXOS_PARTS): PolicyNode {
   const { hooks, parameters, store, ttl } = kit;
   const leaseMs = leaseMsOf(parameters);
-  const groups = new Groups(kit, leaseMs);
+  const groups = new Groups(kit, leaseMs, parts);
   const { read, put, change, transactions } = createClient(kit, groups);
   const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);
 

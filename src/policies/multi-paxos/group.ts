@@ -23,7 +23,8 @@ import {
 } from "./commands.ts";
 import { hasLog } from "./entries.ts";
 import type { Job, Leader } from "./leader.ts";
-import { Replica, type ReplicaOwner, type View } from "./replica.ts";
+import type { MultiPaxosParts } from "./parts.ts";
+import type { Replica, ReplicaOwner, View } from "./replica.ts";
 import { type Body, type GroupKit, isDue, isQuorum, isThere } from "./round.ts";
 import { Stalls } from "./stalls.ts";
 
@@ -46,6 +47,7 @@ export interface Request {
 
 /** What the groups of a node share. */
 export interface Standing {
+  readonly parts: MultiPaxosParts;
   readonly isRetired: boolean;
   readonly quietUntilMs: () => number;
 }
@@ -237,7 +239,8 @@ export class Group implements ReplicaOwner {
     const { kit, key, replicas } = this.shared;
     if (this.standing.isRetired || this.isClosed) return null;
     if (!replicas.nodes.includes(kit.self) || !kit.catchUp.mayVote(key)) return null;
-    return (this.replica ??= new Replica(this.shared, this, this.standing.quietUntilMs()));
+    const { parts } = this.standing;
+    return (this.replica ??= new parts.Replica(this.shared, this, this.standing.quietUntilMs(), parts));
   }
 
   private hasRoute(): boolean {

@@ -8,11 +8,13 @@ import { hasLog } from "./entries.ts";
 import { ELECTION_TIMEOUT, Group, type Standing } from "./group.ts";
 import { Growth } from "./growth.ts";
 import { Pace } from "./pace.ts";
+import type { MultiPaxosParts } from "./parts.ts";
 import { TICKS_PER_RETRY } from "./round.ts";
 import { Commits, startOf } from "./terms.ts";
 
 export class Groups implements Standing {
   isRetired = false;
+  readonly parts: MultiPaxosParts;
   private readonly kit: PolicyKit;
   private readonly leaseMs: number;
   private readonly byName = new Map<string, Group>();
@@ -28,7 +30,8 @@ export class Groups implements Standing {
   private hasSkipped = false;
   private hasMoved = false;
 
-  constructor(kit: PolicyKit, leaseMs: number) {
+  constructor(kit: PolicyKit, leaseMs: number, parts: MultiPaxosParts) {
+    this.parts = parts;
     this.kit = kit;
     this.leaseMs = leaseMs;
     this.growth = new Growth(kit);

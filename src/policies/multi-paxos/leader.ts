@@ -16,11 +16,17 @@ import {
   wireBytesOf,
 } from "./commands.ts";
 import { lacksDiskSpace, ReadOnlyTerm, rejectForFullDisks, storesValue } from "./full-disks.ts";
-import { Log, type Resignation } from "./log.ts";
+import type { Log, Resignation } from "./log.ts";
 import type { EntryRoom } from "../../storage/store/room.ts";
 import { type GroupKit, Round } from "./round.ts";
-import { Sessions } from "./sessions.ts";
+import type { Sessions } from "./sessions.ts";
 import { startOf, termOf } from "./terms.ts";
+
+/** See `parts.ts`. */
+export interface LeaderParts {
+  readonly Log: typeof Log;
+  readonly Sessions: typeof Sessions;
+}
 
 export interface Job {
   readonly command: Command;
@@ -63,7 +69,7 @@ const FETCHED_TOGETHER = 128;
 
 export class Leader {
   readonly log: Log;
-  private readonly group: GroupKit;
+  protected readonly group: GroupKit;
   private readonly resign: (why: Resignation) => void;
   private readonly fetches = new Map<string, Fetch>();
   private readonly reservations = new Map<string, Reservation>();
@@ -79,16 +85,16 @@ export class Leader {
   private readOnly: ReadOnlyTerm | null = null;
   private readonly beganOnFullDisks: boolean;
 
-  constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"]) {
+  constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"], parts: LeaderParts) {
     const { self, state, clock } = group.kit;
     this.sinceMs = clock.now().monoMs;
     this.group = group;
     this.resign = resign;
-    this.log = new Log(group, term, election, (why) =>
+    this.log = new parts.Log(group, term, election, (why) =>
       why === "disk-full" ? this.becomeReadOnly() : resign(why),
     );
     this.beganOnFullDisks = lacksDiskSpace(group);
-    this.sessions = new Sessions((node) => node === self || state.deref().nodes.has(node));
+    this.sessions = new parts.Sessions((node) => node === self || state.deref().nodes.has(node));
   }
 
   get isReadOnly(): boolean {
@@ -248,7 +254,7 @@ export class Leader {
   }
 
   /** Calls back when the record is committed, and was the newest one at some time since the job was sent. */
-  private settle(
+  protected settle(
     { isConfirmed }: Job,
     record: CacheRecord | null,
     done: (settled: CacheRecord | null) => void,

@@ -237,7 +237,7 @@ export class Log {
     if (this.heartbeats.oldestMs() === Infinity) this.heartbeats.add(null, () => {});
   }
 
-  private keep(records: readonly CacheRecord[], done: () => void): void {
+  protected keep(records: readonly CacheRecord[], done: () => void): void {
     const { unstored, unstoredBatches } = this;
     const position = (records.at(-1) as CacheRecord).version.counter;
     unstoredBatches.push(position);

@@ -11,7 +11,7 @@ import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import { listOf } from "./commands.ts";
 import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./entries.ts";
 import { isDiskFull } from "./full-disks.ts";
-import { Leader } from "./leader.ts";
+import type { Leader, LeaderParts } from "./leader.ts";
 import type { Resignation } from "./log.ts";
 import { type Body, type GroupKit, Round } from "./round.ts";
 import type { Stalls } from "./stalls.ts";
@@ -31,6 +31,11 @@ export interface ReplicaOwner {
   hear(): void;
   /** There may be no leader any more. */
   review(): void;
+}
+
+/** See `parts.ts`. */
+export interface ReplicaParts extends LeaderParts {
+  readonly Leader: typeof Leader;
 }
 
 type Reply = (body: Json, record?: CacheRecord | null) => void;
@@ -64,19 +69,21 @@ export class Replica {
   followed: string | null = null;
   private readonly group: GroupKit;
   private readonly owner: ReplicaOwner;
+  private readonly parts: ReplicaParts;
   /** This node may have voted in terms up to this one, in another incarnation or epoch. */
-  private readonly floor: number;
+  protected readonly floor: number;
   /** Until then, a lease from that time may last. */
   private readonly quietUntilMs: number;
-  private votedIn: number;
+  protected votedIn: number;
   private campaign: Campaign | null = null;
   private lastAppend = { from: "", term: 0, atMs: -Infinity };
   private abstainsUntilMs = -Infinity;
   private isClosed = false;
 
-  constructor(group: GroupKit, owner: ReplicaOwner, quietUntilMs: number) {
+  constructor(group: GroupKit, owner: ReplicaOwner, quietUntilMs: number, parts: ReplicaParts) {
     this.group = group;
     this.owner = owner;
+    this.parts = parts;
     this.quietUntilMs = quietUntilMs;
     this.term = this.floor = this.votedIn = termOf(group.kit.store.promisedUpTo());
   }
@@ -208,20 +215,14 @@ export class Replica {
 
   private vote(from: string, term: number, after: Json | undefined, reply: Reply): void {
     const { kit, commits, pace } = this.group;
-    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
-    const withdraws = this.followed === kit.self && this.leader === null && from < kit.self;
-    if (
-      term < this.term ||
-      (term <= this.votedIn && this.followed !== from && !withdraws) ||
-      term <= this.floor
-    )
+    if (term < this.term || this.hasVotedForAnother(from, term) || term <= this.floor)
       return reply({ term: this.term });
     if (this.isBound(from, after)) return;
     // A candidate that cannot hear its votes asks again and again. That must not hold off the next election.
     const isRepeated = term === this.votedIn && this.followed === from;
     this.defer(from, term);
     if (!isRepeated) this.owner.hear();
-    kit.keepPromise(startOf(term), () => {
+    this.keepVote(term, () => {
       if (this.isClosed) return;
       const { entry, last } = tailOf(kit);
       const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
@@ -233,9 +234,31 @@ export class Replica {
     });
   }
 
+  protected hasVotedForAnother(candidate: string, term: number): boolean {
+    const { self } = this.group.kit;
+    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
+    const withdraws = this.followed === self && this.leader === null && candidate < self;
+    return term <= this.votedIn && this.followed !== candidate && !withdraws;
+  }
+
+  /** Calls back when a restart can no longer make this node take part in that term, or in an earlier one. */
+  protected keepVote(term: number, done: () => void): void {
+    this.group.kit.keepPromise(startOf(term), done);
+  }
+
+  /** Calls back when the leader's records are durable, or with false if some were rejected. */
+  protected keepRecords(records: readonly CacheRecord[], done: (isWhole: boolean) => void): void {
+    this.group.kit.keepAll(records, done);
+  }
+
+  /** A later leader may have read the store while the records of an append were on their way to the disk. */
+  protected mayStillAcknowledge(term: number): boolean {
+    return term >= this.term;
+  }
+
   private follow(from: string, term: number, request: PolicyRequest, reply: Reply): void {
     const { kind, key, records } = request;
-    const { store, hooks, keepPromise, keepAll } = this.group.kit;
+    const { store, hooks, keepPromise } = this.group.kit;
     if (term < this.term || term <= this.floor) return reply({ term: this.term });
     if (this.owner.stalls.has(term)) return;
     this.defer(from, term);
@@ -246,8 +269,7 @@ export class Replica {
     const next = isObject(request.body) ? request.body["next"] : undefined;
     const acknowledge = (ok: boolean): void => {
       if (this.isClosed || (records !== undefined && growth.refuses(records))) return;
-      // A later leader may have looked at the store while the entries were on their way to the disk.
-      if (term < this.term) return reply({ term: this.term });
+      if (!this.mayStillAcknowledge(term)) return reply({ term: this.term });
       if (records !== undefined) hooks.crashpoint("before-confirm");
       const log = !growth.isImminent();
       const body = store.isFull()
@@ -262,7 +284,7 @@ export class Replica {
     keepPromise(startOf(next === undefined ? term : term + 1), () => {
       if (records === undefined || this.isClosed || term < this.term || growth.refuses(records))
         acknowledge(true);
-      else keepAll(records, acknowledge);
+      else this.keepRecords(records, acknowledge);
     });
   }
 
@@ -306,14 +328,15 @@ export class Replica {
   }
 
   private lead(election: Round, isComplete: boolean): void {
-    const { group, term } = this;
+    const { group, term, parts } = this;
     election.close();
     this.campaign = null;
-    const leader: Leader = new Leader(group, term, election, (why) => {
+    const resign = (why: Resignation): void => {
       if (this.leader === leader) this.resign(leader, why);
-    });
+    };
+    const leader: Leader = new parts.Leader(group, term, election, resign, parts);
     this.leader = leader;
-    leader.log.recovery.isComplete = isComplete;
+    leader.log.recovery.isComplete ||= isComplete;
     leader.log.recovery.advance(election.answers);
     for (const [node, { body }] of election.answers) {
       if (node === group.kit.self || isCount(body["last"])) group.withoutLog.delete(node);

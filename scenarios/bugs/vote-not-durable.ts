@@ -1,0 +1,11 @@
+import { Replica } from "../../src/policies/multi-paxos/replica.ts";
+import { plantInMultiPaxos } from "./plant.ts";
+
+/** A replica votes without writing the term to its disk. */
+export const voteNotDurable = plantInMultiPaxos({
+  Replica: class extends Replica {
+    protected override keepVote(_term: number, done: () => void): void {
+      done();
+    }
+  },
+});
