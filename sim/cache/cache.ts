@@ -38,7 +38,7 @@ import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { withLeadership } from "./adapter/leadership.ts";
-import { createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
+import { BACKGROUND, createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
 import { reportsStatus } from "./adapter/cache-status.ts";
 import { hasFault } from "./adapter/uses.ts";
 import { boot } from "./adapter/boot.ts";
@@ -92,7 +92,7 @@ export function createCacheSystem(
       const own = machine.release === PRESENT ? present : others.get(machine.release)?.(machine);
       if (own === undefined) throw new RangeError(`no release of the cache is called "${machine.release}"`);
       const policy = policyOf(plan, choice);
-      if (plan.faults.some(({ leader }) => leader !== undefined))
+      if (plan.faults.some(({ kind, leader }) => kind === "term" || leader !== undefined))
         return withLeadership(
           policy,
           (watched) => boot(machine, plan, watched, own),
@@ -106,6 +106,7 @@ export function createCacheSystem(
       isJoining(plan, policyOf(plan, choice)) ? createRelay(machine) : createLinks(machine),
     describeFrame,
     messages: MESSAGE_TYPES,
+    backgroundMessages: BACKGROUND,
     kindOf: messageTypeOf,
     ownKindOf,
     createMessageNamer,

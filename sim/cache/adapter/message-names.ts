@@ -39,7 +39,7 @@ export function ownKindOf(frame: Uint8Array): string | null {
 }
 
 /** Health checks and Merkle tree comparisons go on all the time, and would draw faults away from the protocol. */
-const BACKGROUND: ReadonlySet<string> = new Set(["ping", "pong", "tree", "tree-reply"]);
+export const BACKGROUND: ReadonlySet<string> = new Set(["ping", "pong", "tree", "tree-reply"]);
 
 /** A reply has no kind of its own, so it is named after its request. */
 export const createMessageNamer: NonNullable<System["createMessageNamer"]> = () => {

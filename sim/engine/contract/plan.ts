@@ -2,6 +2,7 @@ import { z } from "zod";
 import { cpuCostsSchema } from "../world/machines/cpu-costs.ts";
 import type { FaultyCluster } from "../world/faults/fault-kind.ts";
 import { faultSchema } from "../world/faults/index.ts";
+import { duringSchema } from "../world/faults/term.ts";
 import { changeWhenSchema } from "../world/faults/when.ts";
 import { latencySchema } from "../world/network/latency.ts";
 import { networkSchema } from "../world/network/network-settings.ts";
@@ -62,6 +63,8 @@ export const planOperationSchema = z.strictObject({
   id: z.string().min(1).max(128),
   client: clientName,
   atMs: millis,
+  /** With this, a `term` fault decides when the operation is sent and to which machine, and `atMs` is ignored. */
+  during: duringSchema.optional(),
   /** Think time: the minimum delay after the end of the client's previous operation. */
   afterMs: millis.optional(),
   /** How long the system may take for this operation. Default: the plan's `deadlineMs`. */

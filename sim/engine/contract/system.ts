@@ -34,6 +34,8 @@ export interface System extends Messaging, FaultTargets, Tuning, Checking, Loadi
 interface Messaging {
   /** The kinds of messages that machines send. A plan can give each its own latency. */
   readonly messages?: readonly string[];
+  /** The kinds among `messages` that are sent all the time, and so say nothing about the progress of the protocol. */
+  readonly backgroundMessages?: ReadonlySet<string>;
   /**
    * The kind of message in a frame, one of `messages`, or null if it cannot be read. It is called for every
    * message, so it must be fast.

@@ -20,6 +20,8 @@ export interface Clients extends CallRecords {
   start(): void;
   /** Calls an unscheduled operation now, even if its client has another one in progress. */
   readonly send: (operation: PlanOperation, machine: string) => Sent;
+  /** Calls an operation with `during` now. It is listed in `added`, with its real time. */
+  sendInTerm(operation: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void;
   /**
    * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients
    * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,
@@ -190,7 +192,8 @@ export function createClients(
     start() {
       application?.start();
       const byClient = new Map<string, PlanOperation[]>(plan.clients.map((client) => [client.id, []]));
-      for (const operation of plan.operations) byClient.get(operation.client)?.push(operation);
+      for (const operation of plan.operations)
+        if (operation.during === undefined) byClient.get(operation.client)?.push(operation);
       const traffic = drawTraffic(plan, workload);
       plan.clients.forEach(({ id }, client) => {
         runClient(
@@ -205,6 +208,16 @@ export function createClients(
       const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
       scheduleAt(kernel.nowUs, planned, () => call(null, planned, done, machine));
       return sent;
+    },
+    sendInTerm(planned, machine, done) {
+      const operation = { ...planned, atMs: kernel.nowUs / 1000 };
+      added.push({ operation, machine });
+      busyCount++;
+      const onResponse = (answer: OperationAnswer): void => {
+        busyCount--;
+        done(answer);
+      };
+      scheduleAt(kernel.nowUs, operation, () => call(null, operation, onResponse, machine));
     },
     release(untilMs, shiftMs, endUs) {
       const waiting = paused;

@@ -53,9 +53,11 @@ function extendedPlan({ plan, clients, exposePlan }: Simulation, { times, quorum
     ...plan,
     clients: [...plan.clients, ...[...machineOf].map(([id, machine]) => ({ id, machine }))],
     operations: [
-      ...plan.operations.map((each) =>
-        each.atMs < healMs ? each : { ...each, atMs: wholeMicros(each.atMs + shiftOf(each.atMs)) },
-      ),
+      ...plan.operations
+        .filter(({ during }) => during === undefined)
+        .map((each) =>
+          each.atMs < healMs ? each : { ...each, atMs: wholeMicros(each.atMs + shiftOf(each.atMs)) },
+        ),
       ...added.map(({ operation }) => operation),
     ],
     faults: quorum?.kept ? [...plan.faults, quorum.kept] : plan.faults,
@@ -104,7 +106,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const missedFaults = plan.faults.filter((fault, index) =>
     fault.kind === "aimed"
       ? !hits.some((hit) => hit.fault === index)
-      : heldBack.has(fault) || (fault.when !== undefined && !triggered.has(fault)),
+      : heldBack.has(fault) || ((fault.when !== undefined || fault.kind === "term") && !triggered.has(fault)),
   );
   return {
     plan: simulation.budget.settled(

@@ -9,6 +9,7 @@ import { runUntil } from "./run-until.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
 import type { Simulation } from "./simulation.ts";
 import type { RunOptions } from "./run-options.ts";
+import { runTerms } from "./terms/run-terms.ts";
 
 const NO_LEFTOVERS: Leftovers = new Map();
 const micros = (ms: number): number => Math.round(ms * 1000);
@@ -19,10 +20,15 @@ export const planDriver: RunDriver = async (simulation, options) => {
   if (plan.trials !== undefined)
     throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
   schedulePlan(simulation);
+  const haveTermsEnded = plan.faults.some(({ kind }) => kind === "term") ? runTerms(simulation) : null;
   if (host === undefined) {
     for (const atUs of stopsUs) await kernel.run(atUs);
   }
-  if (plan.progress !== undefined) return runByProgress(simulation, plan.progress, options);
+  if (plan.progress !== undefined) {
+    if (haveTermsEnded === null) await kernel.run(micros(plan.phases.healMs));
+    else await runThroughTerms(simulation, haveTermsEnded);
+    return runByProgress(simulation, plan.progress, options);
+  }
   if (host === undefined) return runByTimes(simulation);
   await runToEnd(simulation, 0);
   return {};
@@ -54,7 +60,30 @@ function schedulePlan(simulation: Simulation): void {
   operator.start();
 }
 
-/** Each phase lasts at least as long as the plan says, and then until its goal is met or `limitMs` has passed. */
+const TERMS_POLL_US = 100_000;
+
+/** Terms take as long as their elections do. So `healMs` is only a limit, and the safety phase ends when nothing is left to happen in it. */
+async function runThroughTerms(
+  { plan, kernel, clients }: Simulation,
+  haveEnded: () => boolean,
+): Promise<void> {
+  const {
+    faults,
+    changes = [],
+    detours = {},
+    phases: { healMs },
+  } = plan;
+  const lastMs = [
+    ...faults.map(({ kind, endMs }) => (kind === "term" ? 0 : endMs)),
+    ...changes.map(({ atMs }) => atMs),
+    Object.keys(detours).length > 0 ? healMs : 0,
+  ].reduce((a, b) => Math.max(a, b));
+  const isOver = (): boolean => haveEnded() && clients.areIdle() && kernel.nowUs >= micros(lastMs);
+  while (kernel.nowUs < micros(healMs) && !isOver())
+    await kernel.run(Math.min(micros(healMs), kernel.nowUs + TERMS_POLL_US));
+}
+
+/** Each phase after the faults lasts at least as long as the plan says, and then until its goal is met or `limitMs` has passed. */
 async function runByProgress(
   simulation: Simulation,
   { keepMs, limitMs }: NonNullable<Plan["progress"]>,
@@ -65,7 +94,6 @@ async function runByProgress(
   const nowMs = (): number => kernel.nowUs / 1000;
   const runUntilIdle = () => runUntil(kernel, clients.areIdle, Infinity);
 
-  await kernel.run(micros(healMs));
   const hasQuorumPhase = keepMs !== undefined && system.workload.progress !== undefined;
   const quorum = hasQuorumPhase ? await runQuorumPhase(simulation, { keepMs, limitMs }) : undefined;
   const healedMs = nowMs();

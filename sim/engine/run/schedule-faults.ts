@@ -10,10 +10,10 @@ import type { Simulation } from "./simulation.ts";
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
-/** Schedules every fault of the plan, except those of `aim/`. */
+/** Schedules every fault of the plan, except those of `aim/` and `terms/`. */
 export function scheduleFaults(simulation: Simulation, gate: FaultGate): void {
   for (const fault of simulation.plan.faults)
-    if (fault.kind !== "aimed") scheduleFault(fault, simulation, gate);
+    if (fault.kind !== "aimed" && fault.kind !== "term") scheduleFault(fault, simulation, gate);
 }
 
 export function switchFault(

@@ -15,6 +15,7 @@ import type { Rejection } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Hit, StepKind } from "../contract/program-steps.ts";
+import type { Outage } from "../world/faults/fault-kind.ts";
 import type { Fault } from "../world/faults/index.ts";
 import type { SubjectGuarantees, System } from "../contract/system.ts";
 import type { SystemNode } from "../contract/system-node.ts";
@@ -54,12 +55,14 @@ export interface Observations {
   readonly hits: Hit[];
   /** By name. Empty unless a fault aims at steps. */
   readonly steps: Map<string, StepKind>;
-  /** The faults with `when` whose step has come. */
+  /** The faults with `when` whose step has come, and the terms that have begun. */
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
-  /** Maps each fault that aimed at the leader to the same fault with the machine that it hit. */
+  /** Maps each fault that aimed at the leader to the same fault with the machine that it hit, and each term to what happened in it. */
   readonly atLeader: Map<Fault, Fault>;
+  /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
+  outages?: Outage[];
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }

@@ -29,7 +29,8 @@ export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise
   const beganUs = new Map(record.history.map(({ id, callUs }) => [id, callUs]));
   const operations = attempts.plan.operations.map(({ afterMs, ...operation }) => {
     const callUs = beganUs.get(operation.id);
-    if (callUs !== undefined) return { ...operation, atMs: wholeMicros(callUs / 1000) };
+    if (callUs !== undefined && operation.during === undefined)
+      return { ...operation, atMs: wholeMicros(callUs / 1000) };
     return afterMs === undefined ? operation : { ...operation, afterMs };
   });
   await attempts.attempt(withOperations(attempts.plan, operations));

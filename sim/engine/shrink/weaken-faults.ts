@@ -1,5 +1,7 @@
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { STEP_VERBS } from "../world/moments.ts";
+import { without } from "../kernel/collections.ts";
+import type { TermFault } from "../world/faults/term.ts";
 import type { When } from "../world/faults/when.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
@@ -9,6 +11,10 @@ import { rounderNumbers } from "./round-numbers.ts";
 /** Makes each fault shorter and weaker, and lets it affect fewer machines. */
 export async function weakenFaults(attempts: Attempts): Promise<void> {
   for (let index = 0; index < attempts.plan.faults.length; index++) {
+    if (attempts.plan.faults[index]?.kind === "term") {
+      await simplifyTerm(attempts, index);
+      continue;
+    }
     await spareMachines(attempts, index);
     for (const [field, value] of Object.entries(attempts.plan.faults[index] as Fault)) {
       if (typeof value !== "number" || field === "startMs" || field === "endMs") continue;
@@ -31,6 +37,26 @@ async function spareMachines(attempts: Attempts, index: number): Promise<void> {
   for (const machine of kindOfFault(fault).machines(fault)) {
     const smaller = faultWithout(attempts.plan.faults[index] as Fault, machine);
     if (smaller !== null) await replaceFault(attempts, index, smaller);
+  }
+}
+
+/** The times of a term are only limits, so this simplifies what happens in it. */
+async function simplifyTerm(attempts: Attempts, index: number): Promise<void> {
+  const current = (): TermFault => attempts.plan.faults[index] as TermFault;
+  for (const field of [
+    "crashes",
+    "slowDisks",
+    "delays",
+    "heals",
+    "interruptsElection",
+    "cut",
+    "messages",
+  ] as const)
+    await replaceFault(attempts, index, without(current(), field));
+  for (const field of ["crashes", "slowDisks"] as const) {
+    const machines = current()[field];
+    if (machines !== undefined)
+      await minimize(machines, (kept) => changeFault(attempts, index, { [field]: kept }));
   }
 }
 

@@ -49,9 +49,10 @@ test("the main stories are there", () => {
   );
 });
 
+/** Terms bring their own operations and take up the whole safety phase, so they have scenarios of their own. */
 const cacheKinds = faultKinds.filter(
-  ({ needsPrograms, needsOrigin, needsDiscovery }) =>
-    needsDiscovery !== true && needsPrograms !== true && needsOrigin !== true,
+  ({ kind, needsPrograms, needsOrigin, needsDiscovery }) =>
+    kind !== "term" && needsDiscovery !== true && needsPrograms !== true && needsOrigin !== true,
 );
 
 test.each([

@@ -30,9 +30,11 @@ export function faultTimes(fault: Fault, events: readonly TraceEvent[]): FaultTi
       };
 }
 
-export const waitsForStep = ({ kind, when }: Fault): boolean => when !== undefined || kind === "aimed";
+export const waitsForStep = ({ kind, when }: Fault): boolean =>
+  when !== undefined || kind === "aimed" || kind === "term";
 
 function identityOf(fault: Fault): string {
+  if (fault.kind === "term") return fault.id;
   return JSON.stringify(
     fault.kind === "aimed" ? [fault.effect, fault.startMs, fault.endMs, fault.lastsMs] : fault,
   );

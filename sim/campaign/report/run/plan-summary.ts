@@ -15,6 +15,7 @@ import {
   RESULT,
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
+import { isTerm, type TermFault } from "../../../engine/world/faults/term.ts";
 import { withLeader } from "../../../engine/world/faults/leader-faults.ts";
 import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
@@ -228,6 +229,7 @@ export function faultText(fault: { readonly kind: string }): string {
     return `${faultText(withLeader(fault as Fault, "leader"))} (the leader of ${visible(leader.key)})`;
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
   const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
+  if (isTerm(fault)) return visible(`term ${fault.id}: ${fault.story ?? termText(fault)}`);
   if (kind === "aimed") return visible(aimedText(fault as AimedFault));
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
@@ -243,6 +245,34 @@ export function faultText(fault: { readonly kind: string }): string {
   });
   if (kind === "power-loss") fields.push("(synced data kept)");
   return visibleAtMost([kind, ...fields].join(" "), 200) + visible(condition);
+}
+
+const TERM_CUTS = {
+  leader: "the leader is cut off",
+  minority: "a minority with the leader is cut off",
+  followers: "a minority of followers is cut off",
+  link: "one link of the leader is cut",
+};
+
+/** A term as it is planned, before a run has shown who leads. */
+function termText({
+  cut,
+  heals,
+  delays,
+  messages,
+  interruptsElection,
+  slowDisks = [],
+  crashes = [],
+}: TermFault): string {
+  const origin = interruptsElection === true ? "its start" : "the election";
+  return [
+    cut === undefined
+      ? "no partition"
+      : `${TERM_CUTS[cut]}${heals === true ? " until the election" : ""}${delays === true ? " (messages delayed)" : ""}`,
+    ...(slowDisks.length > 0 ? [`slow disk on ${names(slowDisks)}`] : []),
+    ...(messages === undefined ? [] : [`ends at most ${counted(messages, "message")} after ${origin}`]),
+    ...(crashes.length > 0 ? [`then a power cut of ${names(crashes)}`] : []),
+  ].join("; ");
 }
 
 function canLoseDisk(kind: string): boolean {

@@ -20,6 +20,7 @@ import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
 import { drawRounds } from "./draw-plan-rounds.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
+import { drawTerms } from "./draw-terms.ts";
 import { trafficOf } from "./draw-traffic.ts";
 import { drawKeySample, skipsCostlyMonitors } from "./long-run.ts";
 import { withLeaderAt } from "./leader-placement.ts";
@@ -169,6 +170,17 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
   const crashpoints = Object.keys(hooks?.crashpoints ?? {});
   const hasTriggers = scenario.faults.some(({ when }) => when !== undefined);
   const isGuarded = system.tellsRecovery === true && hasTriggers && budget.mayBeExceeded !== true;
+  const faults = drawFaults(scenario, {
+    seed,
+    draw: actions,
+    rounds,
+    swarm,
+    crashpoints,
+    steps,
+    isGuarded,
+    onDropped,
+  });
+  const terms = drawTerms(scenario, faults, api, actions.at("terms"));
   const exceedsMinority = budget.forgetting > minorityOf(cluster.replication);
 
   return {
@@ -199,22 +211,13 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
     ...(cluster.durability === "journal" && {
       disk: { sync: { ...disk.sync }, ...(disk.capacity !== undefined && { capacityBytes: disk.capacity }) },
     }),
-    clients: [...clients, ...audit.clients],
+    clients: [...clients, ...terms.clients, ...audit.clients],
     ...(supportsProtocol && { protocol }),
     deadlineMs: workload.deadlineMs,
-    operations: [...operations, ...audit.operations],
+    operations: [...operations, ...terms.operations, ...audit.operations],
     ...(traffic !== undefined && { traffic }),
     ...(keySample !== undefined && { keySample }),
-    faults: drawFaults(scenario, {
-      seed,
-      draw: actions,
-      rounds,
-      swarm,
-      crashpoints,
-      steps,
-      isGuarded,
-      onDropped,
-    }),
+    faults: terms.faults,
     ...((isGuarded || exceedsMinority) && { forgettingMax: budget.forgetting }),
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),

@@ -98,9 +98,22 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
       ...checkWhen(["faults", index], fault, plan.cluster.machines, known.steps),
     ]),
     ...checkCrashes(plan),
+    ...checkTermIds(plan),
   ];
   // What a fault destroys is only clear if the fault itself is valid.
   return found.length > 0 ? found : checkForgetting(plan);
+}
+
+/** Two terms with one id would send the same operations twice. */
+function checkTermIds({ faults }: Plan): ContentProblem[] {
+  const ids = new Map<string, number>();
+  return faults.flatMap((fault, index) => {
+    if (fault.kind !== "term") return [];
+    const first = firstWith(ids, fault.id, index);
+    return first === null
+      ? []
+      : problem(["faults", index, "id"], `"${fault.id}" is already faults[${first}]: rename one`);
+  });
 }
 
 function checkCluster({ cluster }: Plan): ContentProblem[] {

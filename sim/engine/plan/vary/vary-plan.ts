@@ -1,5 +1,6 @@
 import { CLIENTS_MAX, type Plan, type PlanOperation } from "../../contract/plan.ts";
 import { createDraw, type Draw } from "../../kernel/draw.ts";
+import { isTerm } from "../../world/faults/term.ts";
 import { withinLimits } from "../draw/draw-plan-faults.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { FIRST_COUNT, partsOf } from "./varied-seed.ts";
@@ -76,10 +77,13 @@ function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   return { clients: [...clients, client], operations: operations.toSpliced(place, 0, { ...added, key }) };
 }
 
-/** A fault of the other plan happens as well. */
+/** A fault of the other plan happens as well. A term replaces the one with the same id. */
 function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   const others = other().faults;
-  return others.length === 0 ? {} : { faults: [...faults, draw.pick("fault", others)] };
+  if (others.length === 0) return {};
+  const added = draw.pick("fault", others);
+  const place = faults.findIndex((fault) => isTerm(fault) && isTerm(added) && fault.id === added.id);
+  return { faults: place < 0 ? [...faults, added] : faults.with(place, added) };
 }
 
 /** A fault that waits for a step gives way to one of the other plan that may wait then. Without such a pair, one is added. */
@@ -103,8 +107,10 @@ function otherFaults(_plan: Plan, { other }: Source): Varied {
   return { faults: other().faults };
 }
 
-function otherOperations(_plan: Plan, { other }: Source): Varied {
-  return { operations: other().operations };
+function otherOperations(plan: Plan, { other }: Source): Varied {
+  const { clients, operations } = other();
+  // Terms bring their own clients.
+  return plan.faults.some(isTerm) ? { clients, operations } : { operations };
 }
 
 /** The same happens, and only messages take other times. */

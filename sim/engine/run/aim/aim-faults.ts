@@ -12,8 +12,8 @@ import { countEach, memoized } from "../../kernel/collections.ts";
 import { hasRule } from "../../contract/plan.ts";
 import { stepNamesOf } from "../../contract/system.ts";
 import type { Outgoing } from "../../world/moments.ts";
-import { createCrashPermit } from "./crash-permit.ts";
-import { isNamed, ON_MESSAGE, SAMPLED } from "../../world/faults/aimed.ts";
+import { mayCrash } from "./crash-permit.ts";
+import { CRASHING, isNamed, ON_MESSAGE, SAMPLED } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { GONE } from "../../world/disks/file-tree.ts";
 import type { Simulation } from "../simulation.ts";
@@ -37,7 +37,6 @@ export function aimFaults(simulation: Simulation): void {
   const named = new Set(aims.map(({ fault }) => fault.target).filter(isNamed));
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   const nameOf = system.createMessageNamer?.();
-  const mayCrash = nameOf && createCrashPermit(simulation);
   const senders: string[] = [];
   // A cause numbers its choices, so hits that share one never repeat a choice's name.
   const causes = new Map<string, Cause>();
@@ -112,7 +111,8 @@ export function aimFaults(simulation: Simulation): void {
         message,
         untilUs,
       };
-      if (mayCrash?.(fault, injection) === false) continue;
+      const crashesNode = nameOf !== undefined && CRASHING.includes(fault.effect);
+      if (crashesNode && !mayCrash(simulation, victimsOf(simulation, fault, injection), untilUs)) continue;
       hits.push(hitOf(index, kind, startUs));
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
       if (isOfNode || named.has(name))

@@ -13,7 +13,7 @@ import type { ScriptLoop } from "./script-loop.ts";
 type WithoutTimes<Each> = Each extends Fault ? Omit<Each, "startMs" | "endMs" | "when"> : never;
 
 /** A fault with the fields that it has in a plan. It starts at once, and without `lastsMs` it lasts until it is stopped. */
-export type ScriptFault = WithoutTimes<Exclude<Fault, { kind: "aimed" }>> & {
+export type ScriptFault = WithoutTimes<Exclude<Fault, { kind: "aimed" | "term" }>> & {
   readonly lastsMs?: number | undefined;
 };
 
@@ -71,7 +71,9 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
 
 function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptFault): Fault {
   const invalid = (message: string): RangeError => new RangeError(`${method}: ${message}`);
-  const kinds = faultKinds.filter(({ needsPrograms }) => needsPrograms !== true).map(({ kind }) => kind);
+  const kinds = faultKinds
+    .filter(({ kind, needsPrograms }) => needsPrograms !== true && kind !== "term")
+    .map(({ kind }) => kind);
   if (!kinds.includes(given?.kind)) {
     const meant = typeof given?.kind === "string" ? didYouMean(given.kind, kinds) : "";
     throw invalid(`kind: expected ${oneOf("faults", kinds)}, got ${shown(given?.kind)}${meant}`);

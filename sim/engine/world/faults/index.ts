@@ -16,6 +16,7 @@ import { portProbe } from "./port-probe.ts";
 import { rollingPartition } from "./rolling-partition.ts";
 import { rollingRestart } from "./rolling-restart.ts";
 import { originOutage, slowOrigin } from "./origin-faults.ts";
+import { term } from "./term.ts";
 
 /** Every kind of fault. To add one, write its file and name it here. */
 const KINDS = [
@@ -63,6 +64,7 @@ const KINDS = [
   olderDisk,
   foreignDisk,
   newName,
+  term,
 ] as const;
 
 type SchemasOf<Kinds extends readonly AnyFaultKind[]> = { [At in keyof Kinds]: Kinds[At]["faultSchema"] };

@@ -1,0 +1,78 @@
+/** Tracks the leaders of a run, and derives from them the roles and the partition of each term. */
+import { membersAtFirst } from "../../contract/members.ts";
+import { leaderAmong } from "../../contract/system-node.ts";
+import { minorityOf } from "../../plan/scenario/scenario.ts";
+import type { During, TermFault } from "../../world/faults/term.ts";
+import type { Simulation } from "../simulation.ts";
+
+export type Roles = Readonly<Record<During["at"], string>>;
+
+interface Cut {
+  readonly matches: (from: string, to: string) => boolean;
+  readonly text: string;
+}
+
+export class Leaders {
+  private readonly simulation: Simulation;
+  private latest: string | undefined;
+  private deposed: string | undefined;
+  private highestTerm = -1;
+
+  constructor(simulation: Simulation) {
+    this.simulation = simulation;
+  }
+
+  /** Returns whether a machine claims a higher term than any before, and if so notes it as the leader. */
+  findNew({ key }: TermFault): boolean {
+    const { kernel, nodes } = this.simulation;
+    return kernel.inspect(() => {
+      const machine = leaderAmong(nodes, key);
+      if (machine === undefined) return false;
+      const term = nodes.get(machine)?.termLed?.(key) ?? -1;
+      if (term <= this.highestTerm) return false;
+      this.highestTerm = term;
+      this.appoint(machine);
+      return true;
+    });
+  }
+
+  /** If no machine has ever claimed to lead, the peer takes the leader's role: it coordinates the next operations. */
+  rotateIfLeaderless(fault: TermFault): void {
+    if (this.highestTerm < 0) this.appoint(this.roles(fault).peer);
+  }
+
+  roles(fault: TermFault): Roles {
+    const followers = this.followers(fault);
+    const peer = followers[0] ?? fault.order[0] ?? "";
+    return { leader: this.latest ?? followers.at(-1) ?? peer, deposed: this.deposed ?? peer, peer };
+  }
+
+  /** Null before the first leader, and for a term without a partition. */
+  cut(fault: TermFault): Cut | null {
+    if (this.latest === undefined || fault.cut === undefined) return null;
+    const { leader, peer } = this.roles(fault);
+    if (fault.cut === "link")
+      return {
+        matches: (from, to) => (from === leader && to === peer) || (from === peer && to === leader),
+        text: `the link between ${leader} and ${peer} was cut`,
+      };
+    const followers = this.followers(fault).toReversed();
+    const size = fault.cut === "leader" ? 1 : Math.max(1, minorityOf(followers.length + 1));
+    const side = (fault.cut === "followers" ? followers : [leader, ...followers]).slice(0, size);
+    return {
+      matches: (from, to) => side.includes(from) !== side.includes(to),
+      text: `${side.join(" and ")} ${side.length === 1 ? "was" : "were"} cut off`,
+    };
+  }
+
+  private appoint(machine: string): void {
+    if (machine !== this.latest) [this.deposed, this.latest] = [this.latest, machine];
+  }
+
+  private followers({ order }: TermFault): string[] {
+    const { plan, system, kernel, budget } = this.simulation;
+    const members =
+      system.workload.machines ?? kernel.inspect(() => budget.members())?.members ?? membersAtFirst(plan);
+    return order.filter((machine) => machine !== this.latest && members.includes(machine));
+  }
+}

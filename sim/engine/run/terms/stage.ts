@@ -1,0 +1,69 @@
+import type { PlanOperation } from "../../contract/plan.ts";
+import type { Cause } from "../../kernel/cause.ts";
+import { WORLD_LANE } from "../../kernel/kernel.ts";
+import type { StepVerb } from "../../world/moments.ts";
+import { NEXT } from "../schedule-faults.ts";
+import type { Simulation } from "../simulation.ts";
+import type { Roles } from "./leaders.ts";
+
+/** What one part of a term waits for: times, messages and responses. Each callback is an event of its own, and none runs after `close`. */
+export class Stage {
+  private readonly simulation: Simulation;
+  private readonly cause: Cause;
+  private readonly waits: object[] = [];
+  private isOpen = true;
+
+  constructor(simulation: Simulation, cause: Cause) {
+    this.simulation = simulation;
+    this.cause = cause;
+  }
+
+  after(delayMs: number, work: () => void): void {
+    const { kernel } = this.simulation;
+    kernel.schedule(
+      kernel.nowUs + Math.max(0, Math.round(delayMs * 1000)),
+      NEXT,
+      WORLD_LANE,
+      this.cause,
+      () => {
+        if (this.isOpen) work();
+      },
+    );
+  }
+
+  /** Calls `work` after each protocol message, through the same mechanism as a fault's `when`. */
+  onMessage(verb: StepVerb, work: () => void): void {
+    const { messages = [], backgroundMessages } = this.simulation.system;
+    const names = messages.filter((name) => backgroundMessages?.has(name) !== true);
+    const step = { machine: undefined, verb, names, number: 1 };
+    this.waits.push(step);
+    this.simulation.world.moments.wait(step, step, () => {
+      this.after(0, work);
+      return false;
+    });
+  }
+
+  /** Sends the operations of one client, one after the other. */
+  send(
+    [operation, ...rest]: readonly PlanOperation[],
+    roles: Roles,
+    onResponse?: (operation: PlanOperation, hasSucceeded: boolean) => void,
+  ): void {
+    if (operation?.during === undefined) return;
+    const machine = roles[operation.during.at];
+    const call = (): void =>
+      this.simulation.clients.sendInTerm(operation, machine, ({ result }) =>
+        this.after(0, () => {
+          this.send(rest, roles, onResponse);
+          onResponse?.(operation, result === "ok");
+        }),
+      );
+    if (operation.afterMs === undefined) call();
+    else this.after(operation.afterMs, call);
+  }
+
+  close(): void {
+    this.isOpen = false;
+    for (const wait of this.waits) this.simulation.world.moments.giveUp(wait);
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * The fault `term` forces an election, and interrupts the new leader after a number of messages. The terms of a plan run one after the
+ * other. Scheduling faults by protocol rounds is the idea of Twins (Bano et al., 2021) and ByzzFuzz (Winter et al., 2023).
+ */
+import { z } from "zod";
+import type { Draw } from "../../kernel/draw.ts";
+import { countRangeBetween, duration, share } from "../quantities/quantity.ts";
+import type { Range } from "../quantities/quantity-text.ts";
+import { type FaultKind, faultWindow, type FieldProblem, machineName, millis } from "./fault-kind.ts";
+
+const MESSAGES_MAX = 1000;
+const termId = z.string().min(1).max(64);
+
+const faultSchema = z.strictObject({
+  kind: z.literal("term"),
+  ...faultWindow,
+  /** The name by which operations refer to this term. */
+  id: termId,
+  /** The term follows the leader of this key. */
+  key: z.string().min(1).max(1024),
+  /** Assigns the roles. Of the members that do not lead, the first is the peer, and the last ones are cut off. */
+  order: z.array(machineName).min(2),
+  /** What is cut off first: the old leader, a minority with it, a minority of its followers, or its link to the peer. */
+  cut: z.enum(["leader", "minority", "followers", "link"]).optional(),
+  /** The partition delays messages until it heals, instead of dropping them. */
+  delays: z.boolean().optional(),
+  /** The partition heals at the election, instead of at the end of the term. */
+  heals: z.boolean().optional(),
+  slowDisks: z.array(machineName).optional(),
+  /** The longest wait for the election, and then for the end of the term. */
+  waitMs: millis,
+  /** The term ends when this many protocol messages have arrived since the election. */
+  messages: z.int().min(0).max(MESSAGES_MAX).optional(),
+  /** Messages are counted from the start of the term, so that it may end in the middle of the election. */
+  interruptsElection: z.boolean().optional(),
+  /** The term ends at the latest this long after the operations that followed the election. */
+  lingerMs: millis,
+  /** The machines that lose power at the end of the term, as far as the fault budget allows. */
+  crashes: z.array(machineName).optional(),
+  /** What happened, in the report of a run. For information only. */
+  story: z.string().optional(),
+});
+
+export type TermFault = z.infer<typeof faultSchema>;
+
+/** The field `during` of an operation. The operation is not sent if the plan lacks the term, or if the term ends first. */
+export const duringSchema = z.strictObject({
+  term: termId,
+  /** Sent at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
+  stage: z.enum(["start", "electing", "elected"]),
+  /** The machine to call: the latest leader, the leader before it, or another member. */
+  at: z.enum(["leader", "deposed", "peer"]),
+});
+
+export type During = z.infer<typeof duringSchema>;
+
+export const isTerm = (fault: { readonly kind: string }): fault is TermFault => fault.kind === "term";
+
+interface TermSpec {
+  readonly messages: Range;
+  readonly crashes: number;
+  readonly wait: number;
+}
+
+const CUTS = ["leader", "leader", "leader", "minority", "minority", "link", "link", "followers"] as const;
+/** Lets a leader go on replicating in the background after its last response. */
+export const LINGER_MS = 300;
+
+function misplacedTriggers(given: { readonly when?: unknown; readonly leader?: unknown }): FieldProblem[] {
+  return (["when", "leader"] as const)
+    .filter((field) => given[field] !== undefined)
+    .map((field) => ({ field, message: "a term begins when the previous term ends: remove this field" }));
+}
+
+export function drawOrder(machines: readonly string[], draw: Draw): string[] {
+  return machines.toSorted((a, b) => draw.uniform(a) - draw.uniform(b));
+}
+
+export const term = {
+  kind: "term",
+  summary:
+    "A partition forces an election, and a few messages later the new leader is interrupted and machines may lose power. Terms run one after the other and bring their own operations, and two further leaders read everything back. Without a leader, messages are counted from the start of an operation.",
+  specShape: {
+    messages: countRangeBetween(0, MESSAGES_MAX)
+      .prefault("0..45")
+      .describe(
+        "How many messages arrive between the election and the end of the term. Small numbers are drawn more often.",
+      ),
+    crashes: share.prefault("40%").describe("The share of terms at whose end machines lose power."),
+    wait: duration.prefault("5s").describe("The longest wait for an election."),
+  },
+  faultSchema,
+  usualShare: { min: 1, max: 1 },
+  machinesMin: 2,
+  impairsNetwork: true,
+  checkSpec: misplacedTriggers,
+  checkFault: misplacedTriggers,
+  draw({ messages: { min, max }, crashes, wait }, { draw, machines, startMs, endMs }) {
+    const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
+    const some = (label: string, probability: number): string[] =>
+      machines.filter((machine) => chance(`${label} ${machine}`, probability));
+    return {
+      kind: "term",
+      startMs,
+      endMs,
+      // `drawTerms` sets these two when it knows all terms of the plan.
+      id: "t1",
+      key: "k1",
+      order: drawOrder(machines, draw.at("order")),
+      cut: draw.pick("cut", CUTS),
+      ...(chance("delays", 0.15) && { delays: true }),
+      ...(chance("heals", 0.25) && { heals: true }),
+      ...(chance("slow", 0.35) && { slowDisks: some("slow", 0.45) }),
+      waitMs: wait,
+      messages: min + Math.floor(Math.exp(Math.log(max - min + 2) * draw.uniform("messages"))) - 1,
+      ...(chance("interrupts", 0.08) && { interruptsElection: true }),
+      lingerMs: chance("lingers", 0.5) ? LINGER_MS : 0,
+      ...(chance("crashes", crashes) && { crashes: some("crashes", 0.6) }),
+    };
+  },
+  machines: ({ order, crashes = [], slowDisks = [] }) => [...new Set([...order, ...crashes, ...slowDisks])],
+  forgets: () => [],
+  // Only the run knows the leaders, so `sim/engine/run/terms` carries the fault out.
+  start() {},
+  stop() {},
+} satisfies FaultKind<TermSpec, TermFault>;
