@@ -99,6 +99,7 @@ export type {
 } from "./policies/policy.ts";
 export type { PolicyCall, PolicyMessage, PolicyMessages } from "./replication/policy-messages.ts";
 export type { PolicyTimers } from "./replication/policy-timers.ts";
+export type { DurableLog } from "./storage/wal/durable-log.ts";
 export type { DurableState } from "./storage/wal/durable-state.ts";
 export type { PolicyKit } from "./replication/policy-kit.ts";
 export { type CacheRecord, isForgotten, isLive, operationId } from "./base/record.ts";

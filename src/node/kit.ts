@@ -18,7 +18,7 @@ import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { DataRequest } from "../base/messages.ts";
 import type { Knowledge } from "./knowledge.ts";
 
-export interface KitOptions extends Pick<BackgroundKit, "durable" | "timers" | "statistics"> {
+export interface KitOptions extends Pick<BackgroundKit, "durable" | "log" | "timers" | "statistics"> {
   readonly pullHost: PullHost;
   readonly cache: CacheOptions;
   readonly resolved: ResolvedOptions;
@@ -94,6 +94,7 @@ export function createKit(options: KitOptions): BackgroundKit {
     keepAll: options.pullHost.takeOver,
     copyFrom: createCopyFrom(options.pullHost, options.timers, underWay, timing.retryMs),
     durable: options.durable,
+    log: options.log,
     timers: options.timers,
     messages: new RpcMessages(host),
     fence: knowledge.fence,

@@ -3,6 +3,7 @@
  */
 import type { PolicyNode } from "../policies/policy.ts";
 import { NodeTimers } from "../replication/policy-timers.ts";
+import { PolicyLog } from "../storage/wal/durable-log.ts";
 import { LoggedState } from "../storage/wal/durable-state.ts";
 import { createAtom } from "@phyxius/atom";
 import { inBackground } from "@phyxius/clock";
@@ -57,6 +58,7 @@ export interface RecoveredNode extends Recovered {
   /** As the log says it, which must go on saying so. */
   readonly promised: number | undefined;
   readonly policyState: string | undefined;
+  readonly policyLog: PolicyLog;
   readonly log: RecordLog;
   readonly clusterStamp?: () => ClusterStamp | undefined;
 }
@@ -251,6 +253,7 @@ export function createNode(
     keep: writeAhead?.keep ?? ((record, done) => done(store.apply(record) ? "kept" : "full")),
     keepPromise: promises.keep,
     durable,
+    log: recovered?.policyLog ?? new PolicyLog(null),
     timers,
     pullHost,
     votes,

@@ -3,6 +3,8 @@ import { NO_VOTES } from "../base/votes.ts";
 import { type ClusterStamp, createLogFormat, type IncarnationState } from "../storage/wal/log-format.ts";
 import { type FoundLog, readLog, withoutOutdated } from "../storage/wal/read-log.ts";
 import { type RecordLog, startRecordLog } from "../storage/wal/record-log.ts";
+import { PolicyLog } from "../storage/wal/durable-log.ts";
+import { PolicyEntries } from "../storage/wal/policy-entries.ts";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { CacheNode } from "./cache-node.ts";
 import { SIZES } from "../base/sizes.ts";
@@ -129,7 +131,7 @@ export async function openNode(
 ): Promise<{ readonly node: CacheNode; readonly resolved: ResolvedOptions; readonly log: RecordLog }> {
   const { transport, clock, policy = abd } = options;
   const disk = options.disk as Disk;
-  const { life } = found;
+  const { life, policyEntries = new PolicyEntries() } = found;
   if (life !== null) requireOwnLog(life, transport.self);
   const resolved = resolveOptions(
     Object.assign({}, options, nextIncarnation(found, options, clock.now().wallMs)),
@@ -168,6 +170,7 @@ export async function openNode(
       random: resolved.random,
       slackBytes: limits.logSlackBytes,
       hasPatches: found.hasPatches,
+      policyEntries,
       onWork: options.hooks?.onWork,
     },
     ownIncarnation,
@@ -179,7 +182,8 @@ export async function openNode(
   // A log of the release before does not tell them apart.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
-  const node = createNode(options, resolved, { ...recovered, clusterStamp }, parts);
+  const policyLog = new PolicyLog(started, policyEntries);
+  const node = createNode(options, resolved, { ...recovered, clusterStamp, policyLog }, parts);
   node.emit({
     type: "cache.disk.opened",
     operation: null,

@@ -1,5 +1,6 @@
 /** What a node gives to its policy and to its background work: time, messages, storage, placement, audit log and limits. */
 import type { Fence } from "./membership/fence.ts";
+import type { DurableLog } from "../storage/wal/durable-log.ts";
 import type { DurableState } from "../storage/wal/durable-state.ts";
 import type { PolicyMessages } from "./policy-messages.ts";
 import type { PolicyTimers } from "./policy-timers.ts";
@@ -66,6 +67,8 @@ export interface PolicyKit {
   readonly copyFrom: CopyFrom;
   /** The policy's own state that survives a crash. */
   readonly durable: DurableState;
+  /** The policy's own log that survives a crash. Unlike `durable`, it writes only what has changed. */
+  readonly log: DurableLog;
   /** One-way messages, requests outside of operations, and answers that come later. */
   readonly messages: PolicyMessages;
   readonly timers: PolicyTimers;

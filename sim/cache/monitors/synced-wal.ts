@@ -42,7 +42,7 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
       if (entry === null || typeof size !== "number") return;
       start += size;
       if (entry.type === "life") ({ life } = entry);
-      else {
+      else if (entry.type !== "entries") {
         const { record } = entry;
         const before = records.get(record.key);
         if (before === undefined || !isNewer(before, record)) records.set(record.key, record);

@@ -19,6 +19,7 @@ import { type FrameWriter, frameWriter } from "../../wire/frame-writer.ts";
 import { readConfiguration, readVotes, writeConfiguration, writeVotes } from "../../wire/membership-codec.ts";
 import type { KnownIncarnation } from "../../base/messages.ts";
 import { WireError } from "../../wire/wire-error.ts";
+import type { EntriesChange } from "./policy-entries.ts";
 import { keyText } from "../../base/key-names.ts";
 
 /** The latest that can be read. Written where the policy has saved state of its own. */
@@ -39,6 +40,8 @@ const LOG_VERSION_FIRST = 1;
  * of another type for damage.
  */
 const LOG_VERSION_PATCH = 100;
+/** Marks a change of the policy's durable log in the same way. */
+const LOG_VERSION_ENTRIES = 101;
 
 /**
  * A `ClusterStamp` is written as the first known incarnation, under a node name that begins with this text. Earlier releases take it
@@ -82,6 +85,7 @@ export interface IncarnationState {
 export type LogEntry =
   | { readonly type: "life"; readonly life: IncarnationState }
   | { readonly type: "record"; readonly record: CacheRecord }
+  | { readonly type: "entries"; readonly change: EntriesChange }
   /** A record without its value, which follows from that of an earlier version: see `patch-writer.ts`. */
   | { readonly type: "patch"; readonly record: CacheRecord; readonly base: Version; readonly patch: Patch };
 
@@ -92,6 +96,7 @@ export interface LogFormat {
   life(incarnationState: IncarnationState): Uint8Array;
   record(record: CacheRecord): Uint8Array;
   patch(record: CacheRecord, base: Version, patch: Patch): Uint8Array;
+  entries(change: EntriesChange): Uint8Array;
   /** How many bytes the entry at `start` takes, its prefix included. */
   sizeAt(bytes: Uint8Array, start: number): EntrySize;
   /**
@@ -138,6 +143,7 @@ export function createLogFormat(): LogFormat {
     if (type !== INCARNATION) throw new WireError("type", `log entry type ${type} is unknown`);
     const named = reader.varint();
     if (named === LOG_VERSION_PATCH) return readPatch(reader);
+    if (named === LOG_VERSION_ENTRIES) return readEntries(reader);
     version = named;
     if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
       throw new InvalidArgumentError(
@@ -215,6 +221,15 @@ export function createLogFormat(): LogFormat {
       writeRecord(writer, { ...record, value: null });
       writeVersion(writer, base);
       writer.text(JSON.stringify(patch));
+      return prefixed(writer);
+    },
+    entries({ firstIndex, fromIndex, texts }) {
+      writer.begin();
+      writer.byte(INCARNATION);
+      writer.varint(LOG_VERSION_ENTRIES);
+      writer.varint(firstIndex);
+      writer.varint(fromIndex);
+      for (const text of texts) writer.text(text);
       return prefixed(writer);
     },
     sizeAt(bytes, start) {
@@ -301,6 +316,14 @@ function readPatch(reader: FrameReader): LogEntry {
   } catch {}
   if (isPatch(patch)) return { type: "patch", record, base, patch };
   throw new WireError("malformed", "a patch that no release wrote");
+}
+
+function readEntries(reader: FrameReader): LogEntry {
+  const [firstIndex, fromIndex] = [reader.varint(), reader.varint()];
+  const texts: string[] = [];
+  while (reader.remaining() > 0) texts.push(reader.text());
+  reader.close();
+  return { type: "entries", change: { firstIndex, fromIndex, texts } };
 }
 
 function readMembership(reader: FrameReader): MembershipState {

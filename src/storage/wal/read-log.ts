@@ -21,6 +21,7 @@ import { SIZES } from "../../base/sizes.ts";
 import { type IncarnationState, type LogFormat, PREFIX_BYTES } from "./log-format.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import { type PatchChain, PatchReader } from "./patch-reader.ts";
+import { PolicyEntries } from "./policy-entries.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
 
 export interface FoundLog {
@@ -32,6 +33,8 @@ export interface FoundLog {
   readonly records: RecordMap;
   /** The keys of those, as they are marked now. O(records). */
   readonly votes: ReadonlySet<string>;
+  /** The policy's durable log, if it has one. */
+  readonly policyEntries?: PolicyEntries;
   /** Bytes after the last entry that is as it was written, as far as they were looked at. */
   readonly droppedBytes: number;
   /** Where those bytes begin, if there are any. */
@@ -76,6 +79,7 @@ export async function readLog(
 ): Promise<FoundLog> {
   const replayed = new ReplayedRecords();
   let life = null as IncarnationState | null;
+  let policyEntries: PolicyEntries | undefined;
   let offset = 0;
   /** What was read and not yet understood. */
   let rest: Uint8Array = NO_BYTES;
@@ -108,6 +112,7 @@ export async function readLog(
       records: makeRoom(await replayed.all(giveWay)),
       droppedBytes,
       ...(droppedBytes > 0 && { droppedAt: offset - droppedBytes }),
+      ...(policyEntries && { policyEntries }),
       ...(patches.hasPatches && { hasPatches: true }),
       ...(isTorn && unpatched === null && { isTorn }),
       problem: problem ?? unpatched,
@@ -159,6 +164,9 @@ export async function readLog(
       } else if (entry.type === "patch") {
         const record = patches.notePatch(entry);
         if (record !== null) replayed.add(record, life?.promised !== undefined);
+      } else if (entry.type === "entries") {
+        if (!(policyEntries ??= new PolicyEntries()).apply(entry.change))
+          return result("damaged", bytes.length - position, "the policy's log has a gap");
       } else {
         const { votes: signed = [], ...rest } = entry.life;
         await moveOn(rest);
@@ -175,7 +183,7 @@ export async function readLog(
   return result("whole", rest.length, null);
 }
 
-/** Drops the records of a damaged log, since the unreadable part may have replaced or deleted any of them. */
+/** Drops the records and policy entries of a damaged log, since the unreadable part may have replaced or deleted any of them. */
 export function withoutOutdated(found: FoundLog): FoundLog {
   const { status, isTorn, life, records, droppedBytes, problem } = found;
   if (status !== "damaged" || isTorn === true) return found;

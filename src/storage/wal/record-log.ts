@@ -24,6 +24,7 @@ import type { IncarnationState, LogFormat } from "./log-format.ts";
 import { after } from "../../base/timers.ts";
 import { type LiveSize, LogSpace } from "./log-space.ts";
 import { type PatchedWrite, PatchWriter } from "./patch-writer.ts";
+import type { EntriesChange, PolicyEntries } from "./policy-entries.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
 /** What the log is kept for. */
@@ -85,6 +86,11 @@ export interface RecordLog {
   close(): void;
 }
 
+export interface EntriesWriter {
+  /** Appends a change that was already applied to `policyEntries`. Calls back like `RecordLog.write`. */
+  writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void;
+}
+
 export interface RecordLogOptions {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -99,6 +105,8 @@ export interface RecordLogOptions {
   readonly slackBytes: number;
   /** Whether the log that was found has patches. */
   readonly hasPatches?: boolean | undefined;
+  /** The policy's durable log. Each rewrite includes its contents at that time. */
+  readonly policyEntries?: PolicyEntries;
   /** Notified of each append, since checksums cover all of it. */
   readonly onWork?: Hooks["onWork"];
 }
@@ -117,6 +125,8 @@ interface Write {
   readonly epoch: number;
   readonly records: readonly CacheRecord[];
   readonly patched: PatchedWrite | null;
+  /** Whether it adds entries to the policy's log, and so must not use the disk's reserve. */
+  readonly addsEntries: boolean;
   readonly waiting: ((end: WriteEnd) => void)[];
 }
 
@@ -131,7 +141,7 @@ export async function startRecordLog(
   records: { readonly size: number; readonly bytes?: number; values(): Iterable<CacheRecord> },
   mayGoOn: boolean,
   isVote?: LogOwner["isVote"],
-): Promise<RecordLog> {
+): Promise<RecordLog & EntriesWriter> {
   const log = new DiskLog(options, {
     life: () => incarnationState,
     live: () => records.values(),
@@ -159,7 +169,7 @@ export async function startRecordLog(
   return log;
 }
 
-class DiskLog implements RecordLog {
+class DiskLog implements RecordLog, EntriesWriter {
   recordWrites = 0;
   /** The rewrite with which an incarnation begins is left until the node runs. */
   isDue = false;
@@ -236,6 +246,10 @@ class DiskLog implements RecordLog {
     this.start(this.options.format.life({ ...incarnationState, votes }), incarnationState, () => {});
   }
 
+  writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
+    this.start(this.options.format.entries(change), null, done, [], null, change.texts.length > 0);
+  }
+
   async startOver(): Promise<boolean> {
     while (this.isRewriting && !this.isClosed) await this.options.clock.sleep(ms(1));
     try {
@@ -284,13 +298,18 @@ class DiskLog implements RecordLog {
     const underWay = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
+    const changes = this.options.policyEntries?.snapshot() ?? [];
     const { patchedWrites } = this;
     this.patches.moveOn(
       (key) => underWay.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
     );
     this.isRewriting = true;
     try {
-      await this.writeFile(partsOf(format, incarnationState, records, isVote, underWay), underWay, isAside);
+      await this.writeFile(
+        partsOf(format, incarnationState, records, isVote, underWay, changes),
+        underWay,
+        isAside,
+      );
     } finally {
       this.isRewriting = false;
     }
@@ -350,6 +369,7 @@ class DiskLog implements RecordLog {
     done: (end: WriteEnd) => void,
     records: readonly CacheRecord[] = [],
     patched: PatchedWrite | null = null,
+    addsEntries = false,
   ): Write | null {
     if (this.isClosed) return null;
     if (this.isBroken) {
@@ -363,6 +383,7 @@ class DiskLog implements RecordLog {
       epoch: this.owner.epoch?.() ?? 0,
       records,
       patched,
+      addsEntries,
       waiting: [done],
     };
     this.unsettled.add(write);
@@ -399,7 +420,8 @@ class DiskLog implements RecordLog {
     } else this.fail(notAppended.reason);
   }
 
-  private purposeOf({ records, incarnationState }: Write): AppendPurpose | null {
+  private purposeOf({ records, incarnationState, addsEntries }: Write): AppendPurpose | null {
+    if (addsEntries) return null;
     return incarnationState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
   }
 
@@ -510,7 +532,10 @@ class DiskLog implements RecordLog {
   }
 
   private liveSize(): LiveSize {
-    return this.owner.liveSize?.() ?? NO_SIZE;
+    const live = this.owner.liveSize?.() ?? NO_SIZE;
+    const { policyEntries } = this.options;
+    if (policyEntries === undefined || policyEntries.bytes === 0) return live;
+    return { size: live.size + policyEntries.texts.length, bytes: live.bytes + policyEntries.bytes };
   }
 
   private nowMs(): number {
@@ -620,8 +645,10 @@ function* partsOf(
   records: Iterable<CacheRecord>,
   isVote: (record: CacheRecord) => boolean,
   underWay: readonly CacheRecord[],
+  changes: readonly EntriesChange[],
 ): Generator<Uint8Array> {
   yield format.life(incarnationState);
+  for (const change of changes) yield format.entries(change);
   let votes: number[] = [];
   let written = 0;
   for (const record of records) {

@@ -1,0 +1,50 @@
+/** The contents of a policy's durable log. A running node and the reader of the write-ahead log apply the same changes to it. */
+
+/** Drops the entries before `firstIndex`, and replaces all entries from `fromIndex` on with `texts`. */
+export interface EntriesChange {
+  readonly firstIndex: number;
+  readonly fromIndex: number;
+  /** The JSON text of each entry. */
+  readonly texts: readonly string[];
+}
+
+export class PolicyEntries {
+  firstIndex = 1;
+  /** The UTF-8 length of all entries. */
+  bytes = 0;
+  readonly texts: string[] = [];
+
+  get nextIndex(): number {
+    return this.firstIndex + this.texts.length;
+  }
+
+  /** Returns false and changes nothing if the change would leave a gap. */
+  apply({ firstIndex, fromIndex, texts }: EntriesChange): boolean {
+    if (firstIndex < this.firstIndex || fromIndex < firstIndex) return false;
+    if (fromIndex > Math.max(firstIndex, this.nextIndex)) return false;
+    if (firstIndex > this.firstIndex)
+      this.bytes -= bytesOf(this.texts.splice(0, firstIndex - this.firstIndex));
+    this.firstIndex = firstIndex;
+    this.bytes += bytesOf(texts) - bytesOf(this.texts.splice(fromIndex - firstIndex));
+    for (const text of texts) this.texts.push(text);
+    return true;
+  }
+
+  /** The change that updates any earlier state whose entries before `index` are still right. */
+  changeFrom(index: number): EntriesChange {
+    const { firstIndex } = this;
+    const fromIndex = Math.max(index, firstIndex);
+    return { firstIndex, fromIndex, texts: this.texts.slice(fromIndex - firstIndex) };
+  }
+
+  /** The changes that rebuild the present state in a new file. An unused log needs none. */
+  snapshot(): EntriesChange[] {
+    const { firstIndex, texts } = this;
+    if (texts.length === 0 && firstIndex > 1) return [this.changeFrom(firstIndex)];
+    return texts.map((text, offset) => ({ firstIndex, fromIndex: firstIndex + offset, texts: [text] }));
+  }
+}
+
+function bytesOf(texts: readonly string[]): number {
+  return texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0);
+}
