@@ -14,6 +14,8 @@ export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
     sizes: kit.hooks.sizes,
     holds: kit.hooks.holds,
     witness: kit.hooks.witness,
+    committed: kit.hooks.committed,
+    elected: kit.hooks.elected,
     maybe: (detour) => kit.hooks.maybe(detour),
     sometimes: (probe) => kit.hooks.sometimes(probe),
     crashpoint(point) {

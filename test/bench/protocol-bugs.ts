@@ -64,7 +64,7 @@ export async function protocolFigures(
       const bug = bugs[name];
       if (replay === undefined || bug === undefined) continue;
       const plan = `${base}.plan.json`;
-      const failure = ["--invariant", "linearizable"];
+      const failure = ["--invariant", /commits-agree|one-leader-per-term/.exec(title)?.[0] ?? "linearizable"];
       await cacheSim(
         ["shrink", ...replay.split(" "), ...failure, "--candidates", "300", "--out", plan],
         Infinity,

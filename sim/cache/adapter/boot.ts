@@ -28,6 +28,7 @@ import { serializerOf } from "./serializer.ts";
 import type { Starts } from "./other-release.ts";
 import { join } from "./joined.ts";
 import { sharedFiles } from "./shared-files.ts";
+import { consensusHooks } from "./consensus-hooks.ts";
 import { createEnding } from "./ending.ts";
 import { wireFormatsOf } from "./cache-frames.ts";
 import { createPerformers } from "./performers.ts";
@@ -143,7 +144,13 @@ function optionsOf(
     ...((plan.timing !== undefined || plan.protocol === "redis") && { timing }),
     health,
     random: () => machine.random(),
-    hooks: { sizes, files, wireFormats: wireFormatsOf(plan, machine.id), ...watches.hooks },
+    hooks: {
+      sizes,
+      files,
+      wireFormats: wireFormatsOf(plan, machine.id),
+      ...consensusHooks(machine),
+      ...watches.hooks,
+    },
     ...(hasNear && { nearCopies: nearCopiesOf(plan) }),
     serializer: serializerOf(plan),
     limits: {

@@ -6,6 +6,7 @@ import { bounds } from "../../engine/check/invariants/bounds.ts";
 import { alsoChecking } from "../../engine/check/counterexample.ts";
 import { expiredNegativeEntries } from "./negative-entries.ts";
 import { needlessEvictions } from "./needless-evictions.ts";
+import { commitsAgree, oneLeaderPerTerm } from "./consensus.ts";
 import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
 import { withSpecification } from "./with-specification.ts";
@@ -85,6 +86,8 @@ export const invariants: readonly Invariant[] = [
   alsoChecking(bounds, needlessEvictions),
   noLeftovers,
   noContradiction,
+  commitsAgree,
+  oneLeaderPerTerm,
   noEarlyFailures,
   noNeedlessWaits,
   noNeedlessMessages,

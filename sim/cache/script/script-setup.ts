@@ -73,7 +73,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   stepsMax: true,
 };
 
-/** The invariants that need only the calls. The others rely on a plan's workload, or on knowing its faults in advance. */
+/** The invariants that need only the calls and the policy's reports. The others rely on a plan's workload, or on knowing its faults in advance. */
 const CHECKED = [
   "linearizable",
   "regular",
@@ -86,6 +86,8 @@ const CHECKED = [
   "no-expired-hit",
   "acknowledged-writes-survive",
   "exclusive-locks",
+  "commits-agree",
+  "one-leader-per-term",
   "no-unhandled-rejection",
 ];
 const ON_REQUEST = ["replicas-converge"];

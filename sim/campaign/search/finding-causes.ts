@@ -40,6 +40,8 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "hot-keys-survive",
   "spread-over-zones",
   "no-contradiction",
+  "commits-agree",
+  "one-leader-per-term",
   "no-needless-waits",
   "no-needless-messages",
   "excuses",

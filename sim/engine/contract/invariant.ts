@@ -1,4 +1,5 @@
 import type { TimeSpan } from "../kernel/time-span.ts";
+import type { ClaimsByKind } from "../world/machines/claims.ts";
 import type { Gauge, IncarnationAccount } from "./accounts.ts";
 import type { IncarnationAudit } from "./audit-ledger.ts";
 import type { Call, CodeExcerpt } from "./call.ts";
@@ -168,6 +169,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly loads: readonly Load[];
   /** What machines have reported about stored keys, such as evictions, in time order. Left out for real processes. */
   readonly keyEvents?: readonly { readonly event: string; readonly key: string; readonly atUs: number }[];
+  /** How the commits and elections that machines have reported compare. Left out if they reported none. */
+  readonly claims?: ClaimsByKind;
   readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
   readonly health?: readonly IncarnationHealth[];
@@ -335,7 +338,7 @@ export interface Invariant {
   /** The invariants that hold in every run in which this one does. */
   readonly implies?: readonly string[];
   /** Counts what `check` judges in a run, and what it excuses. By default, each run counts as one check. */
-  readonly evidence?: (run: RunRecord, isWaived: IsWaived) => Evidence;
+  readonly evidence?: (run: RunRecord, isWaived: IsWaived, waivedFromUs?: number) => Evidence;
   /** Pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly Violation[];
 }

@@ -59,6 +59,7 @@ function evidenceOf(invariant: Invariant, record: RunRecord, waivedFromUs: numbe
     invariant.evidence?.(
       record,
       ({ id, returnUs }) => (waivedFromUs < Infinity && returnUs >= waivedFromUs) || ids?.has(id) === true,
+      waivedFromUs,
     ) ?? ONE_RUN;
   return waivedFromUs > 0 ? evidence : { checked: 0, waived: evidence.checked + evidence.waived };
 }

@@ -1,4 +1,5 @@
 /** Collects the record and the statistics of a simulation that has ended. */
+import { claimsUntil } from "../world/machines/claims.ts";
 import { excusesOf } from "../contract/conditional-promises.ts";
 import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
@@ -119,6 +120,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...earlyExpiryOf(plan, history, meter?.allowanceUs(history, crashedAtUs.size)),
     loads: clients.loads(),
     keyEvents: [...world.hooks.keyEvents],
+    ...(world.hooks.claims.size > 0 && { claims: claimsUntil(world.hooks.claims, Infinity) }),
     audit: audit.incarnations(),
     health: health.incarnations(),
     ...(simulation.statuses !== undefined && { statuses: simulation.statuses }),

@@ -3,6 +3,7 @@ import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts
 import type { History, Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
+import { claimsUntil } from "../world/machines/claims.ts";
 import { OVER_BUDGET, waivedFromUs } from "./over-budget.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
@@ -61,7 +62,7 @@ export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
     const { effect: _effect, found: _found, output: _output, ...open } = operation;
     return [{ ...open, returnUs: Number.POSITIVE_INFINITY, result: "indeterminate", error: "deadline" }];
   });
-  return { ...record, history };
+  return { ...record, history, ...(record.claims && { claims: claimsUntil(record.claims, untilUs) }) };
 }
 
 /**

@@ -107,6 +107,7 @@ function createNode(kit, bug) {
     view = nextView;
     status = nextStatus;
     if (status === "normal") lastNormalView = view;
+    if (isPrimary()) kit.hooks.elected?.({ term: view });
     for (const tally of tallies) tally.clear();
     detector.reset();
   }
@@ -132,7 +133,13 @@ function createNode(kit, bug) {
   }
 
   function learnCommit(number) {
-    commitNumber = Math.min(Math.max(commitNumber, number), log.length);
+    commitNumber = Math.min(commitNumber, log.length);
+    while (commitNumber < Math.min(number, log.length)) commitNext();
+  }
+
+  function commitNext() {
+    kit.hooks.committed?.({ index: commitNumber + 1, entry: idOf(log[commitNumber]) });
+    return ++commitNumber;
   }
 
   /** Takes over the log of a view. Within one view, logs only grow. */
@@ -158,7 +165,7 @@ function createNode(kit, bug) {
 
   function commitPrepared() {
     const number = [log.length, ...prepared.values()].sort((a, b) => b - a)[majority - 1] ?? 0;
-    while (commitNumber < Math.min(number, log.length)) respond(++commitNumber);
+    while (commitNumber < Math.min(number, log.length)) respond(commitNext());
   }
 
   function recover(waitMs) {

@@ -127,6 +127,8 @@ describe("in a plan whose clocks are wrong by more than it says", () => {
       "bounds",
       "no-leftovers",
       "no-contradiction",
+      "commits-agree",
+      "one-leader-per-term",
       "no-needless-waits",
       "no-needless-messages",
       "excuses",

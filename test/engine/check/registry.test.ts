@@ -34,6 +34,8 @@ test("every invariant has its own name and says in one line what it demands", ()
     "bounds",
     "no-leftovers",
     "no-contradiction",
+    "commits-agree",
+    "one-leader-per-term",
     "no-early-failures",
     "no-needless-waits",
     "no-needless-messages",

@@ -1,5 +1,6 @@
 import { site, type Site } from "../../kernel/choices.ts";
 import type { Kernel } from "../../kernel/kernel.ts";
+import { type Claim, type ClaimKind, ClaimLedger, type ClaimsByKind } from "./claims.ts";
 import { Moments } from "../moments.ts";
 
 /**
@@ -15,6 +16,8 @@ export interface MachineHooks {
   reaches?(step: string): void;
   /** Records an event that checks need to know about, such as an eviction. It is no part of the trace. */
   onKey?(event: string, key: string): void;
+  /** Records a fact on which all machines must agree. It is no part of the trace. */
+  claim?(kind: ClaimKind, claim: Omit<Claim, "machine" | "atUs">): void;
   /** Throws a {@link MachineStopped} if the machine crashes at this point. */
   crashpoint(point: string): void;
 }
@@ -46,6 +49,7 @@ interface KeyEvent {
 
 export interface HookBoard {
   readonly keyEvents: readonly KeyEvent[];
+  readonly claims: ClaimsByKind;
   /** When each of the probes fired first that did, in microseconds. */
   readonly reached: ReadonlyMap<string, number>;
   /** How often each of them fired. */
@@ -89,6 +93,7 @@ export function createHookBoard(
   const taken = new Set<string>();
   const sprungPoints = new Set<string>();
   const keyEvents: KeyEvent[] = [];
+  const claims = new Map<ClaimKind, ClaimLedger>();
   const traps = new Map<object, Trap>();
 
   function sprungAt(machine: string, point: string): Ambush | null {
@@ -102,6 +107,7 @@ export function createHookBoard(
 
   return {
     keyEvents,
+    claims,
     reached,
     hits,
     taken,
@@ -137,6 +143,19 @@ export function createHookBoard(
         },
         onKey(event, key) {
           if (incarnation.isAlive) keyEvents.push({ event, key, atUs: kernel.nowUs });
+        },
+        claim(kind, { group, position, value, incarnation: number }) {
+          if (!incarnation.isAlive) return;
+          let ledger = claims.get(kind);
+          if (ledger === undefined) claims.set(kind, (ledger = new ClaimLedger()));
+          ledger.add({
+            group,
+            position,
+            value,
+            machine: incarnation.id,
+            incarnation: number,
+            atUs: kernel.nowUs,
+          });
         },
         crashpoint(point) {
           if (traps.size === 0 || !incarnation.isAlive) return;

@@ -1,0 +1,65 @@
+/** Compares facts on which all machines must agree, such as the entry at a log index. Claims outlive the machine that made them. */
+import { isDeepStrictEqual } from "node:util";
+
+export type ClaimKind = "commit" | "leader";
+
+export interface Claim {
+  readonly group: string;
+  /** A log index or a term. */
+  readonly position: number;
+  /** JSON text. The order of object properties does not matter. */
+  readonly value: string;
+  readonly machine: string;
+  readonly incarnation: number;
+  readonly atUs: number;
+}
+
+/** The result of comparing the claims of one kind. */
+export interface ComparedClaims {
+  /** When each position was first claimed. */
+  readonly firstAtUs: readonly number[];
+  /** When a claim was compared with that of another machine or incarnation. */
+  readonly comparedAtUs: readonly number[];
+  /** The first conflict of each group, in time order. Later ones usually follow from it. */
+  readonly conflicts: readonly { readonly earlier: Claim; readonly later: Claim }[];
+}
+
+export class ClaimLedger implements ComparedClaims {
+  readonly firstAtUs: number[] = [];
+  readonly comparedAtUs: number[] = [];
+  readonly conflicts: { earlier: Claim; later: Claim }[] = [];
+  readonly #groups = new Map<string, Map<number, Claim>>();
+
+  add(claim: Claim): void {
+    let positions = this.#groups.get(claim.group);
+    if (positions === undefined) this.#groups.set(claim.group, (positions = new Map()));
+    const earlier = positions.get(claim.position);
+    if (earlier === undefined) {
+      positions.set(claim.position, claim);
+      this.firstAtUs.push(claim.atUs);
+      return;
+    }
+    if (earlier.machine !== claim.machine || earlier.incarnation !== claim.incarnation)
+      this.comparedAtUs.push(claim.atUs);
+    if (earlier.value === claim.value || this.conflicts.some(({ later }) => later.group === claim.group))
+      return;
+    if (!isDeepStrictEqual(JSON.parse(earlier.value), JSON.parse(claim.value)))
+      this.conflicts.push({ earlier, later: claim });
+  }
+}
+
+export type ClaimsByKind = ReadonlyMap<ClaimKind, ComparedClaims>;
+
+/** Copies the results from before `untilUs`. */
+export function claimsUntil(claims: ClaimsByKind, untilUs: number): ClaimsByKind {
+  return new Map(
+    Array.from(claims, ([kind, { firstAtUs, comparedAtUs, conflicts }]) => [
+      kind,
+      {
+        firstAtUs: firstAtUs.filter((atUs) => atUs < untilUs),
+        comparedAtUs: comparedAtUs.filter((atUs) => atUs < untilUs),
+        conflicts: conflicts.filter(({ later }) => later.atUs < untilUs),
+      },
+    ]),
+  );
+}
