@@ -251,6 +251,7 @@ const TERM_CUTS = {
   leader: "the leader is cut off",
   minority: "a minority with the leader is cut off",
   followers: "a minority of followers is cut off",
+  bridge: "the followers are split in two",
   link: "one link of the leader is cut",
 };
 

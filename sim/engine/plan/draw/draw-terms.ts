@@ -12,6 +12,8 @@ const READ_BACK_TERMS = 2;
 const ONE_KEY_SHARE = 0.25;
 /** Some protocols elect only while a client waits. In others that client changes the new leader's log, so half of the seeds delay it. */
 const PROBE_DELAYS_MS = [0, 1000];
+/** A busy leader soon notices that it is cut off. In this share of the seeds, leaders finish their work and are deposed while idle. */
+const IDLE_SHARE = 0.3;
 
 interface Call {
   readonly at: During["at"];
@@ -37,7 +39,8 @@ export function drawTerms(
   api: Workload,
   draw: Draw,
 ): Pick<Plan, "faults" | "clients" | "operations"> {
-  const drawn = faults.filter(isTerm);
+  const isIdle = draw.uniform("idle") < IDLE_SHARE;
+  const drawn = faults.filter(isTerm).map((fault, index, all) => adjusted(fault, all[index + 1], isIdle));
   const last = drawn.at(-1);
   if (last === undefined) return { faults, clients: [], operations: [] };
   const key = workload.keys[0] as string;
@@ -46,13 +49,19 @@ export function drawTerms(
   const readBacks = Array.from({ length: READ_BACK_TERMS }, (_, index) => readBackTerm(last, draw.at(index)));
   const terms = [...drawn, ...readBacks].map((fault, index) => ({ ...fault, id: `t${index + 1}`, key }));
 
-  const operations = terms.flatMap(({ id }, index) => {
-    const probe: Session = ["electing", { at: "peer", key: keys.latest(1)[0] ?? key, afterMs }];
+  const operations = terms.flatMap(({ id, cut }, index) => {
+    const candidates = cut === "bridge" ? (["peer", "rival"] as const) : (["peer"] as const);
+    const probes = candidates.map((at): Session => [
+      "electing",
+      { at, key: keys.latest(1)[0] ?? key, afterMs },
+    ]);
     const sessions: Session[] =
       index < drawn.length
-        ? drawSessions(keys, draw.at(id))
+        ? drawSessions(keys, isIdle, draw.at(id))
         : [["elected", ...keys.latest(Infinity).map((each): Call => ({ at: "leader", key: each }))]];
-    return [probe, ...sessions].flatMap((session, place) => operationsOf(id, `${id}c${place + 1}`, session));
+    return [...probes, ...sessions].flatMap((session, place) =>
+      operationsOf(id, `${id}c${place + 1}`, session),
+    );
   });
   const machine = (api.machines ?? cluster.machines)[0] as string;
   const clients = [...new Set(operations.map(({ client }) => client))].map((id) => ({ id, machine }));
@@ -91,6 +100,13 @@ export function drawTerms(
   }
 }
 
+function adjusted(fault: TermFault, next: TermFault | undefined, isIdle: boolean): TermFault {
+  const { messages: _messages, interruptsElection: _interrupts, ...uninterrupted } = fault;
+  const kept = isIdle ? uninterrupted : fault;
+  // A bridge leaves the leader in office, so rivals compete for its vote only after a restart.
+  return next?.cut === "bridge" && next.crashes !== undefined ? { ...kept, crashes: fault.order } : kept;
+}
+
 function createKeys(all: readonly string[]): Keys {
   const used: string[] = [];
   return {
@@ -119,18 +135,18 @@ function readBackTerm({ kind, startMs, endMs, id, key, order, waitMs }: TermFaul
 }
 
 /** Old and new leaders both get writes, and each is asked for what the other may have written. */
-function drawSessions(keys: Keys, draw: Draw): Session[] {
+function drawSessions(keys: Keys, isIdle: boolean, draw: Draw): Session[] {
   const sessions: Session[] = [];
   const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
   const write = (at: During["at"]): Call => ({ at, key: keys.next(), isDrawn: true });
-  if (chance("returning leader reads", 0.3))
+  if (isIdle || chance("returning leader reads", 0.3))
     for (const key of keys.latest(2)) sessions.push(["start", { at: "deposed", key }]);
-  if (chance("old leader writes", 0.5)) sessions.push(["start", write("leader")]);
+  if (!isIdle && chance("old leader writes", 0.5)) sessions.push(["start", write("leader")]);
   if (chance("new leader reads", 0.75))
     for (const key of keys.latest(3)) sessions.push(["elected", { at: "leader", key }]);
-  if (chance("deposed leader writes", 0.4)) sessions.push(["elected", write("deposed")]);
+  if (!isIdle && chance("deposed leader writes", 0.4)) sessions.push(["elected", write("deposed")]);
   if (chance("peer writes", 0.25)) sessions.push(["elected", write("peer")]);
-  if (chance("new leader writes", 0.7)) {
+  if (isIdle || chance("new leader writes", 0.7)) {
     const call = write("leader");
     sessions.push(["elected", call, { at: "deposed", key: call.key }]);
   }

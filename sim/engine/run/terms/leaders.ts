@@ -44,7 +44,8 @@ export class Leaders {
   roles(fault: TermFault): Roles {
     const followers = this.followers(fault);
     const peer = followers[0] ?? fault.order[0] ?? "";
-    return { leader: this.latest ?? followers.at(-1) ?? peer, deposed: this.deposed ?? peer, peer };
+    const rival = followers.at(-1) ?? peer;
+    return { leader: this.latest ?? rival, deposed: this.deposed ?? peer, peer, rival };
   }
 
   /** Null before the first leader, and for a term without a partition. */
@@ -58,10 +59,13 @@ export class Leaders {
       };
     const followers = this.followers(fault).toReversed();
     const size = fault.cut === "leader" ? 1 : Math.max(1, minorityOf(followers.length + 1));
-    const side = (fault.cut === "followers" ? followers : [leader, ...followers]).slice(0, size);
+    const side = (
+      fault.cut === "followers" || fault.cut === "bridge" ? followers : [leader, ...followers]
+    ).slice(0, size);
+    const bridge = fault.cut === "bridge" ? leader : null;
     return {
-      matches: (from, to) => side.includes(from) !== side.includes(to),
-      text: `${side.join(" and ")} ${side.length === 1 ? "was" : "were"} cut off`,
+      matches: (from, to) => from !== bridge && to !== bridge && side.includes(from) !== side.includes(to),
+      text: `${side.join(" and ")} ${side.length === 1 ? "was" : "were"} cut off${bridge === null ? "" : ` from all but ${bridge}`}`,
     };
   }
 

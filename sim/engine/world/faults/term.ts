@@ -18,10 +18,13 @@ const faultSchema = z.strictObject({
   id: termId,
   /** The term follows the leader of this key. */
   key: z.string().min(1).max(1024),
-  /** Assigns the roles. Of the members that do not lead, the first is the peer, and the last ones are cut off. */
+  /** Assigns the roles. Of the members that do not lead, the first is the peer and the last is its rival. */
   order: z.array(machineName).min(2),
-  /** What is cut off first: the old leader, a minority with it, a minority of its followers, or its link to the peer. */
-  cut: z.enum(["leader", "minority", "followers", "link"]).optional(),
+  /**
+   * What is cut off first: the old leader, a minority with it, a minority of its followers, or its link to the peer. With `bridge`, two
+   * halves of the followers reach the old leader but not each other.
+   */
+  cut: z.enum(["leader", "minority", "followers", "link", "bridge"]).optional(),
   /** The partition delays messages until it heals, instead of dropping them. */
   delays: z.boolean().optional(),
   /** The partition heals at the election, instead of at the end of the term. */
@@ -48,8 +51,8 @@ export const duringSchema = z.strictObject({
   term: termId,
   /** Sent at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
   stage: z.enum(["start", "electing", "elected"]),
-  /** The machine to call: the latest leader, the leader before it, or another member. */
-  at: z.enum(["leader", "deposed", "peer"]),
+  /** The machine to call: the latest leader, the leader before it, or one of two other members. */
+  at: z.enum(["leader", "deposed", "peer", "rival"]),
 });
 
 export type During = z.infer<typeof duringSchema>;
@@ -62,7 +65,17 @@ interface TermSpec {
   readonly wait: number;
 }
 
-const CUTS = ["leader", "leader", "leader", "minority", "minority", "link", "link", "followers"] as const;
+const CUTS = [
+  "leader",
+  "leader",
+  "leader",
+  "minority",
+  "minority",
+  "minority",
+  "link",
+  "followers",
+  "bridge",
+] as const;
 /** Lets a leader go on replicating in the background after its last response. */
 export const LINGER_MS = 300;
 
