@@ -15,7 +15,7 @@ export const commitsAgree = defineInvariant({
   evidence: ({ claims }, _, waivedFromUs) => countUntil(claims?.get("commit")?.comparedAtUs, waivedFromUs),
   check: ({ claims }) =>
     (claims?.get("commit")?.conflicts ?? []).map(({ earlier, later }) => {
-      const nodes = [...new Set([nodeOf(earlier), nodeOf(later)])].join(" and ");
+      const nodes = [...new Set([earlier.machine, later.machine])].join(" and ");
       return {
         summary: `${nodes} committed different entries at index ${positionOf(later)}`,
         notes: [describeCommit(earlier, later), describeCommit(later, earlier)],
@@ -32,7 +32,7 @@ export const oneLeaderPerTerm = defineInvariant({
   evidence: ({ claims }, _, waivedFromUs) => countUntil(claims?.get("leader")?.firstAtUs, waivedFromUs),
   check: ({ claims }) =>
     (claims?.get("leader")?.conflicts ?? []).map(({ earlier, later }) => ({
-      summary: `${nodeOf(earlier)} and ${nodeOf(later)} both became the leader of term ${positionOf(later)}`,
+      summary: `${earlier.machine} and ${later.machine} both became the leader of term ${positionOf(later)}`,
       notes: [earlier, later].map((claim) => `${nodeOf(claim)} was elected at ${time(claim.atUs)}.`),
     })),
 });

@@ -59,7 +59,7 @@ test("reports are compared across restarts, and only the first conflict of a gro
     hooksOf("n2").elected?.({ group: "g", term: 4 });
   });
   expect(found).toEqual([
-    "n1 and n1 (incarnation 2) committed different entries at index 1",
+    "n1 committed different entries at index 1",
     'n1 and n2 both became the leader of term 4 of group "g"',
   ]);
 });
