@@ -11,7 +11,7 @@ tags: [network, machines, protocol]
 story: >
   Replicas fall behind and cannot catch up, while nodes restart and leaders change. Acknowledged writes must survive.
 
-weight: 5
+weight: 30
 
 cluster: { machines: 3, replication: 3, durability: journal }
 

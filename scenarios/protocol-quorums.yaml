@@ -10,7 +10,7 @@ tags: [network, machines, protocol]
 story: >
   Five replicas split into changing majorities while messages are late and repeated. Any two quorums must intersect.
 
-weight: 5
+weight: 15
 
 cluster: { machines: 5, replication: 5, durability: journal }
 

@@ -10,7 +10,7 @@ tags: [network, machines, protocol]
 story: >
   Five replicas elect leader after leader, each with another majority. Acknowledged writes must survive.
 
-weight: 20
+weight: 15
 
 cluster: { machines: 5, replication: 5, durability: journal }
 
@@ -22,7 +22,7 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 workload:
   clients: 1
   operations: 1
-  keys: 10
+  keys: 14
   think: 0ms..2s
   mix: { set: 15, delete: 1 }
 

@@ -10,7 +10,7 @@ tags: [network, machines, members, protocol]
 story: >
   Leaders are interrupted while a node is replaced. Acknowledged writes must survive.
 
-weight: 10
+weight: 5
 
 cluster: { machines: 3, spares: 1, replication: 3, durability: journal }
 
@@ -22,7 +22,7 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 workload:
   clients: 1
   operations: 1
-  keys: 10
+  keys: 14
   think: 0ms..2s
   mix: { set: 15, delete: 1 }
 

@@ -11,7 +11,7 @@ tags: [network, machines, protocol]
 story: >
   Leader after leader is interrupted within a few messages of its election. Acknowledged writes must survive.
 
-weight: 100
+weight: 110
 
 cluster: { machines: 3, replication: 3, durability: journal }
 
@@ -23,7 +23,7 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 workload:
   clients: 1
   operations: 1
-  keys: 10
+  keys: 14
   think: 0ms..2s
   mix: { set: 15, delete: 1 }
 

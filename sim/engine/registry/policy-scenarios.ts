@@ -117,12 +117,11 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
   );
 }
 
-const WEIGHTS = { protocolMin: 200, protocolFactor: 6, core: 3, otherMax: 3 };
+const WEIGHTS = { protocolFactor: 7, core: 3, otherMax: 3 };
 
 /** The weights in the files say where bugs of the built-in policies are found. A new protocol has most of its bugs in its messages. */
 export function weightForPolicy({ isShipped, tags, weight }: Scenario): number {
   if (isShipped !== true) return weight;
-  if (tags.includes(SCENARIO_SETS.protocol))
-    return Math.max(WEIGHTS.protocolMin, WEIGHTS.protocolFactor * weight);
+  if (tags.includes(SCENARIO_SETS.protocol)) return WEIGHTS.protocolFactor * weight;
   return tags.includes(SCENARIO_SETS.core) ? WEIGHTS.core : Math.min(weight, WEIGHTS.otherMax);
 }

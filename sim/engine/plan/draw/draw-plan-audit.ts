@@ -16,13 +16,15 @@ export interface AuditOptions {
   readonly deadlineMs: number;
   readonly settleMs: number;
   readonly endMs: number;
+  /** Each key is read through only one machine, because terms have already read it back under several leaders. */
+  readonly readsOnce?: boolean;
 }
 
 /** Reads every key once through every machine, one after the other, when all must have recovered. */
 export function drawAudit(
   keys: readonly string[],
   f: string,
-  { machines, auditorsMax, deadlineMs, settleMs, endMs }: AuditOptions,
+  { machines, auditorsMax, deadlineMs, settleMs, endMs, readsOnce = false }: AuditOptions,
 ): Pick<Plan, "clients" | "operations"> {
   const roomMs = endMs - settleMs - deadlineMs - AUDIT_SLACK_MS;
   const stepMs = Math.min(STEP_MS_MAX, roomMs / (machines.length * keys.length));
@@ -34,7 +36,7 @@ export function drawAudit(
   let atMs = settleMs;
   for (const [round, key] of keys.entries()) {
     const number = Math.floor(round / shares) + 1;
-    for (const machine of machines) {
+    for (const machine of readsOnce ? [machines[round % machines.length] as string] : machines) {
       const client = auditorOf(machine, round % shares);
       operations.push({ id: `${client}#${number}`, client, atMs: wholeMicros(atMs), f, key });
       atMs += stepMs;

@@ -161,6 +161,7 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
     deadlineMs: workload.deadlineMs,
     settleMs,
     endMs: auditedMs,
+    readsOnce: scenario.faults.some(({ kind }) => kind === "term"),
   });
   const { protocol } = workload;
   const supportsProtocol = protocol !== undefined && Object.hasOwn(protocols, protocol);

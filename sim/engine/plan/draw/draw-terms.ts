@@ -44,12 +44,16 @@ export function drawTerms(
   const last = drawn.at(-1);
   if (last === undefined) return { faults, clients: [], operations: [] };
   const key = workload.keys[0] as string;
-  const keys = createKeys(!api.isKeyed || draw.uniform("one key") < ONE_KEY_SHARE ? [key] : workload.keys);
+  const keys = createKeys(
+    !api.isKeyed || draw.uniform("one key") < ONE_KEY_SHARE
+      ? [key]
+      : drawOrder(workload.keys, draw.at("keys")),
+  );
   const afterMs = draw.pick("probe", PROBE_DELAYS_MS);
   const readBacks = Array.from({ length: READ_BACK_TERMS }, (_, index) => readBackTerm(last, draw.at(index)));
   const terms = [...drawn, ...readBacks].map((fault, index) => ({ ...fault, id: `t${index + 1}`, key }));
 
-  const operations = terms.flatMap(({ id, cut }, index) => {
+  const operations = terms.flatMap(({ id, cut, heals = false }, index) => {
     const candidates = cut === "bridge" ? (["peer", "rival"] as const) : (["peer"] as const);
     const probes = candidates.map((at): Session => [
       "electing",
@@ -57,7 +61,7 @@ export function drawTerms(
     ]);
     const sessions: Session[] =
       index < drawn.length
-        ? drawSessions(keys, isIdle, draw.at(id))
+        ? drawSessions(keys, { isIdle, heals }, draw.at(id))
         : [["elected", ...keys.latest(Infinity).map((each): Call => ({ at: "leader", key: each }))]];
     return [...probes, ...sessions].flatMap((session, place) =>
       operationsOf(id, `${id}c${place + 1}`, session),
@@ -135,7 +139,11 @@ function readBackTerm({ kind, startMs, endMs, id, key, order, waitMs }: TermFaul
 }
 
 /** Old and new leaders both get writes, and each is asked for what the other may have written. */
-function drawSessions(keys: Keys, isIdle: boolean, draw: Draw): Session[] {
+function drawSessions(
+  keys: Keys,
+  { isIdle, heals }: { readonly isIdle: boolean; readonly heals: boolean },
+  draw: Draw,
+): Session[] {
   const sessions: Session[] = [];
   const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
   const write = (at: During["at"]): Call => ({ at, key: keys.next(), isDrawn: true });
@@ -144,11 +152,22 @@ function drawSessions(keys: Keys, isIdle: boolean, draw: Draw): Session[] {
   if (!isIdle && chance("old leader writes", 0.5)) sessions.push(["start", write("leader")]);
   if (chance("new leader reads", 0.75))
     for (const key of keys.latest(3)) sessions.push(["elected", { at: "leader", key }]);
-  if (!isIdle && chance("deposed leader writes", 0.4)) sessions.push(["elected", write("deposed")]);
+  if (chance("deposed leader writes", heals ? 0.8 : isIdle ? 0 : 0.4)) {
+    const call = write("deposed");
+    sessions.push(["elected", call, { at: "leader", key: call.key }]);
+  }
   if (chance("peer writes", 0.25)) sessions.push(["elected", write("peer")]);
   if (isIdle || chance("new leader writes", 0.7)) {
+    const earlier = chance("writes twice", 0.35) ? [write("leader")] : [];
     const call = write("leader");
-    sessions.push(["elected", call, { at: "deposed", key: call.key }]);
+    sessions.push(["elected", ...earlier, call, { at: "deposed", key: call.key }]);
+    if (chance("race", 0.3)) {
+      const read: Call = { at: "leader", key: call.key };
+      sessions.push(
+        ["elected", { ...call, at: draw.pick("racer", ["leader", "peer"]) }],
+        ["elected", read, read],
+      );
+    }
   }
   return sessions;
 }

@@ -148,8 +148,13 @@ class Term {
     this.note(heals ? `${event}, and all links worked` : event);
 
     const sessions = this.sessions("elected");
-    // A deposed leader may be unable to respond, so the term does not wait for it.
-    const awaited = new Set(sessions.flat().filter(({ during }) => during?.at !== "deposed"));
+    // A deposed leader that is still cut off may be unable to respond, so the term does not wait for it.
+    const awaited = new Set(
+      sessions.flatMap((session) => {
+        const blocked = heals ? -1 : session.findIndex(({ during }) => during?.at === "deposed");
+        return blocked < 0 ? session : session.slice(0, blocked);
+      }),
+    );
     const linger = (): void => whole.after(fault.lingerMs, () => this.interrupt());
     for (const session of sessions)
       whole.send(session, roles, (operation) => {

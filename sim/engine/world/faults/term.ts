@@ -85,8 +85,8 @@ function misplacedTriggers(given: { readonly when?: unknown; readonly leader?: u
     .map((field) => ({ field, message: "a term begins when the previous term ends: remove this field" }));
 }
 
-export function drawOrder(machines: readonly string[], draw: Draw): string[] {
-  return machines.toSorted((a, b) => draw.uniform(a) - draw.uniform(b));
+export function drawOrder(names: readonly string[], draw: Draw): string[] {
+  return names.toSorted((a, b) => draw.uniform(a) - draw.uniform(b));
 }
 
 export const term = {
