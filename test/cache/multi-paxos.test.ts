@@ -8,6 +8,11 @@ import {
   type PolicyRequest,
 } from "../../src/index.ts";
 import { multiPaxos } from "../../src/policies/multi-paxos.ts";
+import { Log } from "../../src/policies/multi-paxos/log.ts";
+import { startOf } from "../../src/policies/multi-paxos/terms.ts";
+import { LOG_KEY } from "../../src/base/key-names.ts";
+import { plantInMultiPaxos } from "../../scenarios/bugs/plant.ts";
+import { defined } from "../support/defined.ts";
 import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
 
@@ -107,6 +112,73 @@ describe.each([{ reads: "index" }, { reads: "lease", leaseMs: 600 }])("with %o",
     expect(await cluster.await(counting)).toBe(1);
     expect(sent("pre-vote")).toEqual([]);
   });
+});
+
+describe("bad input from a peer", () => {
+  const record = {
+    key: "k",
+    version: { counter: 1, node: "n3", incarnation: 1 },
+    value: "1",
+    expireAtMs: 9e12,
+    operation: 1,
+  };
+  const message = { type: "policy", incarnation: 1, request: 1000, key: "k", record: null } as const;
+
+  test.each(["vote", "append", "leader", "commands"])(
+    "%s with a term that is too large is ignored",
+    async (kind) => {
+      const { n2, policies, sent } = await start();
+      const body = { term: Number.MAX_SAFE_INTEGER, leader: "n3", node: "n3", life: 1 };
+      defined(policies[0]).answer("n3", { ...message, kind, body });
+      expect([await cluster.await(n2.increment("k")), sent("vote")]).toEqual([1, []]);
+    },
+  );
+
+  test("a transaction that claims to write but has no parts is ignored", async () => {
+    const { n2, policies } = await start();
+    const leader = defined(policies[0]);
+    const body = {
+      term: defined(leader.termLed?.("k")),
+      node: "n3",
+      life: 1,
+      rows: [[1, 3, null, false, null, 0]],
+    };
+    leader.answer("n3", { ...message, kind: "commands", body, records: [record] });
+    expect(await cluster.await(n2.increment("k"))).toBe(1);
+  });
+
+  test.each(["{", "null", "[1,0,[7]]"])(
+    "the malformed entry %s does not block the next election",
+    async (value) => {
+      const { n2, policies } = await start();
+      const term = defined(defined(policies[0]).termLed?.("k"));
+      const entry = {
+        ...record,
+        key: LOG_KEY,
+        value,
+        version: { ...record.version, counter: startOf(term) + 9 },
+      };
+      for (const follower of policies.slice(1))
+        follower.answer("n1", { ...message, kind: "append", body: { term }, records: [entry] });
+      cluster.crash("n1");
+      expect(await cluster.await(n2.increment("k"))).toBe(1);
+    },
+  );
+});
+
+test("a leader that breaks an invariant stops and says why, and the others go on", async () => {
+  class SkippingLog extends Log {
+    override append(...[record, done]: Parameters<Log["append"]>): void {
+      const counter = record.version.counter + Number(record.key === "skips");
+      super.append({ ...record, version: { ...record.version, counter } }, done);
+    }
+  }
+  const { n1, n2 } = await start({ policy: plantInMultiPaxos({ Log: SkippingLog }).policy });
+  const errors: string[] = [];
+  n1.subscribe((event) => void (event.type === "cache.node.failed" && errors.push(event.error)));
+  await expect(cluster.await(n1.set("skips", 1))).rejects.toBeInstanceOf(Error);
+  expect(errors).toEqual([expect.stringContaining("multi-paxos broke an invariant: it appends position")]);
+  expect(await cluster.await(n2.increment("k"))).toBe(1);
 });
 
 test("followers get their turn at a key that the leader changes all the time", async () => {

@@ -8,7 +8,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import { isLarge } from "../transaction.ts";
 import { BATCH_CHARACTERS, charactersOf } from "./commands.ts";
 import { entryOf } from "./entries.ts";
-import { type RoundReply, type Body, type GroupKit, Round } from "./round.ts";
+import { type RoundReply, type Body, failInvariant, type GroupKit, Round } from "./round.ts";
 
 export interface AppendsOwner {
   readonly header: () => Body;
@@ -120,6 +120,9 @@ export class Appends {
   private send(batch: Batch): void {
     const { group, owner } = this;
     const { entry } = batch;
+    const ahead = this.sent[0]?.batch;
+    if (ahead !== undefined && (entry !== "none" || ahead.entry !== "none"))
+      return failInvariant(group, "a transaction is in flight together with another batch");
     const records = isUnlogged(entry) ? [entryOf(group.kit, batch.records, entry)] : batch.records;
     const keys = batch.records.length;
     const body = isLarge(keys) ? { ...owner.header(), keys } : owner.header();
@@ -141,6 +144,8 @@ export class Appends {
 
   private commit(): void {
     for (let first = this.sent[0]; first?.round.isAgreed === true; first = this.sent[0]) {
+      if (this.isClosed)
+        return failInvariant(this.group, "it commits a batch after it has stopped writing in that term");
       this.sent.shift();
       this.committed?.close();
       this.committed = first.round;

@@ -123,7 +123,9 @@ export function readCommands(
       place++;
     }
     const head = parts.find(hasSession) ?? parts.find(isWrite) ?? command;
-    if (parts.length === count) take(id, { ...head, firstTerm: command.firstTerm, parts });
+    // `writeCommand` sends the first row as a read. A write there could make an entry without records.
+    if (parts.length === count && command.kind === "read")
+      take(id, { ...head, firstTerm: command.firstTerm, parts });
   }
 }
 

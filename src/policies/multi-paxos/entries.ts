@@ -10,11 +10,12 @@ import { ENTRY, isFlushable, LOG_KEY } from "../../base/key-names.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isDeletion } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
-import { isCount } from "../../replication/policy-bodies.ts";
+import { isCount, readWriteVersion } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { FOREVER_MS } from "../../storage/ttl/forever.ts";
 import { isLarge } from "../transaction.ts";
 import type { Json } from "../../base/messages.ts";
+import { listOf } from "./commands.ts";
 
 /** The index is counted back from the entry's position, since short numbers are faster to print. */
 type Row = readonly [
@@ -65,9 +66,33 @@ export function entryOf(
   };
 }
 
+/** The value comes from a peer. A malformed one counts as an entry without records, on every replica alike. */
+function readContent(value: string): Content {
+  try {
+    const [epoch, sinceMs, rows] = JSON.parse(value) as Json[];
+    if (isCount(epoch) && typeof sinceMs === "number" && Array.isArray(rows) && rows.every(isRow))
+      return [epoch, sinceMs, rows as Row[]];
+  } catch {
+    // It is not a JSON array.
+  }
+  return [0, 0, []];
+}
+
+function isRow(row: Json): boolean {
+  const [key, value, afterMs, operation, back, node, incarnation, changes = []] = listOf(row);
+  return (
+    typeof key === "string" &&
+    typeof node === "string" &&
+    (value === null || typeof value === "string") &&
+    [afterMs, operation, back, incarnation].every((field) => typeof field === "number") &&
+    Array.isArray(changes) &&
+    changes.every((change: Json) => readWriteVersion(change) !== null)
+  );
+}
+
 /** @param content the value of an entry */
 export function onlyDeletes(content: string): boolean {
-  const [, , rows] = JSON.parse(content) as Content;
+  const [, , rows] = readContent(content);
   return rows.every(([key, value]) => isDeletion({ key, value }));
 }
 
@@ -88,7 +113,7 @@ interface LargeEntry {
 export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
   const { entry, last } = tailOf(kit);
   if (entry === null || entry.value === null || entry.version.counter < last) return null;
-  const [, , rows] = JSON.parse(entry.value) as Content;
+  const [, , rows] = readContent(entry.value);
   if (!isLarge(rows.length)) return null;
   const position = entry.version.counter;
   const isApplied = rows.every(
@@ -123,7 +148,7 @@ export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, Vot
   }
   if (!hasLog(kit) || entry === null || entry.value === null || entry.version.counter < last) return [];
   const { counter } = entry.version;
-  const [epoch, sinceMs, rows] = JSON.parse(entry.value) as Content;
+  const [epoch, sinceMs, rows] = readContent(entry.value);
   const epochs = finalEpochOf(kit.membership.configuration) - epoch;
   if (epochs % FLUSH_EPOCHS > CHANGE_EPOCHS) return [];
   return rows

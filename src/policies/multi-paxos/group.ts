@@ -27,6 +27,7 @@ import type { MultiPaxosParts } from "./parts.ts";
 import type { Replica, ReplicaOwner, View } from "./replica.ts";
 import { type Body, type GroupKit, isDue, isQuorum, isThere } from "./round.ts";
 import { Stalls } from "./stalls.ts";
+import { isTerm } from "./terms.ts";
 
 /** A command of this node that waits for its result. */
 export interface Request {
@@ -119,7 +120,7 @@ export class Group implements ReplicaOwner {
   receive(from: string, request: PolicyRequest): void {
     const { kit, commits, pace } = this.shared;
     const { kind, body, records } = request;
-    if (!isObject(body) || !isCount(body["term"])) return;
+    if (!isObject(body) || !isTerm(body["term"])) return;
     const { term } = body;
     if (kind === "commands") return this.takeCommands(from, request, body);
     if (kind === "results") return this.takeResults(from, request, body);
@@ -139,7 +140,7 @@ export class Group implements ReplicaOwner {
   }
 
   learn(leader: Json | undefined, term: Json | undefined): void {
-    if (typeof leader !== "string" || !isCount(term) || term <= this.view.term) return;
+    if (typeof leader !== "string" || !isTerm(term) || term <= this.view.term) return;
     this.view = { leader, term };
     this.via = leader;
     this.outbox = [];

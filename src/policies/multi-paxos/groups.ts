@@ -61,6 +61,7 @@ export class Groups implements Standing {
       new Group(
         {
           kit,
+          name,
           key,
           replicas,
           leaseMs,

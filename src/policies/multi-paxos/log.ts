@@ -5,14 +5,21 @@
 import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import { isCount } from "../../replication/policy-bodies.ts";
 import { isLarge } from "../transaction.ts";
 import { Appends, type AppendsOwner } from "./appends.ts";
 import { hasLog } from "./entries.ts";
 import { isDiskFull, lacksDiskSpace } from "./full-disks.ts";
 import { Recovery } from "./recovery.ts";
-import { type RoundReply, type Body, type GroupKit, isQuorum, isThere, type Round } from "./round.ts";
-import { startOf } from "./terms.ts";
+import {
+  type RoundReply,
+  type Body,
+  failInvariant,
+  type GroupKit,
+  isQuorum,
+  isThere,
+  type Round,
+} from "./round.ts";
+import { isTerm, startOf } from "./terms.ts";
 
 /** Why a leader steps down: it has heard of that term, cannot reach a quorum, cannot store entries, or has used up its term. */
 export type Resignation = number | "no-quorum" | "unfit" | "used-up";
@@ -124,7 +131,14 @@ export class Log {
 
   append(record: CacheRecord, done: (() => void) | null = null): void {
     const { store, isDurable } = this.group.kit;
-    this.last = record.version.counter;
+    const { counter } = record.version;
+    // A peer's record can drive a group into terms whose positions are not exact.
+    if ((counter > this.last + 1 || !this.owns(record)) && isTerm(this.term))
+      return failInvariant(
+        this.group,
+        `it appends position ${counter} after ${this.last} in term ${this.term}`,
+      );
+    this.last = counter;
     this.unstored.set(record.key, record);
     // Near the limits, the next write must see what room this one has taken.
     if (!isDurable && !this.hasOpenEntry() && store.freeShare() < 0.5) store.apply(record);
@@ -178,7 +192,7 @@ export class Log {
     const { self, clock } = this.group.kit;
     const { ok, term, isFull } = body;
     if (from === self) return;
-    if (isCount(term)) return this.resign(term);
+    if (isTerm(term)) return this.resign(term);
     this.heardMs = clock.now().monoMs;
     this.heard.add(from);
     if (ok === true) this.successor = from;
@@ -252,7 +266,10 @@ export class Log {
   private commit(records: readonly CacheRecord[], { answers, began }: Round): void {
     const { commits, kit } = this.group;
     const { witness } = kit.hooks;
-    this.committed = records.at(-1)?.version.counter ?? this.committed;
+    const position = records.at(-1)?.version.counter ?? this.committed;
+    if (position < startOf(this.term))
+      return failInvariant(this.group, `it commits position ${position} of a term before ${this.term}`);
+    this.committed = position;
     commits.note(this.committed);
     if (isLarge(records.length)) this.largeCommitMs = kit.clock.now().monoMs;
     if (witness !== undefined) for (const record of records) witness.confirmed(record);

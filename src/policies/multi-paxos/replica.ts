@@ -13,9 +13,9 @@ import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./ent
 import { isDiskFull } from "./full-disks.ts";
 import type { Leader, LeaderParts } from "./leader.ts";
 import type { Resignation } from "./log.ts";
-import { type Body, type GroupKit, Round } from "./round.ts";
+import { type Body, failInvariant, type GroupKit, Round } from "./round.ts";
 import type { Stalls } from "./stalls.ts";
-import { startOf, termAt, termOf } from "./terms.ts";
+import { isTerm, startOf, termAt, termOf } from "./terms.ts";
 
 /** The latest leader that a node knows of. */
 export interface View {
@@ -108,7 +108,7 @@ export class Replica {
       group,
       { kind: "pre-vote", key: group.key, body: { term: owner.view.term } },
       (_from, { body }) => {
-        if (isCount(body["highest"])) highest = Math.max(highest, body["highest"]);
+        if (isTerm(body["highest"])) highest = Math.max(highest, body["highest"]);
         owner.learn(body["leader"], body["term"]);
         if (this.campaign === campaign && round.isAgreed) this.stand(Math.max(highest, this.term) + 1, null);
       },
@@ -141,6 +141,8 @@ export class Replica {
   }
 
   tick(nowMs: number): void {
+    if (this.leader !== null && this.leader.log.term !== this.term)
+      return failInvariant(this.group, `it still leads term ${this.leader.log.term} in term ${this.term}`);
     this.leader?.tick(nowMs);
     if (this.campaign === null) return;
     const { untilMs, round, keepTerm } = this.campaign;
@@ -304,6 +306,11 @@ export class Replica {
     this.sought = Math.max(this.sought, term);
     const askForVotes = (): void => {
       if (this.campaign !== campaign || campaign.round !== null || this.isBound(self, after)) return;
+      if (term <= this.term || term <= this.votedIn)
+        return failInvariant(
+          group,
+          `it runs for term ${term}, but is in term ${this.term} and has voted in term ${this.votedIn}`,
+        );
       this.term = this.votedIn = term;
       this.followed = self;
       const round: Round = new Round(
@@ -311,6 +318,7 @@ export class Replica {
         { kind: "vote", key: group.key, body: { term, after } },
         (_from, { body }) => {
           for (const counter of listOf(body["commits"])) group.commits.note(counter);
+          if (this.campaign !== campaign) return;
           if (round.isAgreed) return this.lead(round, isComplete);
           if (!isCount(body["term"])) return;
           hooks.sometimes("outbid");
@@ -329,6 +337,13 @@ export class Replica {
 
   private lead(election: Round, isComplete: boolean): void {
     const { group, term, parts } = this;
+    const { self, hooks, membership } = group.kit;
+    if (this.followed !== self || this.votedIn !== term)
+      return failInvariant(
+        group,
+        `it has won term ${term}, but voted for ${this.followed} in term ${this.votedIn}`,
+      );
+    hooks.elected?.({ group: `${group.name} in epoch ${membership.epoch}`, term });
     election.close();
     this.campaign = null;
     const resign = (why: Resignation): void => {
@@ -339,14 +354,14 @@ export class Replica {
     leader.log.recovery.isComplete ||= isComplete;
     leader.log.recovery.advance(election.answers);
     for (const [node, { body }] of election.answers) {
-      if (node === group.kit.self || isCount(body["last"])) group.withoutLog.delete(node);
+      if (node === self || isCount(body["last"])) group.withoutLog.delete(node);
       else group.withoutLog.add(node);
     }
     const finished = finishedPosition(group.kit, election.answers);
     if (finished === null) leader.repeat(unfinishedRecords(group.kit, election.answers));
     else leader.adopt(finished);
     leader.log.drain(() => {});
-    this.owner.learn(group.kit.self, term);
+    this.owner.learn(self, term);
   }
 
   private resign({ log }: Leader, why: Resignation): void {

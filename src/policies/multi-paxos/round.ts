@@ -14,6 +14,8 @@ import type { Commits } from "./terms.ts";
 /** What the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
 export interface GroupKit {
   readonly kit: PolicyKit;
+  /** The same on all nodes, and unique within an epoch. */
+  readonly name: string;
   /** Any of its keys, which names it in messages. */
   readonly key: string;
   readonly replicas: Owners;
@@ -58,6 +60,14 @@ export function hasAnswered(
 
 export function isThere({ incarnations, state }: PolicyKit, node: string): boolean {
   return !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
+}
+
+/**
+ * Stops this node, because it has broken an invariant of the protocol. The caller must go no further. Assert only what no message can
+ * make false: bad input from a peer is ignored where it arrives.
+ */
+export function failInvariant({ kit }: GroupKit, problem: string): void {
+  kit.failStop.holds(false, () => `multi-paxos broke an invariant: ${problem}`);
 }
 
 export const TICKS_PER_RETRY = 4;

@@ -8,6 +8,11 @@ export const ENTRIES_PER_TERM = 1_048_576;
 const WALL_MS_MAX = 4_000_000_000_000;
 const TERMS_MAX = 32;
 
+/** Whether a peer's value is a term whose positions are exact integers. */
+export function isTerm(value: Json | undefined): value is number {
+  return isCount(value) && Number.isSafeInteger(startOf(value + 1));
+}
+
 export function termOf(counter: number): number {
   return Math.floor(counter / ENTRIES_PER_TERM);
 }
