@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { bugs, invariants } from "../../scenarios/bugs/index.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
-import { hunt } from "../../sim/cache/bugs/hunt.ts";
+import { hunt, promisesOf } from "../../sim/cache/bugs/hunt.ts";
 import { loadedBugScenario } from "../support/bug-scenario.ts";
 import { defined } from "../support/defined.ts";
 import { isFull } from "../support/depth.ts";
@@ -51,9 +51,9 @@ describe("the bank", () => {
     const unconditional = invariants.flatMap(({ name, isUnconditional }) =>
       isUnconditional === true ? [name] : [],
     );
-    for (const { expected, sound, base } of bugs) {
-      const promises = sound.policies.find(({ name }) => name === base)?.promises ?? [];
-      for (const name of expected) expect([...promises, ...unconditional, "determinism"]).toContain(name);
+    for (const bug of bugs) {
+      const promises = promisesOf(bug);
+      for (const name of bug.expected) expect([...promises, ...unconditional, "determinism"]).toContain(name);
     }
   });
 });

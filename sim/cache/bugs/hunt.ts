@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
@@ -90,6 +91,12 @@ interface Judged {
   readonly behaviour: Behaviour | null;
 }
 
+/** Includes the conditional guarantees. A run marks their violations with `endedBy` once the condition has ended. */
+export function promisesOf({ sound, base }: Bug): readonly string[] {
+  const policy = sound.policies.find(({ name }) => name === base);
+  return policy === undefined ? [] : [...policy.promises, ...promisedUntil(policy)];
+}
+
 export async function judge(
   plan: Plan,
   system: System,
@@ -97,7 +104,7 @@ export async function judge(
   isAborted?: () => boolean,
 ): Promise<Judged> {
   const checked = invariants.filter(({ name }) => plan.invariants.includes(name));
-  const promised = new Set(bug.sound.policies.find(({ name }) => name === bug.base)?.promises);
+  const promised = new Set(promisesOf(bug));
   for (const { name, isUnconditional } of invariants) if (isUnconditional === true) promised.add(name);
   try {
     const { violations, behaviour } = await run(plan, { system, invariants: checked, isAborted });
