@@ -7,6 +7,8 @@ import { allAfterALoss } from "./all-after-a-loss.ts";
 import { announcesOwnLoss } from "./announces-own-loss.ts";
 import { announcesWithoutTombstone } from "./announces-without-tombstone.ts";
 import { answersOfAFormerLife } from "./answers-of-a-former-life.ts";
+import { asyncPrimaryBugs } from "./async-primary.ts";
+import { chainBugs } from "./chain.ts";
 import { clocksNeverCompared } from "./clocks-never-compared.ts";
 import { copyOutlivesItsValue } from "./copy-outlives-its-value.ts";
 import { countsHints } from "./counts-hints.ts";
@@ -33,6 +35,7 @@ import { lateFill } from "./late-fill.ts";
 import { leaseFromItsArrival } from "./lease-from-its-arrival.ts";
 import { logFailureFailsTheWrite } from "./log-failure-fails-the-write.ts";
 import { meanOfNothing } from "./mean-of-nothing.ts";
+import { multiPaxosBugs } from "./multi-paxos.ts";
 import { nearStaleness } from "./near.ts";
 import { neverExpires } from "./never-expires.ts";
 import { neverInvalidates } from "./never-invalidates.ts";
@@ -538,6 +541,9 @@ export const bugs: readonly Bug[] = [
     expected: ["operations-end"],
     ...fullQueueBlocksWrites,
   },
+  ...multiPaxosBugs,
+  ...chainBugs,
+  ...asyncPrimaryBugs,
 ];
 
 /** What is checked: all that comes with the harness, and what a few of the defects need besides. */
