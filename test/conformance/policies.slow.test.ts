@@ -235,4 +235,4 @@ describe("messages for one operation, N = 3", () => {
 });
 
 // Each way has one scenario, or a few in a full run; all of them are among the long tests.
-testKeptPromises([101], (way, scenario) => (way + scenario) % 64 === 0, isFull ? Infinity : 1);
+testKeptPromises([101], (way, scenario) => (way + scenario) % 32 === 0, isFull ? Infinity : 1);
