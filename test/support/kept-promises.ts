@@ -61,7 +61,14 @@ export function testKeptPromises(
       const onDisk = { ...cluster, durability: "journal" as const, ttlMode: "absolute" as const };
       // If a majority of owners loses its journals, the others wait for an operator: see "Membership" in `docs/cache/operating.md`.
       const forgetting = Math.min(loaded.budget.forgetting, Math.max(1, minorityOf(cluster.replication)));
-      const withJournals = { ...loaded, cluster: onDisk, budget: { ...loaded.budget, forgetting } };
+      // A node with a new name starts without its journal, so the same limit must hold for renamed nodes.
+      const mayBeExceeded =
+        loaded.budget.mayBeExceeded === true && !loaded.faults.some(({ kind }) => kind === "new-name");
+      const withJournals = {
+        ...loaded,
+        cluster: onDisk,
+        budget: { ...loaded.budget, forgetting, mayBeExceeded },
+      };
       const scenario = durability === "memory" ? loaded : withJournals;
       for (const seed of seeds) {
         const plan = drawPlan(scenario, {
