@@ -84,8 +84,10 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
         })),
       }),
     },
-    // Programs have no points in their code at which they could be stopped.
-    faults: scenario.faults.filter(({ kind }) => kind !== "crash-point").map(placedFault),
+    // Programs have no crash points in their code, and do not use the cache's discovery.
+    faults: scenario.faults
+      .filter(({ kind }) => kind !== "crash-point" && kindOfFault({ kind }).needsDiscovery !== true)
+      .map(placedFault),
     changes: [],
     // One machine at a time may lose its disk, if the system survives that. Otherwise such faults are left out.
     budget: { ...scenario.budget, forgetting: losesDisks ? Math.min(1, scenario.budget.forgetting) : 0 },
