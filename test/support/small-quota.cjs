@@ -2,7 +2,6 @@
 // disk quota. Unlike a small file system, this needs no privileges.
 const { fstatSync, promises, readdirSync, statSync } = require("node:fs");
 const { syncBuiltinESMExports } = require("node:module");
-const { join } = require("node:path");
 
 const { PHYXIUS_JOURNAL: folder, QUOTA_BYTES: quotaBytes } = process.env;
 const openFile = promises.open;
@@ -10,7 +9,7 @@ const openFile = promises.open;
 function requireSpace(addedBytes) {
   let totalBytes = addedBytes;
   for (const name of readdirSync(folder))
-    totalBytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
+    totalBytes += statSync(`${folder}/${name}`, { throwIfNoEntry: false })?.size ?? 0;
   if (addedBytes > 0 && totalBytes > Number(quotaBytes))
     throw Object.assign(new Error("EDQUOT: disk quota exceeded"), { code: "EDQUOT" });
 }

@@ -87,7 +87,14 @@ async function throughRun(trial: Trial): Promise<Result> {
   const result = await command(
     "run",
     saved("table.yaml", JSON.stringify(scenarioOf(trial))),
-    "--policy", trial.policy, "--seeds", `1..${SEEDS}`, "--workers", "1", "--reports", folder,
+    "--policy",
+    trial.policy,
+    "--seeds",
+    `1..${SEEDS}`,
+    "--workers",
+    "1",
+    "--reports",
+    folder,
     ...formats.flatMap((format) => ["--output", `${format}=${join(folder, `report.${format}`)}`]),
   );
   if (result.verdict !== "failed") return result;
@@ -175,7 +182,15 @@ async function throughExplore(trial: Trial): Promise<Result> {
 async function throughOrders(trial: Trial): Promise<Result> {
   const { cache, policy, settings } = trial;
   const result = await command(
-    "orders", "--policy", policy, "--row", cache.row, "--at-once", "1", "--reports", emptyFolder(),
+    "orders",
+    "--policy",
+    policy,
+    "--row",
+    cache.row,
+    "--at-once",
+    "1",
+    "--reports",
+    emptyFolder(),
     ...(settings.config === undefined ? [] : ["--config", settings.config]),
   );
   if (result.verdict === "failed") await expectReplay(trial, result.output);

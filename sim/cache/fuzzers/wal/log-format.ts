@@ -28,7 +28,10 @@ export function checkJournalBytes(): string | null {
     { ...PLAIN, known: KNOWN, isWhole: true, forgotten: 300, promised: 400 },
     { ...PLAIN, forgotten: 2, promised: 400, votes: [signOf(RECORD), 7] },
   ];
-  const entries: LogEntry[] = incarnationStates.map((life) => ({ type: "life", life }));
+  const entries: Extract<LogEntry, { type: "life" | "record" }>[] = incarnationStates.map((life) => ({
+    type: "life",
+    life,
+  }));
   entries.push({ type: "record", record: RECORD });
   const format = createLogFormat();
   for (const [place, entry] of entries.entries()) {
