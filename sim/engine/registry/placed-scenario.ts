@@ -84,7 +84,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
         })),
       }),
     },
-    // Programs have no crash points in their code, and do not use the cache's discovery.
+    // Programs have no crash points in their code, and their cluster has no discovery.
     faults: scenario.faults
       .filter(({ kind }) => kind !== "crash-point" && kindOfFault({ kind }).needsDiscovery !== true)
       .map(placedFault),
