@@ -10,6 +10,9 @@ tags: [operator, disks, features]
 story: >
   The log of a single server is damaged. Reads may miss afterwards, but must not return outdated values.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { machines: 1, durability: journal }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -11,6 +11,9 @@ tags: [operator, disks, features]
 story: >
   Other files fill the disks for a while. Each node must report that, and recover without help.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -11,6 +11,9 @@ tags: [operator, machines, features]
 story: >
   Keys expire while one of three nodes is down. A cache with almost no live keys must not stay full.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

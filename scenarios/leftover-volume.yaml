@@ -13,6 +13,9 @@ tags: [operator, disks, features]
 story: >
   One node starts on the volume of an earlier cluster. The others must keep their data and keep serving.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { spares: 1, durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -11,6 +11,9 @@ tags: [operator, disks, features]
 story: >
   Two of three nodes restart with empty disks. A node that cannot serve must not report ready.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

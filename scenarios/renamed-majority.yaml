@@ -11,6 +11,9 @@ tags: [operator, members, features]
 story: >
   Most in-memory nodes restart under new names. The cluster must serve again, even if it is empty.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -11,6 +11,9 @@ tags: [operator, members, features]
 story: >
   A node restarts under a new name. It must take the place of the old member, and nothing may be lost.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

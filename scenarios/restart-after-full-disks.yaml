@@ -10,6 +10,9 @@ tags: [operator, disks, features]
 story: >
   All nodes restart after their disks were full. Every write that they acknowledged must be in their logs.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -12,6 +12,9 @@ tags: [operator, disks, features]
 story: >
   One node restarts on an older copy of its own disk. No acknowledged write may be reverted.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }

@@ -11,6 +11,9 @@ tags: [operator, disks, features]
 story: >
   Overwrites fill small disks with outdated log entries. The nodes must compact in time, and keep accepting writes.
 
+# The default policies, without naive: it has no write-ahead log and cannot join a cluster.
+policies: [abd, paxos, multi-paxos]
+
 cluster: { durability: journal, transport: connections, discovery: true }
 
 network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }
