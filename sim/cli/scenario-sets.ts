@@ -5,7 +5,7 @@ export const TIMED_FLAGS = "--seeds 1..5";
 
 export interface SetFacts {
   readonly purpose: string;
-  /** Of `time cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache`, user and system, on an AMD EPYC with Node.js 20. */
+  /** Of `time cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache` under naive and abd, user and system, on an AMD EPYC with Node.js 20. */
   readonly cpuSeconds: number;
 }
 
@@ -15,7 +15,7 @@ export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> =
   general: { purpose: "core, plus all scenarios for any system", cpuSeconds: 48 },
   dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },
   replicas: { purpose: "Elections and leases of replicated services", cpuSeconds: 5 },
-  protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 15 },
+  protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 21 },
   features: { purpose: "The cache's members, expiry, eviction, journals", cpuSeconds: 176 },
   fuzz: { purpose: "Fuzzers of the cache's components", cpuSeconds: 31 },
 };

@@ -70,7 +70,7 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
   return [
     style.strong(`Sets of scenarios (${command})`),
     ...indented(table, INDENT),
-    ...paragraph("Times are for the default policies on one core. A service takes longer.", page).map(
+    ...paragraph("Times are for two policies on one core. A service takes longer.", page).map(
       style.faint,
     ),
     ...described("Searches in your Node.js service (cache-sim run NAME --system FILE)", trials),
