@@ -4,6 +4,7 @@ import { format } from "prettier";
 import { describe, expect, test } from "vitest";
 import { STEPS as MODEL_STEPS } from "../../../sim/cache/fuzzers/model/compare.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
+import { POLICY_NAMES } from "../../../sim/cache/policy-names.ts";
 import { SCENARIO_SETS } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
@@ -18,7 +19,7 @@ import { plainCache } from "../../support/plain-cache.ts";
 import { amount } from "../../support/depth.ts";
 
 const FOLDER = join(import.meta.dirname, "../../../scenarios");
-const known = { ...names, invariants: knownInvariants.map(({ name }) => name) };
+const known = { ...names, policies: POLICY_NAMES, invariants: knownInvariants.map(({ name }) => name) };
 const SEEDS = 100;
 /** Of every scenario. */
 const PLANS = amount(5, 20);
