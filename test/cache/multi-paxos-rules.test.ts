@@ -1,4 +1,4 @@
-/** One script for each safety rule of multi-paxos. Each must pass, and must fail with the bug of the bank that breaks the rule. */
+/** One script for each safety rule of multi-paxos. Each must pass, and must fail with a bug that breaks the rule. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { entryUnfinished } from "../../scenarios/bugs/entry-unfinished.ts";
@@ -9,7 +9,7 @@ import { noDedupe } from "../../scenarios/bugs/no-dedupe.ts";
 import { noReadindex } from "../../scenarios/bugs/no-readindex.ts";
 import { noRecheckAfterDisk } from "../../scenarios/bugs/no-recheck-after-disk.ts";
 import { noRecovery } from "../../scenarios/bugs/no-recovery.ts";
-import { withNode } from "../../scenarios/bugs/plant.ts";
+import { plantInMultiPaxos, withKit, withNode } from "../../scenarios/bugs/plant.ts";
 import { staleAppend } from "../../scenarios/bugs/stale-append.ts";
 import { termForgotten } from "../../scenarios/bugs/term-forgotten.ts";
 import { voteNotDurable } from "../../scenarios/bugs/vote-not-durable.ts";
@@ -17,6 +17,9 @@ import { votesTwice } from "../../scenarios/bugs/votes-twice.ts";
 import { type Sim, simulate } from "../../sim/cli/entries/index.ts";
 import type { Operation, Policy, PolicyNode, PolicyRequest } from "../../src/index.ts";
 import { multiPaxos } from "../../src/policies/multi-paxos.ts";
+import { Log } from "../../src/policies/multi-paxos/log.ts";
+import { Replica } from "../../src/policies/multi-paxos/replica.ts";
+import { isQuorum } from "../../src/policies/multi-paxos/round.ts";
 import type { Access } from "../../src/policies/transaction.ts";
 import { defined } from "../support/defined.ts";
 import { amount } from "../support/depth.ts";
@@ -86,10 +89,15 @@ async function run(base: Policy, seed: number, script: Script): Promise<void> {
   });
 }
 
-function rule(name: string, bug: { readonly policy: Policy }, script: Script): void {
+function rule(
+  name: string,
+  bug: { readonly policy: Policy },
+  script: Script,
+  adapt = (policy: Policy) => policy,
+): void {
   test(`rule: ${name}`, async () => {
-    for (let seed = 1; seed <= amount(1, 10); seed++) await run(multiPaxos, seed, script);
-    await expect(run(bug.policy, 1, script)).rejects.toMatchObject({ code: "ERR_ASSERTION" });
+    for (let seed = 1; seed <= amount(1, 10); seed++) await run(adapt(multiPaxos), seed, script);
+    await expect(run(adapt(bug.policy), 1, script)).rejects.toMatchObject({ code: "ERR_ASSERTION" });
   });
 }
 
@@ -228,4 +236,63 @@ rule("a new leader finishes a committed transaction", entryUnfinished, async (si
   sim.crash("n1");
   protocol.loses = () => false;
   assert.equal(await sim.node("n2").get(PAIR), "new");
+});
+
+/** The lease is longer than an election, so only the rules about leases keep reads correct. */
+function leaseRule(name: string, bug: Parameters<typeof plantInMultiPaxos>[0], beforeWrite?: Script): void {
+  const script: Script = async (sim, protocol) => {
+    await sim.node("n1").set("k", "leased");
+    isolate(sim, "n1");
+    await beforeWrite?.(sim, protocol);
+    await sim.eventually(() =>
+      sim
+        .node("n2")
+        .set("k", "new")
+        .then(() => true),
+    );
+    await assert.rejects(sim.node("n1").get("k"));
+  };
+  rule(name, plantInMultiPaxos(bug), script, (policy) =>
+    withKit(policy, ({ parameters }) => ({ parameters: { ...parameters, reads: 1, leaseMs: 800 } })),
+  );
+}
+
+leaseRule("a leader serves no local read after its lease has expired", {
+  Log: class extends Log {
+    override hasLease = () => true;
+  },
+});
+
+leaseRule("a follower elects no other leader while the lease lasts", {
+  Replica: class extends Replica {
+    protected override isBound = () => false;
+  },
+});
+
+leaseRule(
+  "a restarted replica waits for the lease that it may have granted",
+  {
+    Replica: class extends Replica {
+      constructor(...[group, owner, , parts]: ConstructorParameters<typeof Replica>) {
+        super(group, owner, -Infinity, parts);
+      }
+    },
+  },
+  async (sim) => {
+    for (const node of ["n2", "n3"]) await sim.restart(node);
+  },
+);
+
+test("rule: while members change, a quorum needs a majority of the old replicas and of the new", () => {
+  const replicas = {
+    nodes: ["a", "b", "c", "d"],
+    groups: [
+      [0, 1, 2],
+      [1, 2, 3],
+    ],
+  };
+  const quorums = ["ab", "ac", "ad", "bc", "bd", "cd", "abd", "acd"].filter((voters) =>
+    isQuorum(replicas, (node) => voters.includes(node)),
+  );
+  expect(quorums).toEqual(["bc", "abd", "acd"]);
 });

@@ -191,7 +191,7 @@ export class Replica {
   }
 
   /** Whether another node may hold a lease from this one. @param after a term whose leader has stepped down */
-  private isBound(candidate: string, after: Json = null): boolean {
+  protected isBound(candidate: string, after: Json = null): boolean {
     const { from, term, atMs } = this.lastAppend;
     const nowMs = this.nowMs();
     return (
