@@ -38,6 +38,7 @@ export const oneLeaderPerTerm = defineInvariant({
 });
 
 function countUntil(timesUs: readonly number[] = [], waivedFromUs = Infinity): Evidence {
+  if (timesUs.length === 0) return { checked: 0, waived: 0, needsReports: true };
   const waived = timesUs.filter((atUs) => atUs >= waivedFromUs).length;
   return { checked: timesUs.length - waived, waived };
 }

@@ -299,6 +299,8 @@ export interface Evidence {
   readonly blindSpot?: string | undefined;
   /** Set if a search gave up, for the reason in `blindSpot`. A single such run makes the verdict untested. */
   readonly isUndecided?: true | undefined;
+  /** Set if the check compares reports of the system. If the user requests it, it does not pass without any. */
+  readonly needsReports?: true | undefined;
 }
 
 /** Whether an operation is among an invariant's `exemptOperations`, or ended after the guarantee did. */

@@ -99,6 +99,7 @@ function addCounts(a: GuaranteeEvidence, b: GuaranteeEvidence | undefined): Guar
     waived: a.waived + b.waived,
     ...(blindSpot !== undefined && { blindSpot }),
     ...((a.isUndecided ?? b.isUndecided) && { isUndecided: true }),
+    ...((a.needsReports ?? b.needsReports) && { needsReports: true }),
     ...((a.isRequested ?? b.isRequested) && { isRequested: true }),
   };
 }
@@ -108,7 +109,7 @@ export function isAlwaysWaived({ checked, waived }: Evidence): boolean {
 }
 
 export interface MissingEvidence {
-  readonly reason: "no-hit" | "no-fault" | "always-waived";
+  readonly reason: "no-hit" | "no-fault" | "no-report" | "always-waived";
   readonly summary: string;
   /** Left out if the reason concerns all guarantees. */
   readonly invariant?: string;
@@ -117,7 +118,19 @@ export interface MissingEvidence {
 /** Why runs without a violation still do not pass. A guarantee that no operation concerned is no reason. */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];
-  return [...missingChecks(evidence), ...missingFaults(evidence)];
+  return [...missingChecks(evidence), ...missingReports(evidence), ...missingFaults(evidence)];
+}
+
+function missingReports({ guarantees }: RunEvidence): MissingEvidence[] {
+  return guarantees
+    .filter((each) => each.isRequested && each.needsReports && each.checked + each.waived === 0)
+    .map(({ name }) => ({
+      reason: "no-report",
+      invariant: name,
+      summary:
+        `${name} was requested, but the nodes reported nothing that could be compared. Call kit.hooks.elected on each new ` +
+        "leader, and kit.hooks.committed on leaders and followers with the same group, or do not request the check",
+    }));
 }
 
 function missingFaults({ faults }: RunEvidence): MissingEvidence[] {

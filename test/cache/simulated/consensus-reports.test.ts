@@ -24,17 +24,23 @@ async function violationsOf(
 }
 
 /** Lets the script report in the name of each node, and returns the summaries of the violations. */
-async function summariesOf(script: (hooksOf: (node: string) => PolicyKit["hooks"], sim: Sim) => unknown) {
+async function summariesOf(
+  script: (hooksOf: (node: string) => PolicyKit["hooks"], sim: Sim) => unknown,
+  invariants?: string[],
+) {
   const kits = new Map<string, PolicyKit>();
   function create(kit: PolicyKit) {
     kits.set(kit.self, kit);
     return abd.create(kit);
   }
-  const violations = await violationsOf({ policy: { ...abd, name: "reporter", create } }, async (sim) => {
-    await sim.node("n1").set("k", 1);
-    await sim.node("n1").get("k");
-    await script((node) => (kits.get(node) as PolicyKit).hooks, sim);
-  });
+  const violations = await violationsOf(
+    { policy: { ...abd, name: "reporter", create }, invariants },
+    async (sim) => {
+      await sim.node("n1").set("k", 1);
+      await sim.node("n1").get("k");
+      await script((node) => (kits.get(node) as PolicyKit).hooks, sim);
+    },
+  );
   return violations.map(({ summary }) => summary);
 }
 
@@ -74,6 +80,17 @@ test("data loss beyond the budget excuses only later conflicts", async () => {
     for (const node of sim.nodes) hooksOf(node).elected?.({ term: 1 });
   });
   expect(found).toEqual(['n1 and n2 committed different entries at index 1 of group "before"']);
+});
+
+test("a requested check does not pass until two nodes have reported the same index", async () => {
+  const reportedBy = (...nodes: string[]) =>
+    summariesOf(
+      (hooksOf) => nodes.forEach((node) => hooksOf(node).committed?.({ index: 1, entry: "a" })),
+      ["commits-agree"],
+    );
+  await expect(reportedBy()).rejects.toThrow("nothing that could be compared");
+  await expect(reportedBy("n1")).rejects.toThrow("nothing that could be compared");
+  expect(await reportedBy("n1", "n2")).toEqual([]);
 });
 
 test("a report that cannot be compared is an error", () =>

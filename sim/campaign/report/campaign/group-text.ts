@@ -69,7 +69,7 @@ function whatOf({ kind, name }: Finding): string {
     error: `error ${name}`,
     nondeterminism: "not deterministic",
     untested:
-      name === "always-waived"
+      name === "always-waived" || name === "no-report"
         ? "a guarantee was not tested"
         : name === "no-fault"
           ? "no fault was tested"

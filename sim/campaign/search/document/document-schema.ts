@@ -141,6 +141,7 @@ export const evidenceSchema = z.strictObject({
         ),
         blindSpot: text.optional().describe("Why the check could not see its data."),
         isUndecided: z.literal(true).optional().describe("A search gave up in some run."),
+        needsReports: z.literal(true).optional().describe("The check compares reports of the policy."),
         isRequested: z.literal(true).optional().describe("The scenario or a flag names the invariant."),
       }),
     )
