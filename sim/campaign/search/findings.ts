@@ -20,6 +20,7 @@ import { findSubject, type Registry, promisesFor } from "../../engine/registry/r
 import type { CampaignReport, CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
 import { isUnchanged } from "../trials/trial-tally.ts";
+import type { FailureExtent } from "./failure-extent.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 
 /**
@@ -32,7 +33,7 @@ import type { Diagnosis } from "./diagnosis.ts";
 export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "untested"] as const;
 
 /** A problem that a campaign has found, with the lowest seed that shows it. */
-export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "isComplete"> {
+export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "isComplete">, FailureExtent {
   readonly kind: (typeof FINDING_KINDS)[number];
   /** The invariant, the bound, or the kind of the error. */
   readonly name: string;
@@ -196,7 +197,7 @@ function idleFindings(rows: readonly CampaignRow[]): Finding[] {
 function findingIn(
   { scenario, policy, system, strategy, releases, tally }: CampaignRow,
   kind: Finding["kind"],
-  { name, shape, seedCount, seed }: ProblemKind<unknown>,
+  { name, shape, seedCount, seed, routes, sizeCounts }: ProblemKind<unknown>,
   summary: string,
 ): Finding {
   return {
@@ -211,6 +212,8 @@ function findingIn(
     seedCount,
     seedsRun: kind === "nondeterminism" ? tally.rerunCount : tally.seedCount,
     seed,
+    ...(routes && { routes }),
+    ...(sizeCounts && { sizeCounts }),
     summary,
     violation: null,
     divergence: null,

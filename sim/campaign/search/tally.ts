@@ -27,6 +27,7 @@ import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
+import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
 import type { ToldStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
@@ -117,7 +118,7 @@ export interface OperationCounts {
 }
 
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
-export interface ProblemKind<Example> {
+export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
   /**
    * The rest of the fingerprint of a failure. Shrinking keeps it, so it distinguishes failures before they
@@ -244,7 +245,8 @@ function problemsOf(
     .map((example): ProblemKind<Violation> => {
       const name = example.invariant;
       const shape = shapeOf(example);
-      return { name, ...(shape !== undefined && { shape }), seedCount: 1, seed, example };
+      if (shape === undefined) return { name, seedCount: 1, seed, example };
+      return { name, shape, seedCount: 1, seed, example, ...extentOf(seed, example, violations) };
     })
     .sort(byIdentity);
 }
@@ -373,7 +375,7 @@ function withinLimit<Example>(sorted: readonly ProblemKind<Example>[]): readonly
 
 function mergeSame<Example>(a: ProblemKind<Example>, b: ProblemKind<Example>): ProblemKind<Example> {
   const lowest = b.seed < a.seed ? b : a;
-  return { ...lowest, seedCount: a.seedCount + b.seedCount };
+  return { ...lowest, seedCount: a.seedCount + b.seedCount, ...mergeExtents(a, b) };
 }
 
 function identityOf({ name, shape }: ProblemKind<unknown>): string {

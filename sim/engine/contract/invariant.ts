@@ -262,6 +262,8 @@ export interface Violation {
   readonly steps?: readonly string[] | undefined;
   /** What tells this bug from others, without values, times or lines. Default: the kinds of its operations. */
   readonly cause?: string | undefined;
+  /** The request, pair of requests or job that a trial tested. */
+  readonly route?: string | undefined;
   /** Of a trial: its `cause` in older baselines and plans, which identify findings by route. */
   readonly formerCause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */

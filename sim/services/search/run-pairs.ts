@@ -112,7 +112,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
-  /** Other pairs with the same cause would be the same finding. */
+  /** Other pairs with the same route and cause would add nothing to the finding. */
   const confirmedCauses = new Set<string>();
   let tally = emptyTally;
   let wasStopped = false;

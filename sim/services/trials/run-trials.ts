@@ -105,6 +105,8 @@ export async function runTrials(
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       ...result,
+      // A finding lists all of its routes, so each route gets its own confirmation.
+      ...(isReported && { cause: `${name} ${result.cause ?? ""}` }),
       ...(pair.fault === undefined && { races: raceCounts(labels, { ...result, suspect }, isAccepted) }),
       isSuspect: isReported && warning === undefined,
       ...(isAccepted && suspect !== null && warning === undefined && { isAccepted }),
@@ -139,7 +141,7 @@ export async function runTrials(
     const advice = `To make this finding fail the run, add to the machine file: checks: { "${finding.invariant}": "fail" }.`;
     for (const each of [finding, ...(others?.() ?? []).map((other) => without(other, "evidence"))]) {
       const notes = plan.invariants.includes(each.invariant) ? each.notes : [...each.notes, advice];
-      report({ ...each, notes, ...(pair.suspect && { suspect: pair.suspect }) });
+      report({ ...each, notes, route: name, ...(pair.suspect && { suspect: pair.suspect }) });
     }
   }
   return {

@@ -13,7 +13,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
-import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupOthers, groupPlaces, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
 import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
@@ -162,8 +162,9 @@ function shrunkLines({ shrunk, plan, summary, example }: Diagnosis, page: Page):
 
 function othersLines(group: FindingGroup, { style, width }: Page): string[] {
   const others = groupOthers(group);
-  if (others === null) return [];
-  return indented(wrap(visible(others), width - INDENT.length).map(style.faint), INDENT);
+  return [...groupPlaces(group), ...(others === null ? [] : [others])].flatMap((text) =>
+    indented(wrap(visible(text), width - INDENT.length).map(style.faint), INDENT),
+  );
 }
 
 function divergenceLines({ divergence }: Finding, page: Page): string[] {

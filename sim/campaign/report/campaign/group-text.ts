@@ -1,3 +1,4 @@
+import { routeNames } from "../../search/failure-extent.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
@@ -34,6 +35,13 @@ export function groupSeeds({ finding, findings, seedCount }: FindingGroup): stri
   // A seed that fails under two subjects has failed twice.
   const unit = hasSubjects ? "run" : "seed";
   return `${counted(seedCount, unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
+}
+
+/** Lists the scenarios and the routes of a finding, if it has several. */
+export function groupPlaces({ findings }: FindingGroup): string[] {
+  return Object.entries({ scenarios: placesOf(findings).scenarios, routes: routeNames(findings) })
+    .filter(([, names]) => names.length > 1)
+    .map(([title, names]) => `${title}: ${names.join(", ")}`);
 }
 
 /** "broken with it: regular 45, read-your-writes 3", each with its seeds; null when nothing else is */

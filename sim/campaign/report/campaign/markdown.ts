@@ -9,7 +9,7 @@ import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type Story, sto
 import { causeSentences } from "./cause-text.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
-import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupOthers, groupPlaces, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
 import { evidenceTexts } from "./evidence.ts";
@@ -40,6 +40,7 @@ export function markdownSummary(
 interface ItemDetails {
   readonly seeds?: string;
   readonly others?: string | null;
+  readonly notes?: readonly string[];
   readonly story?: Story | null;
 }
 
@@ -74,12 +75,13 @@ function summaryOf(
     name: string,
     summary: string,
     command: string,
-    { seeds = "", others, story }: ItemDetails = {},
+    { seeds = "", others, notes = [], story }: ItemDetails = {},
   ) => [
     `- **${cell(name)}**${seeds}  `,
     `  ${cell(cut(summary, textMax))}${others ? "  " : ""}`,
     ...(others ? [`  ${cell(others)}`] : []),
     "",
+    ...paragraphs(notes),
     ...(story ? storyLines(story) : []),
     ...fenced(command, "sh"),
     "",
@@ -90,6 +92,7 @@ function summaryOf(
     return item(groupTitle(group), finding.summary, command, {
       seeds: ` (${cell(groupSeeds(group))})`,
       others: groupOthers(group),
+      notes: groupPlaces(group),
       story: storyOf(finding),
     });
   };

@@ -1,6 +1,7 @@
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument, ListedFinding } from "../../search/document/document.ts";
 import { documentText } from "../../search/document/document-text.ts";
+import { routeNames } from "../../search/failure-extent.ts";
 import { groupFingerprints } from "../../search/finding-groups.ts";
 import { githubAnnotations } from "./annotations.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
@@ -59,6 +60,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
     (isKnown ? known : news).map(({ id, finding, findings, seedCount }) => {
       const { kind, name, policy, shape, scenario, seed, summary } = finding;
       const scenarios = [...new Set(findings.map((each) => each.scenario))];
+      const routes = routeNames(findings);
       const subjects = [...new Set(findings.map((each) => each.policy))];
       const fingerprints = groupFingerprints(findings).map((way) => ({
         id: way.id,
@@ -78,6 +80,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
         shape,
         seedCount,
         scenarios,
+        ...(routes.length > 0 && { routes }),
         scenario,
         seed,
         summary,

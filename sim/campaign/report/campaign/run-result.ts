@@ -43,6 +43,8 @@ export const runResultSchema = z
         id: text,
         kind: z.enum(FINDING_KINDS),
         isKnown: z.boolean().describe("The finding is in the baseline, so it does not fail the campaign."),
+        scenarios: z.array(text).describe("Every scenario in which it occurs."),
+        routes: z.array(text).describe("Every route on which trials found it."),
         ...problemSchema.shape,
         verify: text
           .nullable()
@@ -83,9 +85,17 @@ export function runResult(
     notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
     ...(evidence.length > 0 && { evidence }),
     findings: listedFindings(document, comparison).map((finding) => {
-      const { id, kind, isKnown, diagnosis } = finding;
+      const { id, kind, isKnown, diagnosis, scenarios, routes = [] } = finding;
       const verify = diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id);
-      return { id, kind, isKnown, ...problemOf(finding), verify };
+      return {
+        id,
+        kind,
+        isKnown,
+        scenarios: [...scenarios],
+        routes: [...routes],
+        ...problemOf(finding),
+        verify,
+      };
     }),
     warnings: listedWarnings(document).slice(0, WARNINGS_MAX).map(problemOf),
     keptPlans: keptPlans.map(({ file, summary }) => ({ file, summary, replay: keptPlanCommand({ file }) })),

@@ -43,6 +43,7 @@ const violation = z.strictObject({
     .describe("The counterexample: a few operations whose results contradict each other."),
   steps: z.array(text).optional().describe("The calls of a trial, in order."),
   cause: text.optional().describe("Distinguishes this bug from others."),
+  route: text.optional().describe("The request, pair of requests or job that a trial tested."),
   formerCause: text
     .optional()
     .describe("The cause of a trial's finding in older reports, which identify findings by route."),
@@ -108,6 +109,19 @@ const problem = <Example extends z.ZodType>(example: Example) =>
     example,
   });
 const problems = <Example extends z.ZodType>(example: Example) => z.array(problem(example));
+
+const violations = z.array(
+  problem(violation).extend({
+    routes: z
+      .array(violation.pick({ suspect: true, damage: true, impact: true }).extend({ route: text, seed }))
+      .optional()
+      .describe("Every route on which trials found the failure, with its lowest seed."),
+    sizeCounts: z
+      .array(count)
+      .optional()
+      .describe("The number of runs that violated the invariant at least 1, 2, 4, 8, ... times."),
+  }),
+);
 
 const bars = z.array(z.tuple([count, count]));
 
@@ -221,10 +235,10 @@ const tally = z.strictObject({
     .array(expectation)
     .optional()
     .describe("The measurements for each bound that the scenario has for the policy."),
-  violations: problems(violation).describe(
+  violations: violations.describe(
     "Violations, grouped by invariant. Failures are also grouped by fingerprint.",
   ),
-  excused: problems(violation).describe("Violations in runs where the policy's guarantee was waived."),
+  excused: violations.describe("Violations in runs where the policy's guarantee was waived."),
   errors: problems(text).describe("Runs that could not be finished, by kind of error."),
   rerunCount: count.describe("Seeds that were run twice."),
   mismatches: problems(z.strictObject({ summary: text, divergence: z.json() })).describe(
@@ -358,6 +372,7 @@ export const documentSchema = z
           shape: z.array(text).nullable(),
           seedCount: count.describe("The number of seeds that show the bug, over all scenarios."),
           scenarios: z.array(name),
+          routes: z.array(text).optional().describe("Every route on which trials found the bug."),
           scenario: name.describe("The scenario of the example run."),
           seed,
           summary: text,

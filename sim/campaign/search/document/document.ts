@@ -64,6 +64,8 @@ export interface DocumentRow extends CampaignRow {
 export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" | "shape" | "seedCount"> {
   readonly id: string;
   readonly scenarios: readonly string[];
+  /** Every route on which trials found it. */
+  readonly routes?: readonly string[];
   /** The example to look at: its scenario, with the lowest seed. */
   readonly scenario: string;
   readonly seed: number;

@@ -40,8 +40,7 @@ export async function tryPair(
   const routes = [...new Set(pair.requests.map((id) => context.requestOf(id).f))].sort().join();
   const reported = (warning?: string): TriedPair => ({
     ...counts,
-    // Other routes with this cause are confirmed too, since only a confirmation looks for further races.
-    cause: `${routes} ${causeOf(first, context)}`,
+    cause: causeOf(first, context),
     suspect: { warning, describe: () => findingOf(first, context) },
   });
   const suspicion = unconfirmedText(pairNameOf(first, context), first.verdict.kind);

@@ -1,0 +1,49 @@
+/** Where a failure occurs and how large it is. A tally keeps only one example of a failure, which shows neither. */
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { compareTexts, groupBy } from "../../engine/kernel/collections.ts";
+
+/** A route on which trials found a failure. `seed` and `suspect` give the plan that shows it there. */
+export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "impact"> {
+  /** A request, a pair such as `POST /fees + POST /withdrawals`, or a job. */
+  readonly route: string;
+  readonly seed: number;
+}
+
+/** Reports of earlier versions have neither field. */
+export interface FailureExtent {
+  /** For trials: one entry for each route and kind of damage, sorted. */
+  readonly routes?: readonly AffectedRoute[] | undefined;
+  /** For other runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
+  readonly sizeCounts?: readonly number[] | undefined;
+}
+
+/** @param violations all violations of the example's run */
+export function extentOf(seed: number, example: Violation, violations: readonly Violation[]): FailureExtent {
+  const { route, suspect, damage, impact } = example;
+  if (route !== undefined)
+    return {
+      routes: [
+        { route, seed, ...(suspect && { suspect }), ...(damage && { damage }), ...(impact && { impact }) },
+      ],
+    };
+  const size = violations.filter(({ invariant }) => invariant === example.invariant).length;
+  return { sizeCounts: Array.from({ length: 32 - Math.clz32(size) }, () => 1) };
+}
+
+export function mergeExtents(a: FailureExtent, b: FailureExtent): FailureExtent {
+  if (a.routes ?? b.routes) {
+    const all = [...(a.routes ?? []), ...(b.routes ?? [])].sort((x, y) => x.seed - y.seed);
+    const groups = groupBy(all, ({ route, damage, impact }) => [route, damage, impact].join("\n"));
+    return { routes: [...groups].sort(([x], [y]) => compareTexts(x, y)).map(([, [first]]) => first) };
+  }
+  const [ones, others] = [a.sizeCounts ?? [], b.sizeCounts ?? []];
+  const length = Math.max(ones.length, others.length);
+  return length === 0
+    ? {}
+    : { sizeCounts: Array.from({ length }, (_, at) => (ones[at] ?? 0) + (others[at] ?? 0)) };
+}
+
+/** The names of all affected routes, sorted. */
+export function routeNames(failures: readonly FailureExtent[]): string[] {
+  return [...new Set(failures.flatMap(({ routes = [] }) => routes.map(({ route }) => route)))].sort();
+}
