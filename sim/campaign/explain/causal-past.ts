@@ -3,6 +3,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { type DataFlow, isAfterTimer } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
+import { ownerOf } from "../../engine/trace/causality.ts";
 
 /** A step of the explanation. */
 export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
@@ -37,12 +38,12 @@ export function causalPast(
   flow?: DataFlow,
 ): StoryStep[] {
   const own = new Set([...ownActivities(events, violation), ...alsoNecessary]);
-  const last = events.findLast(({ kind, activity }) => kind === "client.return" && own.has(activity));
+  const last = events.findLast((event) => event.kind === "client.return" && own.has(ownerOf(event)));
   const end = violation.operations.length === 0 ? events.length - 1 : (last?.index ?? events.length - 1);
   const wanted = new Set<number>();
   for (const event of events.slice(0, end + 1)) {
-    const { index, kind, activity } = event;
-    if (own.has(activity)) wanted.add(index);
+    const { index, kind } = event;
+    if (own.has(ownerOf(event))) wanted.add(index);
     else if (kind === "net.drop" && (own.size === 0 || wanted.has(event.cause))) wanted.add(index);
     else if (isOfWorld(event)) wanted.add(index);
   }
@@ -108,9 +109,11 @@ function ownActivities(events: readonly TraceEvent[], { operations, key }: Viola
 function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null {
   const event = events[index];
   if (event === undefined) return null;
-  const { timeUs, machine, kind, activity, data } = event;
-  const reached = kind === "client.return" ? reachedBy(events, event) : null;
-  return { event: index, timeUs, machine, kind, activity, data, reached };
+  const { timeUs, machine, kind, data } = event;
+  // If other work completed the operation, the messages that carried it are not labelled with its id.
+  const reached =
+    kind === "client.return" && ownerOf(event) === event.activity ? reachedBy(events, event) : null;
+  return { event: index, timeUs, machine, kind, activity: ownerOf(event), data, reached };
 }
 
 function reachedBy(events: readonly TraceEvent[], end: TraceEvent): string[] {

@@ -7,6 +7,7 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import type { States } from "../../engine/trace/state-recording.ts";
 import { type ReplicaChange, replicaChanges } from "./replica-changes.ts";
+import { ownerOf } from "../../engine/trace/causality.ts";
 
 export interface DataFlow {
   /** The changes while the operations ran, and each replica's last ones before that. */
@@ -32,7 +33,7 @@ export function dataFlow(
   alsoNecessary: readonly string[] = [],
 ): DataFlow {
   const ids = new Set(operations.map(({ id }) => id));
-  const responses = events.filter(({ kind, activity }) => kind === "client.return" && ids.has(activity));
+  const responses = events.filter((event) => event.kind === "client.return" && ids.has(ownerOf(event)));
   const start =
     events.find(({ activity }) => ids.has(activity) || alsoNecessary.includes(activity))?.index ?? 0;
   const end = responses.at(-1)?.index ?? events.length;
@@ -49,8 +50,8 @@ export function dataFlow(
   const causesOfChange = (change: ReplicaChange | undefined): TraceEvent[] =>
     change === undefined || change.isInitial ? [] : originOf(events, change);
 
-  const reads = responses.filter(({ activity }) =>
-    operations.some(({ id, kind }) => id === activity && kind === "get"),
+  const reads = responses.filter((response) =>
+    operations.some(({ id, kind }) => id === ownerOf(response) && kind === "get"),
   );
   const readers = (reads.length > 0 ? reads : responses).slice(-RESPONSES_MAX).flatMap((response) => {
     // A coordinator may respond with the copy of the replica whose reply it has just received.
@@ -61,10 +62,12 @@ export function dataFlow(
   });
   const inputs = [
     ...readers.flatMap(({ machine, index }) => lastInputs(events.slice(start, index), machine)),
-    ...responses.slice(-RESPONSES_MAX).flatMap(({ machine, index, activity }) =>
+    ...responses.slice(-RESPONSES_MAX).flatMap((response) =>
       lastInputs(
-        events.slice(start, index).filter((event) => event.activity === activity),
-        machine,
+        events
+          .slice(start, response.index)
+          .filter(({ activity }) => activity === response.activity || activity === ownerOf(response)),
+        response.machine,
       ),
     ),
   ];

@@ -33,3 +33,11 @@ export function sendOf(events: readonly TraceEvent[], { kind, cause }: TraceEven
   while (event !== undefined && /^net\.(hold|corrupt)$/.test(event.kind)) event = events[event.cause];
   return event?.kind === "net.send" ? event : null;
 }
+
+/**
+ * The operation or background work that an event belongs to. A response belongs to the operation that it ends, but its
+ * `activity` names whatever completed that operation, such as a batch timer, an election or another client's request.
+ */
+export function ownerOf({ kind, activity, data }: TraceEvent): string {
+  return kind === "client.return" ? ((data as { readonly id?: string }).id ?? activity) : activity;
+}

@@ -1,5 +1,6 @@
 import type { TraceEvent } from "../kernel/trace-sink.ts";
 import { valueAt } from "../plan/load/load-issues.ts";
+import { ownerOf } from "./causality.ts";
 
 /**
  * The key that each event of a trace concerns: the one in its data, or else that of the client's operation
@@ -7,10 +8,11 @@ import { valueAt } from "../plan/load/load-issues.ts";
  */
 export function eventKeys(events: readonly TraceEvent[]): (string | null)[] {
   const byOperation = new Map<string, string>();
-  return events.map(({ kind, activity, data }) => {
+  return events.map((event) => {
+    const { kind, activity, data } = event;
     const named = namedKey(data);
     if (kind === "client.call" && named !== null) byOperation.set(activity, named);
-    return named ?? byOperation.get(activity) ?? null;
+    return named ?? byOperation.get(ownerOf(event)) ?? null;
   });
 }
 

@@ -1,6 +1,6 @@
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { sendOf } from "../../../engine/trace/causality.ts";
+import { ownerOf, sendOf } from "../../../engine/trace/causality.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
 import { eventsAround, mostRelevant } from "../run/event-log.ts";
@@ -37,7 +37,8 @@ export function* mermaidLines(
   const used = new Set<string>();
   const lines: string[] = [];
   for (const event of shown) {
-    const { kind, activity, machine, timeUs } = event;
+    const { kind, machine, timeUs } = event;
+    const activity = ownerOf(event);
     const client = clients.get(activity);
     const operation = operations.get(activity);
     const place = machine === null ? undefined : ids.get(`machine ${machine}`);

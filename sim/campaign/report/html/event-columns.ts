@@ -3,6 +3,7 @@ import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { eventKeys } from "../../../engine/trace/event-keys.ts";
 import { eventText } from "../run/event-text.ts";
 import type { EventColumns } from "../page/payload.ts";
+import { ownerOf } from "../../../engine/trace/causality.ts";
 
 /** Converts the events of a trace to columns. Each message, name and set of data is written once. */
 export function eventColumns(events: readonly TraceEvent[], machines: readonly string[]): EventColumns {
@@ -27,7 +28,7 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
     machine: events.map(({ machine }) => machinePlace.get(machine ?? "") ?? 0),
     kind: events.map(({ kind }) => kinds.placeOf(kind)),
     back: events.map(({ index, cause }) => (cause < 0 ? 0 : index - cause)),
-    activity: events.map(({ activity }) => activities.placeOf(activity)),
+    activity: events.map((event) => activities.placeOf(ownerOf(event))),
     key: keys.map((key) => (key === null ? 0 : keyNames.placeOf(key) + 1)),
     rest: parts.map(({ rest }) => rests.placeOf(rest)),
     message: parts.map(({ message }) => (message === undefined ? 0 : messages.placeOf(message) + 1)),

@@ -30,6 +30,7 @@ import { keyHistories } from "./key-histories.ts";
 import { pageAbsences, pageChanges } from "./page-members.ts";
 import { statePatches } from "./state-patches.ts";
 import { reporterOf } from "../calls/call-reporter.ts";
+import { ownerOf } from "../../../engine/trace/causality.ts";
 
 export interface PageOptions {
   /** The command that replays the run. */
@@ -185,9 +186,10 @@ function pageOperations(
 ): PageOperation[] {
   const calls = new Map<string, number>();
   const answers = new Map<string, number>();
-  for (const { kind, activity, index } of events) {
+  for (const event of events) {
+    const { kind, activity, index } = event;
     if (kind === "client.call") calls.set(activity, index);
-    if (kind === "client.return") answers.set(activity, index);
+    if (kind === "client.return") answers.set(ownerOf(event), index);
   }
   const clientPlace = new Map(clients.map((client, place) => [client, place]));
   return history.map((operation) => ({

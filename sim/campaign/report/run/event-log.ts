@@ -8,6 +8,7 @@ import { type IncarnationNames, shortIncarnations } from "../page/short-incarnat
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { cut, visible } from "../text/visible.ts";
+import { ownerOf } from "../../../engine/trace/causality.ts";
 
 /** How many events stand around a violation before some are left out. */
 export const LOG_EVENTS_MAX = 80;
@@ -35,11 +36,12 @@ export function renderEvents(
   const timeWidth = instant(last?.timeUs ?? 0).length;
   const indexWidth = String(last?.index ?? 0).length + 1;
   const asked = new Map<string, string>();
-  return events.map(({ timeUs, index, machine, kind, data, activity }) => {
+  return events.map((event) => {
+    const { timeUs, index, machine, kind, data, activity } = event;
     if (kind === "client.call") asked.set(activity, (data as { kind: string }).kind);
     const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${index}`.padStart(indexWidth)}  `;
     const who = machine === null ? "" : `${"  ".repeat(lanes.get(machine) ?? 0)}${visible(machine)} `;
-    const what = shortIncarnations(eventText({ kind, data }, asked.get(activity)), incarnations);
+    const what = shortIncarnations(eventText({ kind, data }, asked.get(ownerOf(event))), incarnations);
     const room = Math.max(textLengthMin, width - place.length - who.length);
     return style.faint(place) + emphasis(kind, style)(who + cut(what, room));
   });
@@ -60,17 +62,17 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
     ? incarnationStarts(events, violation)
     : null;
   const operations = operationsOf(events, violation);
-  const own = events.filter(({ activity }) => operations.has(activity));
+  const own = events.filter((event) => operations.has(ownerOf(event)));
   const fromUs = own[0]?.timeUs ?? 0;
   const toUs = own.at(-1)?.timeUs ?? Number.POSITIVE_INFINITY;
   return events.filter((event) => {
-    if (operations.has(event.activity)) return true;
+    if (operations.has(ownerOf(event))) return true;
     if (event.timeUs > toUs) return false;
     if (lastBoots !== null && event.index >= (lastBoots.get(event.machine) ?? Number.POSITIVE_INFINITY)) {
       return event.kind === "journal" || event.kind.startsWith("machine.");
     }
     if (event.kind === "fault.start" || event.kind === "fault.stop") return endUsOf(event) >= fromUs;
-    if (event.kind === "machine.crash" || event.kind === "process.kill") return event.timeUs >= fromUs;
+    if (["machine.crash", "process.kill", "disk.loss"].includes(event.kind)) return event.timeUs >= fromUs;
     return event.kind === "machine.boot" && event.timeUs >= fromUs && event.timeUs > 0;
   });
 }
@@ -97,10 +99,8 @@ function incarnationStarts(
 export function violationEvent({ events, outcome }: Replay, violation: Violation): number | null {
   const wrong = wrongOperation(violation, expiryAllowanceUs(outcome.record));
   const operations = wrong === null ? operationsOf(events, violation) : new Set([wrong.id]);
-  const answer = events.findLast(
-    ({ kind, activity }) => kind === "client.return" && operations.has(activity),
-  );
-  const own = answer ?? events.findLast(({ activity }) => operations.has(activity));
+  const answer = events.findLast((event) => event.kind === "client.return" && operations.has(ownerOf(event)));
+  const own = answer ?? events.findLast((event) => operations.has(ownerOf(event)));
   return own?.index ?? null;
 }
 
