@@ -212,7 +212,7 @@ describeInBrowser("the page, from a file", () => {
     const { html: explained } = await explainedSplitPage();
     const { page } = await browser.open(explained, options);
     expect(await barriers(page)).toEqual([]);
-    const width = (await page.evaluate("document.documentElement.scrollWidth")) as number;
+    const width = await page.evaluate<number>("document.documentElement.scrollWidth");
     expect(width).toBeLessThanOrEqual(options.width ?? 1400);
     if (options.width !== undefined) expect(await hiddenSideways(page)).toEqual([]);
   });
@@ -270,8 +270,13 @@ describeInBrowser("the page, from a file", () => {
   test("shows an explanation: a story whose numbers jump, the curve, and what to copy", async () => {
     const { html: explained, explanation } = await explainedSplitPage();
     const { page, complaints } = await browser.open(explained);
-    expect(await page.locator("#story li").count()).toBe(explanation.story.length);
-    for (const [place, { event, text }] of explanation.story.entries()) {
+    const { decisive = [], story } = explanation;
+    expect(await page.locator("#story li .lanes").count()).toBe(10);
+    expect(await page.locator("#whole-story").isVisible()).toBe(false);
+    await page.getByText("In detail").click();
+    expect(await page.locator("#whole-story button:visible").count()).toBe(story.length);
+    await page.click("#needs > summary");
+    for (const [place, { event, text }] of decisive.entries()) {
       const item = page.locator("#story li").nth(place);
       expect(await item.textContent()).toContain(text);
       await item.locator("button").click();
@@ -306,7 +311,7 @@ describeInBrowser("the page, from a file", () => {
       const high = 14;
       expect(share(payload.endUs * 0.8, high, BAD, 20, 6)).toBeGreaterThan(0.2);
       expect(share(atUs - 200_000, high, BAD, 20, 6)).toBe(0);
-      const [first] = explanation.story;
+      const [first] = explanation.decisive ?? [];
       const event = first?.event ?? 0;
       const lane = model.machine[event] ?? -1;
       const y = lane < 0 ? layout.rulerHeight + 10 : layout.machineY(lane) - 16;

@@ -4,6 +4,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { type DataFlow, isAfterTimer } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
+import type { DecisiveEvent } from "./decisive-events.ts";
 
 /** A step of the explanation. */
 export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
@@ -16,6 +17,12 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   readonly isAfterTimer?: boolean;
   /** What the step changed on its machine. A change without an event is a step of the kind `state.change`. */
   readonly changes?: readonly ReplicaChange[];
+  /** Set for the candidates for the short explanation, which shows the steps with the lowest numbers. */
+  readonly priority?: number;
+  /** Why the step matters, such as "wrong result" or "data lost". */
+  readonly label?: string;
+  /** What the node reported at this step, such as its election. */
+  readonly claim?: string;
 }
 
 /**
@@ -30,12 +37,14 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
  *
  * @param alsoNecessary operations that the failure needs, although the certificate does not contain them
  * @param flow adds the changes of the replicas, and their causes
+ * @param decisive adds these events, with priorities in this order
  */
 export function causalPast(
   events: readonly TraceEvent[],
   violation: Violation,
   alsoNecessary: readonly string[] = [],
   flow?: DataFlow,
+  decisive: readonly DecisiveEvent[] = [],
 ): StoryStep[] {
   const own = new Set([...ownActivities(events, violation), ...alsoNecessary]);
   const last = events.findLast((event) => event.kind === "client.return" && own.has(ownerOf(event)));
@@ -51,9 +60,21 @@ export function causalPast(
     const event = events[index];
     if (event !== undefined && event.kind !== "client.call" && event.cause >= 0) wanted.add(event.cause);
   }
+  for (const { event, isSilent = false } of decisive) if (!isSilent) wanted.add(event);
   const indexes = [...new Set([...wanted, ...(flow?.causes ?? [])])].sort((a, b) => a - b);
   const steps = indexes.flatMap((index) => stepOf(events, index) ?? []);
-  return flow === undefined ? steps : withChanges(steps, events, flow);
+  return (flow === undefined ? steps : withChanges(steps, events, flow)).map((step) =>
+    withPriority(step, decisive),
+  );
+}
+
+function withPriority(step: StoryStep, decisive: readonly DecisiveEvent[]): StoryStep {
+  const isOfStep = ({ event, isSilent = false }: DecisiveEvent): boolean =>
+    event === step.event && isSilent === (step.kind === "state.change");
+  const priority = decisive.findIndex(isOfStep);
+  if (priority < 0) return step;
+  const { label, claim } = decisive.find((each) => isOfStep(each) && each.label !== undefined) ?? {};
+  return { ...step, priority, ...(label !== undefined && { label }), ...(claim !== undefined && { claim }) };
 }
 
 function withChanges(

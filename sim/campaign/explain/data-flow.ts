@@ -105,7 +105,7 @@ function stillInEffect(changes: readonly ReplicaChange[]): Set<ReplicaChange> {
 }
 
 /** The last protocol message of each kind that a node received from each peer. These are the best evidence if a policy does not expose its data. */
-function lastInputs(events: readonly TraceEvent[], machine: string | null): TraceEvent[] {
+export function lastInputs(events: readonly TraceEvent[], machine: string | null): TraceEvent[] {
   const lastOfKind = new Map<string, TraceEvent>();
   for (const event of events) {
     if (event.kind !== "net.deliver" || event.machine !== machine) continue;
@@ -136,7 +136,7 @@ function originOf(
 }
 
 /** An event and its causes, latest first, back to a client's call, a boot or a timer. */
-function nearestCauses(events: readonly TraceEvent[], index: number): TraceEvent[] {
+export function nearestCauses(events: readonly TraceEvent[], index: number): TraceEvent[] {
   const chain: TraceEvent[] = [];
   let hops = 0;
   for (let event = events[index]; event !== undefined; event = events[event.cause]) {

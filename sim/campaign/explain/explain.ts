@@ -2,12 +2,12 @@ import { performance } from "node:perf_hooks";
 import type { Call } from "../../engine/contract/call.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
+import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording, reporterFor, teeSinks } from "../../engine/trace/recording.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
-import { createStateRecording } from "../../engine/trace/state-recording.ts";
+import { createStateRecording, type States } from "../../engine/trace/state-recording.ts";
 import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";
 import { dataFlow } from "./data-flow.ts";
 import { incarnationNames } from "./incarnation-names.ts";
@@ -21,6 +21,9 @@ import { type Registry, optionsFor, systemOf } from "../../engine/registry/regis
 import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
 import { limitMsAfter } from "../../engine/shrink/trial.ts";
 import type { CallAnalysis, CallStory } from "./story-of-calls.ts";
+import { decisiveEvents } from "./decisive-events.ts";
+import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
+import { wrongOperation } from "../../engine/check/wrong-operation.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
@@ -34,6 +37,8 @@ export interface FailureExplanation {
   readonly story: readonly StoryStep[];
   /** How the violation's key and the policy's variables changed on each replica. */
   readonly replicaChanges?: readonly ReplicaChange[];
+  /** The key of `replicaChanges`. If the violation names none, it is the key that all necessary operations share. */
+  readonly followedKey?: string | null;
   /** Short names such as `n4@2`, by incarnation number. */
   readonly incarnations?: Readonly<Record<string, string>>;
   /** For Node.js programs: the calls that match the violation. Reports show them in place of `story`. */
@@ -128,14 +133,12 @@ export async function explain(
   const necessary = parts.flatMap(({ part, index, isNecessary }) =>
     part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],
   );
-  const flow = dataFlow(events, stateRecording.states, violation, necessary);
   const identities = Object.keys(plan.choices ?? {});
   const explanation: FailureExplanation = {
     plan,
     violation,
     fingerprint,
-    story: causalPast(events, violation, necessary, flow),
-    replicaChanges: flow.changes,
+    ...storyOf(events, stateRecording.states, outcome.record, violation, necessary),
     incarnations: incarnationNames(events),
     noReturn: found,
     jumpEvent: jumpEventOf(events, found),
@@ -170,6 +173,32 @@ export async function explain(
     story: shown.story.map((step) => asServed(step, calls)),
     callStory: reporter.storyOf(shown, shown.violation),
     jumpEvent: shown.jumpEvent && asServed(shown.jumpEvent, calls),
+  };
+}
+
+function storyOf(
+  events: readonly TraceEvent[],
+  states: States,
+  record: RunRecord,
+  violation: Violation,
+  necessaryIds: readonly string[],
+): Pick<FailureExplanation, "story" | "replicaChanges" | "followedKey"> {
+  const necessary = record.history.filter(({ id }) => necessaryIds.includes(id));
+  const [firstKey = null, ...otherKeys] = new Set(necessary.map(({ key }) => key));
+  const key = violation.key ?? (otherKeys.length === 0 ? firstKey : null);
+  const flow = dataFlow(events, states, { ...violation, key }, necessaryIds);
+  const decisive = decisiveEvents({
+    events,
+    changes: flow.changes,
+    claims: record.claims,
+    operations: violation.operations,
+    wrong: wrongOperation(violation, expiryAllowanceUs(record)),
+    necessary: necessary.length > 0 ? necessary : record.history.filter((each) => each.key === key),
+  });
+  return {
+    story: causalPast(events, violation, necessaryIds, flow, decisive),
+    replicaChanges: flow.changes,
+    ...(flow.changes.length > 0 && { followedKey: key }),
   };
 }
 

@@ -75,7 +75,10 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   else {
     const why = reasonOf(registry, plan, false)(explanation.violation);
     const describe = describerOf(system);
-    printLines(stdout, renderExplanation(shown, why, describe, pageFor(stdout, process.env), reporter));
+    printLines(
+      stdout,
+      renderExplanation(shown, why, describe, pageFor(stdout, process.env), { reporter, isFull: flags.full }),
+    );
   }
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);

@@ -37,7 +37,7 @@ export async function writeExplainedPage(
     command,
     whyExpected: reasonOf(registry, plan, false),
     writer: { code: packageVersion(), node: nodeVersion },
-    explanation: story ? { ...described, story, storyLeftOut: 0 } : described,
+    explanation: story ? { ...described, story, decisive: undefined, storyLeftOut: 0 } : described,
     facts,
   });
   return tryWrite(file, page);

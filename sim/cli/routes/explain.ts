@@ -1,5 +1,5 @@
 import { parseRuns } from "../parse/parse-budget.ts";
-import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
+import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
 import { json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
 export const explain = {
@@ -7,7 +7,7 @@ export const explain = {
   usage: RUN_USAGE,
   intro: `Explains why a plan fails, in three parts:
 
-  what led to it       the causes of the violation, each with its event
+  what led to it       at most ten decisive steps, beside a sequence diagram
   when it was decided  how often the plan still fails if all random choices
                        after a given moment are redrawn
   what it needs        the parts of the plan without which it passes
@@ -27,6 +27,7 @@ ${EXIT_CODES}`,
     ...whichRun,
     invariant: whichFailure,
     runs: parsed(parseRuns, "N", "Runs for each moment (50; fewer for Node programs)"),
+    full: toggle("Also print the less important steps"),
     html: text("FILE.html", "Also write an HTML report"),
     json,
   },

@@ -93,13 +93,22 @@ ul.notes{padding-left:18px;color:var(--soft);font-size:13.5px}
 .chain .at{color:var(--soft);white-space:nowrap}
 .chain .text{flex:1;min-width:0;overflow:hidden;text-overflow:ellipsis;white-space:nowrap}
 .chain [aria-current]{background:var(--raised);border-color:var(--accent)}
-#explanation-body{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,520px),1fr));gap:4px 32px}
+.decisive{--width:min(var(--lanes)*64px,26vw);margin:4px 0 8px}
+.lane-names{display:flex;width:var(--width);margin-left:38px;color:var(--soft);font-size:12px;font-weight:600}
+.lane-names span{flex:1;min-width:0;text-align:center;overflow-wrap:anywhere}
+.decisive li{display:grid;grid-template-columns:30px var(--width) minmax(0,1fr);gap:8px}
+.decisive button{align-self:start;margin-top:3px}
+.decisive p{display:grid;grid-template-columns:110px minmax(0,1fr);gap:0 14px;padding:5px 0;overflow-wrap:anywhere;font-size:14px}
+.decisive strong{color:var(--bad)}
+.lanes{position:relative}.lanes svg{overflow:visible}
+.lanes>svg{position:absolute;width:100%;height:100%;stroke:var(--accent);fill:var(--accent);stroke-width:2}
+.lanes .loss{stroke:var(--bad)}.lanes .lane{stroke:var(--line)}.lanes .fault{stroke:var(--fail);stroke-dasharray:4 3}
 #explanation-body h3{margin:10px 0 6px}
 .story{list-style:none;display:grid;gap:3px}
-.story li{display:grid;grid-template-columns:40px 96px minmax(0,1fr);gap:10px;align-items:baseline}
+.story li{display:grid;grid-template-columns:64px 110px minmax(0,1fr);gap:10px;align-items:baseline}
 .story li.quiet{display:block}
-.story button{min-height:26px;padding:0;border-radius:99px;font-weight:600;font-variant-numeric:tabular-nums;color:var(--accent)}
-.story .at{color:var(--soft);text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}
+.decisive button,.story button{min-height:26px;padding:0;border-radius:99px;font-weight:600;font-variant-numeric:tabular-nums;color:var(--accent)}
+.decisive .at,.story .at{color:var(--soft);text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}
 .story li>:last-child,.parts li{overflow-wrap:anywhere}
 .parts{list-style:none;display:grid;gap:3px}
 .parts button{min-height:26px;padding:1px 10px;margin-right:6px}
@@ -130,7 +139,8 @@ td button{min-height:24px;padding:0 6px;font:inherit;font-size:12.5px;background
 header{position:relative;padding:14px}header .name{padding-right:44px}#theme{position:absolute;top:14px;right:14px}
 main{padding:0 10px 24px;gap:12px}.card{padding:12px}h1{font-size:19px}
 .command{flex:1 1 100%}.command code{flex:1;white-space:pre-wrap;overflow-wrap:anywhere}
-.story li{grid-template-columns:34px minmax(0,1fr);gap:0 10px}.story .at{text-align:left}.story li>:last-child{grid-column:2}
+.decisive{--width:min(var(--lanes)*20px,26vw)}.decisive p{grid-template-columns:minmax(0,1fr);font-size:13px}.decisive .at{text-align:left}
+.story li{grid-template-columns:64px minmax(0,1fr);gap:0 10px}.story .at{text-align:left}.story li>:last-child{grid-column:2}
 .certificate button{justify-content:space-between}.certificate .request,.certificate .result{flex:1 1 100%;text-align:left}
 input[type=search]{width:100%}.tools label{flex:1 1 40%}.tools select{flex:1;min-width:0}
 .chain button{flex-wrap:wrap;gap:0 8px}.chain .text{flex:1 0 100%;white-space:normal;overflow-wrap:anywhere}

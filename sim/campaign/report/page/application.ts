@@ -145,9 +145,7 @@ export function startApplication(model: RunModel): void {
     timeline,
     select,
     stepStory(by) {
-      const steps =
-        selection.story?.steps ??
-        (payload.explanation?.story ?? []).map(({ event }) => ({ event, call: null }));
+      const steps = selection.story?.steps ?? model.steps.map(({ event }) => ({ event, call: null }));
       const next = nextStep(steps, selection, by);
       if (next !== undefined) selectTarget(next);
     },

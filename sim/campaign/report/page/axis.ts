@@ -95,7 +95,7 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
 export function focusOf(model: RunModel, violation: PageViolation): ReadonlySet<number> {
   const { explanation, violations, operations } = model.payload;
   if (explanation !== null && violations[explanation.violation ?? -1] === violation)
-    return new Set(explanation.story.map(({ event }) => event));
+    return new Set(model.steps.map(({ event }) => event));
   const own = violation.operations.flatMap((place) => operations[place] ?? []);
   const ids = new Set(own.map(({ id }) => id));
   const end = Math.max(...own.map(({ returnEvent }) => returnEvent ?? model.count));

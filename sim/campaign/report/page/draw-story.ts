@@ -85,10 +85,9 @@ export function drawNoReturn(
 
 /** The numbers of the story at its events. Of those that would cover each other the first is drawn. */
 export function drawStory(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
-  const story = model.payload.explanation?.story ?? [];
   const taken: (readonly [number, number])[] = [];
   context.textAlign = "center";
-  for (const [place, { event }] of story.entries()) {
+  for (const [place, { event }] of model.steps.entries()) {
     const us = model.timeUs[event] ?? 0;
     if (us < view.fromUs || us > view.toUs) continue;
     const machine = model.machine[event] ?? -1;

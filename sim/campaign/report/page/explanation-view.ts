@@ -1,6 +1,7 @@
 import { actionButton, byId, copyButton, element, fill, milliseconds } from "./dom.ts";
 import type { PageExplanation, PageOdds, ReplicaTable } from "./payload.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
+import { decisiveView } from "./decisive-view.ts";
 
 /** Why the run fails, if somebody has found out. */
 export function showExplanation(model: RunModel, select: (event: number) => void): void {
@@ -14,12 +15,12 @@ export function showExplanation(model: RunModel, select: (event: number) => void
   fill(
     byId("explanation-body", HTMLElement),
     // The story of programs has its own section.
-    model.payload.programs === null &&
-      element("div", {}, element("h3", {}, "What led to it"), storyList(model, explanation, go)),
+    ...(model.payload.programs === null ? storyView(model, explanation, go) : []),
+    ...replicaView(explanation.replicas ?? null, go),
     element(
-      "div",
-      {},
-      ...replicaView(explanation.replicas ?? null, go),
+      "details",
+      { id: "needs", ...(model.payload.programs !== null && { open: "" }) },
+      element("summary", {}, "What the failure needs, and when it was decided"),
       element("h3", {}, "What it needs"),
       partList(model, explanation, go),
       element("h3", {}, "When it was decided"),
@@ -35,24 +36,28 @@ export function showExplanation(model: RunModel, select: (event: number) => void
   );
 }
 
-/** Numbered as in the diagram; a number goes to its event. */
+function storyView(model: RunModel, explanation: PageExplanation, select: (event: number) => void): Node[] {
+  const { decisive, story } = explanation;
+  const list = storyList(model, explanation, select);
+  if (decisive === undefined) return [list];
+  const folded = element("details", {}, element("summary", {}, `In detail: ${story.length} steps`), list);
+  return [decisiveView(decisive, select), ...(story.length > decisive.length ? [folded] : [])];
+}
+
+/** Each step has a button that selects its event. */
 function storyList(
   model: RunModel,
-  { story, storyLeftOut }: PageExplanation,
+  { story, decisive, storyLeftOut }: PageExplanation,
   select: (event: number) => void,
 ): Node {
   const items = story.map(({ text, event }, place) => {
-    const number = String(place + 1);
-    const button = actionButton(
-      () => select(event),
-      { "aria-label": `${number}: show event #${event}` },
-      number,
-    );
+    const name = decisive === undefined ? String(place + 1) : `#${event}`;
+    const button = actionButton(() => select(event), { "aria-label": `${name}: show the event` }, name);
     const at = element("span", { class: "at" }, `${milliseconds(model.timeUs[event] ?? 0)} ms`);
     return element("li", {}, button, at, element("span", {}, text));
   });
   const rest = element("li", { class: "quiet" }, `${storyLeftOut} less important steps left out`);
-  return element("ol", { class: "story", id: "story" }, ...items, storyLeftOut > 0 && rest);
+  return element("ol", { class: "story", id: "whole-story" }, ...items, storyLeftOut > 0 && rest);
 }
 
 function replicaView(table: ReplicaTable | null, select: (event: number) => void): Node[] {
@@ -71,12 +76,16 @@ function replicaView(table: ReplicaTable | null, select: (event: number) => void
     ),
   );
   return [
-    element("h3", {}, table.title),
     element(
-      "table",
-      { id: "replicas" },
-      element("thead", {}, element("tr", {}, ...titles)),
-      element("tbody", {}, ...rows),
+      "details",
+      {},
+      element("summary", {}, table.title),
+      element(
+        "table",
+        { id: "replicas" },
+        element("thead", {}, element("tr", {}, ...titles)),
+        element("tbody", {}, ...rows),
+      ),
     ),
   ];
 }

@@ -170,6 +170,7 @@ export interface PageExplanation {
   readonly violation: number | null;
   readonly story: readonly { readonly text: string; readonly event: number }[];
   readonly storyLeftOut: number;
+  readonly decisive?: readonly DecisiveStep[] | undefined;
   readonly replicas?: ReplicaTable | null;
   readonly odds: readonly PageOdds[];
   readonly decision: string;
@@ -181,6 +182,21 @@ export interface PageExplanation {
   /** Detours and choices made by hand. */
   readonly otherNecessary: readonly string[];
   readonly otherParts: number;
+}
+
+/** One of the few steps that an explanation opens with. */
+export interface DecisiveStep {
+  readonly event: number;
+  readonly timeUs: number;
+  readonly text: string;
+  /** Why the step matters, such as "wrong result". */
+  readonly label: string | null;
+  /** Null for a fault. */
+  readonly machine: string | null;
+  /** The sender, if the step is about a message. */
+  readonly from: string | null;
+  /** True for a lost message, lost data or a crash. */
+  readonly isLoss: boolean;
 }
 
 export interface PageOdds {

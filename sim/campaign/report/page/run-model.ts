@@ -21,6 +21,8 @@ export interface RunModel {
   /** Stretches in which a machine was down. */
   readonly outages: readonly PageAbsence[];
   readonly operationOf: ReadonlyMap<string, PageOperation>;
+  /** The numbered steps of the explanation. */
+  readonly steps: readonly { readonly event: number }[];
   kind(event: number): string;
   activity(event: number): string;
   key(event: number): string | null;
@@ -66,6 +68,7 @@ export function createRunModel(payload: PagePayload): RunModel {
   const told = descriptionsOf(events);
   return {
     ...model,
+    steps: payload.explanation?.decisive ?? payload.explanation?.story ?? [],
     marks: [...told.keys()].filter((event) => MARKS.test(kind(event))),
     logs: payload.programs === null ? [] : [...timeUs.keys()].filter((event) => kind(event) === "journal"),
     arrows: [...arrowsOf(model), ...(payload.programs?.calls ?? []).flatMap(callArrows)].sort(

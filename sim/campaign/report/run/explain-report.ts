@@ -13,6 +13,7 @@ import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
+import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
@@ -27,7 +28,10 @@ export function renderExplanation(
   whyExpected: string | null,
   describe: DescribeEvent,
   page: Page,
-  reporter?: CallReporter,
+  {
+    reporter,
+    isFull = false,
+  }: { readonly reporter?: CallReporter | undefined; readonly isFull?: boolean } = {},
 ): string[] {
   const { violation, callStory } = explanation;
   const { style } = page;
@@ -37,11 +41,15 @@ export function renderExplanation(
     ...(callStory === undefined || reporter === undefined
       ? [
           style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
-          ...storyLines(explanation, describe, page),
+          ...storyLines(explanation, describe, page, isFull),
         ]
       : reporter.renderCallStory(callStory, page)),
     ...renderReplicaTable(
-      replicaTable(violation.key, explanation.replicaChanges, explanation.incarnations),
+      replicaTable(
+        explanation.followedKey ?? violation.key,
+        explanation.replicaChanges,
+        explanation.incarnations,
+      ),
       page,
     ),
     "",
@@ -61,22 +69,49 @@ export function explainProgressText(runsDone: number): string {
 function storyLines(
   { story, plan, incarnations }: FailureExplanation,
   describe: DescribeEvent,
-  { style, width }: Page,
+  page: Page,
+  isFull: boolean,
 ): string[] {
-  const { steps, leftOut } = describeStory(story, plan, describe, incarnations);
-  const numberWidth = String(steps.length).length;
-  const timeWidth = Math.max(0, ...steps.map(({ step }) => instant(step.timeUs).length));
-  const eventWidth = Math.max(0, ...steps.map(({ step }) => String(step.event).length)) + 1;
-  const lines = steps.flatMap(({ step, text }, index) => {
-    const number = `${String(index + 1).padStart(numberWidth)}. `;
-    const place = `${instant(step.timeUs).padStart(timeWidth)}  ${`#${step.event}`.padStart(eventWidth)}  `;
-    const indent = " ".repeat(number.length + place.length);
-    const [first = "", ...others] = wrap(visible(text), Math.max(40, width - indent.length));
-    return [number + style.faint(place) + first, ...others.map((line) => indent + line)];
+  const { style, width } = page;
+  const { steps, decisive, leftOut } = describeStory(story, plan, describe, incarnations);
+  const labelled = decisive.map((step) =>
+    step.label === null ? step : { ...step, text: `[${step.label}] ${step.text}` },
+  );
+  const opening = stepLines(labelled, page, textDiagram(decisive, width / 3));
+  const folded = steps.length - decisive.length;
+  if (folded === 0) return opening;
+  if (!isFull) return [...opening, style.faint(`--full shows ${counted(folded, "more step")}`)];
+  return [
+    ...opening,
+    "",
+    style.strong("In detail:"),
+    ...stepLines(
+      steps.map(({ step, text }) => ({ ...step, text })),
+      page,
+    ),
+    ...(leftOut === 0 ? [] : [style.faint(`${counted(leftOut, "less important step")} left out`)]),
+  ];
+}
+
+function stepLines(
+  steps: readonly { readonly event: number; readonly timeUs: number; readonly text: string }[],
+  { style, width }: Page,
+  { head = "", rows = [], idle = "" }: Partial<TextDiagram> = {},
+): string[] {
+  const numberWidth = String(steps.length).length + 2;
+  const timeWidth = Math.max(0, ...steps.map(({ timeUs }) => instant(timeUs).length));
+  const eventWidth = Math.max(0, ...steps.map(({ event }) => String(event).length)) + 1;
+  const indent = " ".repeat(numberWidth + timeWidth + eventWidth + 4);
+  const lines = steps.flatMap(({ event, timeUs, text }, index) => {
+    const number = `${index + 1}. `.padStart(numberWidth);
+    const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${event}`.padStart(eventWidth)}  `;
+    const [first = "", ...others] = wrap(visible(text), Math.max(30, width - indent.length - idle.length));
+    return [
+      number + style.faint(place) + (rows[index] ?? "") + first,
+      ...others.map((line) => indent + idle + line),
+    ];
   });
-  return leftOut === 0
-    ? lines
-    : [...lines, style.faint(`${counted(leftOut, "less important step")} left out`)];
+  return head === "" ? lines : [indent + head.trimEnd(), ...lines];
 }
 
 function noReturnLines(explanation: FailureExplanation, describe: DescribeEvent, page: Page): string[] {

@@ -1,6 +1,6 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import type { ReplicaTable } from "../page/payload.ts";
+import type { DecisiveStep, ReplicaTable } from "../page/payload.ts";
 import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
@@ -13,6 +13,8 @@ export interface Explanation {
   readonly key: string | null;
   /** What led to it, in the order of time, each step with the event or call that shows it. */
   readonly story: readonly { readonly text: string; readonly event: number; readonly call?: number }[];
+  /** At most ten steps of `story`, which a report opens with. Without them, it shows the whole story. */
+  readonly decisive?: readonly DecisiveStep[] | undefined;
   /** How many less important steps the story leaves out. */
   readonly storyLeftOut: number;
   /** How the key and the variables of the policy changed on each replica. */
@@ -45,15 +47,20 @@ export interface Explanation {
 /** @param describe how the system under test words its own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
-  const { steps, leftOut } = describeStory(explained.story, plan, describe, explained.incarnations);
+  const { steps, decisive, leftOut } = describeStory(explained.story, plan, describe, explained.incarnations);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>
     parts.flatMap((each) => (each.part === part && each.isNecessary ? [each.index] : []));
   return {
     invariant: violation.invariant,
     key: violation.key,
     story: steps.map(({ step, text }) => ({ text, event: step.event })),
+    decisive,
     storyLeftOut: leftOut,
-    replicas: replicaTable(violation.key, explained.replicaChanges, explained.incarnations),
+    replicas: replicaTable(
+      explained.followedKey ?? violation.key,
+      explained.replicaChanges,
+      explained.incarnations,
+    ),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,
       runs,

@@ -8,7 +8,9 @@ import { eventText } from "./event-text.ts";
 import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
 import { messageKind } from "../page/message-kind.ts";
 import { instant } from "../../../engine/text/time-text.ts";
+import type { DecisiveStep } from "../page/payload.ts";
 
+const DECISIVE_STEPS_MAX = 10;
 /** Nobody reads a longer explanation. */
 const STEPS_MAX = 25;
 /** Changes of the replicas and their causes may lengthen it up to this. */
@@ -24,6 +26,8 @@ export interface DescribedStep {
 export interface DescribedStory {
   /** In time order. */
   readonly steps: readonly DescribedStep[];
+  /** The few of `steps` that the explanation opens with, in time order. */
+  readonly decisive: readonly DecisiveStep[];
   /** The number of less important steps that are left out. */
   readonly leftOut: number;
 }
@@ -43,7 +47,43 @@ export function describeStory(
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
-  return { steps, leftOut: described.length - steps.length };
+  return { steps, decisive: decisiveSteps(steps), leftOut: described.length - steps.length };
+}
+
+/** Steps without a priority fill the remaining places, unless they are routine or come after all steps that have one. */
+function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
+  const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
+  const isShort = described.length <= DECISIVE_STEPS_MAX;
+  const priorityOf = ({ priority = Number.MAX_SAFE_INTEGER }: StoryStep): number => priority;
+  const ranked = described
+    .map(({ step }) => step)
+    .filter(
+      (step) =>
+        isShort ||
+        end === Infinity ||
+        (step.event <= end && step.kind !== "fault.stop" && rankOf(step) < ROUTINE),
+    )
+    .sort((a, b) => priorityOf(a) - priorityOf(b) || rankOf(a) - rankOf(b) || b.event - a.event);
+  const kept = new Set(ranked.slice(0, DECISIVE_STEPS_MAX));
+  return described
+    .filter(({ step }) => kept.has(step))
+    .map(({ step, text }) => {
+      const { event, timeUs, machine, kind, activity, label = null } = step;
+      const { from } = dataOf(step);
+      const call = described.find(
+        (each) => each.step.kind === "client.call" && each.step.activity === activity,
+      )?.step;
+      const lacksRequest = kind === "client.return" && call !== undefined && !kept.has(call);
+      return {
+        event,
+        timeUs,
+        text: lacksRequest ? `${requestText(call.data as never)}: ${text}` : text,
+        label,
+        machine,
+        from: kind.startsWith("net.") && typeof from === "string" ? from : null,
+        isLoss: ["net.drop", "disk.loss", "machine.crash"].includes(kind),
+      };
+    });
 }
 
 /** A step with the timer that started it, and with what it changed on its machine. */
@@ -53,7 +93,7 @@ function withChangesText(
   requests: Requests,
   describe: DescribeEvent,
 ): string | null {
-  const { machine, kind, isAfterTimer = false, changes = [] } = step;
+  const { machine, kind, isAfterTimer = false, changes = [], claim } = step;
   const results = changes
     .filter(({ isDown }) => !isDown)
     .map(({ copy, variables }) =>
@@ -62,7 +102,9 @@ function withChangesText(
         ...(variables.length === 0 ? [] : [`has ${variables.join(" ")}`]),
       ].join(" and "),
     );
-  const result = results.length === 0 ? "" : ` → ${machine} ${results.join(", then ")}`;
+  const result =
+    (results.length === 0 ? "" : ` → ${machine} ${results.join(", then ")}`) +
+    (claim === undefined ? "" : ` → ${claim}`);
   const action =
     kind === "state.change"
       ? null
@@ -97,14 +139,17 @@ const ARRIVALS_SHOWN_MAX = 2;
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
   const nameOf = ({ step, text }: DescribedStep): string =>
     step.kind === "net.deliver" ? text + JSON.stringify(dataOf(step)["message"]) : text;
-  const isMessage = ({ kind, role }: StoryStep): boolean =>
-    role !== "decisive" && role !== "input" && (kind === "net.drop" || kind === "net.deliver");
+  const isMessage = ({ kind, role, priority }: StoryStep): boolean =>
+    (priority === undefined || kind === "net.drop") &&
+    role !== "decisive" &&
+    role !== "input" &&
+    (kind === "net.drop" || kind === "net.deliver");
   const repeats = groupBy(described, (each) => (isMessage(each.step) ? nameOf(each) : null));
   return described.flatMap((each) => {
     const same = repeats.get(nameOf(each));
     if (same === undefined || !isMessage(each.step)) return [each];
     if (each.step.kind === "net.deliver" && same.length <= ARRIVALS_SHOWN_MAX) return [each];
-    if (same[0] !== each) return [];
+    if (same[0] !== each) return each.step.priority === undefined ? [] : [each];
     const last = same.at(-1)?.step;
     if (last === undefined || last === each.step) return [each];
     const times = same.length === 2 ? "once more" : `${same.length - 1} more times`;
@@ -126,7 +171,8 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
   const examples = new Set([...byKind.values()].flatMap((steps) => steps.slice(-EXAMPLES_PER_KIND)));
   const rank = (step: StoryStep): number => Math.min(rankOf(step), examples.has(step) ? 2 : Infinity);
   const ranked = [...described.entries()].sort(
-    ([a, { step: first }], [b, { step: second }]) => rank(first) - rank(second) || b - a,
+    ([a, { step: first }], [b, { step: second }]) =>
+      rank(first) - rank(second) || (first.priority ?? 0) - (second.priority ?? 0) || b - a,
   );
   return ranked
     .slice(0, followsData ? DATA_STEPS_MAX : STEPS_MAX)
@@ -139,7 +185,8 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
 const ROUTINE = 7;
 
 /** The lowest rank is kept first. */
-function rankOf({ kind, role, changes, isAfterTimer, timeUs }: StoryStep): number {
+function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority }: StoryStep): number {
+  if (priority !== undefined) return -1;
   if (kind === "machine.boot" && timeUs === 0) return ROUTINE;
   if (/^disk\.(append|sync|replace)$/.test(kind) && changes === undefined && isAfterTimer !== true)
     return ROUTINE + 1;

@@ -18,6 +18,8 @@ export interface Claim {
 export interface ComparedClaims {
   /** When each position was first claimed. */
   readonly firstAtUs: readonly number[];
+  /** The first claim of each position, in no particular order. The record of a run keeps them only for elections. */
+  readonly firstClaims?: readonly Claim[];
   /** When a claim was compared with that of another machine or incarnation. */
   readonly comparedAtUs: readonly number[];
   /** The first conflict of each group, in time order. Later ones usually follow from it. */
@@ -29,6 +31,10 @@ export class ClaimLedger implements ComparedClaims {
   readonly comparedAtUs: number[] = [];
   readonly conflicts: { earlier: Claim; later: Claim }[] = [];
   readonly #groups = new Map<string, Map<number, Claim>>();
+
+  get firstClaims(): Claim[] {
+    return [...this.#groups.values()].flatMap((positions) => [...positions.values()]);
+  }
 
   add(claim: Claim): void {
     let positions = this.#groups.get(claim.group);
@@ -53,12 +59,15 @@ export type ClaimsByKind = ReadonlyMap<ClaimKind, ComparedClaims>;
 /** Copies the results from before `untilUs`. */
 export function claimsUntil(claims: ClaimsByKind, untilUs: number): ClaimsByKind {
   return new Map(
-    Array.from(claims, ([kind, { firstAtUs, comparedAtUs, conflicts }]) => [
+    Array.from(claims, ([kind, compared]) => [
       kind,
       {
-        firstAtUs: firstAtUs.filter((atUs) => atUs < untilUs),
-        comparedAtUs: comparedAtUs.filter((atUs) => atUs < untilUs),
-        conflicts: conflicts.filter(({ later }) => later.atUs < untilUs),
+        firstAtUs: compared.firstAtUs.filter((atUs) => atUs < untilUs),
+        comparedAtUs: compared.comparedAtUs.filter((atUs) => atUs < untilUs),
+        ...(kind === "leader" && {
+          firstClaims: (compared.firstClaims ?? []).filter(({ atUs }) => atUs < untilUs),
+        }),
+        conflicts: compared.conflicts.filter(({ later }) => later.atUs < untilUs),
       },
     ]),
   );

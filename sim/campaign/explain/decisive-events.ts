@@ -1,0 +1,199 @@
+/**
+ * Ranks the events that a reader needs first. Most violations are two outcomes that contradict each other, such as an
+ * acknowledged write and a read that misses it. The cause is usually in the messages that either outcome rested on, or in
+ * what happened to the data and the leadership between them.
+ */
+import type { Operation } from "../../engine/contract/history.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { ownerOf } from "../../engine/trace/causality.ts";
+import type { Claim, ClaimKind, ClaimsByKind } from "../../engine/world/machines/claims.ts";
+import { lastInputs, nearestCauses } from "./data-flow.ts";
+import type { ReplicaChange } from "./replica-changes.ts";
+
+export interface DecisiveEvent {
+  readonly event: number;
+  /** True for a change of state after the event, which has no event of its own. */
+  readonly isSilent?: boolean;
+  /** Why the event was selected, for the reader. */
+  readonly label?: string;
+  /** What the node reported at this event, such as its election. */
+  readonly claim?: string;
+}
+
+export interface FailedRun {
+  readonly events: readonly TraceEvent[];
+  readonly changes: readonly ReplicaChange[];
+  readonly claims: ClaimsByKind | undefined;
+  /** The operations of the counterexample. */
+  readonly operations: readonly Operation[];
+  /** The operation whose result no linearization explains, if there is one. */
+  readonly wrong: Operation | null;
+  /** The operations without which the plan passes. */
+  readonly necessary: readonly Operation[];
+}
+
+const OUTCOMES_MAX = 4;
+
+/** The most important event comes first. An event may be listed more than once. */
+export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
+  const { events, changes } = run;
+  const outcomes = outcomesOf(run).slice(0, OUTCOMES_MAX);
+  const last = events[outcomes[0]?.event ?? -1];
+  if (last === undefined) return [];
+  const { earlier, start } = contradicted(run, outcomes, last);
+  const between = events.slice((start ?? earlier).index, last.index);
+  const ofKind = (kinds: RegExp, label?: string): DecisiveEvent[] =>
+    between.filter(({ kind }) => kinds.test(kind)).map((event) => selected(event, label));
+
+  const lastExchange = exchangeBefore(events, last);
+  const sources = new Set([last, ...lastExchange].map(({ machine }) => machine));
+  const past = changes.filter(({ event, isDown, isInitial }) => event < last.index && !isDown && !isInitial);
+  const atSources = past.filter(({ machine }) => sources.has(machine));
+  const losses = ofKind(/^disk\.(loss|rot|older|foreign)$/, "data lost");
+  const crashes = ofKind(/^machine\.crash$/);
+  const elections = electionsUntil(run, last);
+  const drops = between.filter(({ kind, activity }) => kind === "net.drop" && activity === ownerOf(earlier));
+  return [
+    ...outcomes,
+    ...losses.slice(0, 2),
+    ...lastCopyChanges(atSources).slice(0, 2),
+    ...elections.slice(0, 1),
+    ...lastExchange.slice(0, 2).map((event) => selected(event)),
+    ...exchangeBefore(events, earlier)
+      .slice(0, 2)
+      .map((event) => selected(event)),
+    ...rarestChanges(
+      atSources.filter(({ machine }) => machine === last.machine),
+      earlier.index,
+    ).slice(0, 1),
+    ...faultBefore(events, events[(losses[0] ?? crashes[0])?.event ?? -1] ?? last),
+    ...crashes.slice(0, 1),
+    ...drops.slice(0, 1).map((event) => selected(event)),
+    ...(start === undefined ? [] : [selected(start)]),
+    ...faultBefore(events, earlier),
+    ...lastCopyChanges(past),
+    ...elections.slice(1, 2),
+    ...losses.slice(2),
+    ...ofKind(/^(disk\.(full|failure)|net\.corrupt|process\.kill|operator\.call)$/).slice(-2),
+    ...between
+      .filter(({ kind, activity }) => kind === "disk.append" && activity === ownerOf(earlier))
+      .slice(0, losses.length)
+      .map((event) => selected(event)),
+  ];
+}
+
+/** The earlier outcome that `last` contradicts, preferably the acknowledgement of the latest write, and the call that began it. */
+function contradicted(
+  { events, operations }: FailedRun,
+  outcomes: readonly DecisiveEvent[],
+  last: TraceEvent,
+): { earlier: TraceEvent; start: TraceEvent | undefined } {
+  const before = outcomes.flatMap(({ event }) => (event < last.index ? (events[event] ?? []) : []));
+  const write = operations.findLast(
+    ({ id, kind, callUs }) => kind !== "get" && callUs <= last.timeUs && id !== ownerOf(last),
+  );
+  const earlier =
+    before.find((event) => write?.result === "ok" && ownerOf(event) === write.id) ?? before[0] ?? last;
+  return { earlier, start: callOf(events, write?.id ?? ownerOf(earlier)) };
+}
+
+function callOf(events: readonly TraceEvent[], id: string): TraceEvent | undefined {
+  return events.find(({ kind, activity }) => kind === "client.call" && activity === id);
+}
+
+function selected({ index }: TraceEvent, label?: string): DecisiveEvent {
+  return { event: index, ...(label !== undefined && { label }) };
+}
+
+/** The results that contradict each other: the wrong one first, and then the others from the latest to the earliest. */
+function outcomesOf({ events, claims, operations, wrong, necessary }: FailedRun): DecisiveEvent[] {
+  const conflicts = [...(claims ?? [])].flatMap(([kind, compared]) =>
+    compared.conflicts
+      .slice(0, 1)
+      .flatMap(({ earlier, later }) =>
+        [later, earlier].flatMap((claim) => claimEvent(events, kind, claim, "conflict")),
+      ),
+  );
+  if (operations.length === 0 && conflicts.length > 0) return conflicts;
+  const ids = new Set((operations.length > 0 ? operations : necessary).map(({ id }) => id));
+  const own = events.filter((event) => event.kind.startsWith("client.") && ids.has(ownerOf(event)));
+  // An operation that never ended is represented by its call.
+  const ends = [...new Map(own.map((event) => [ownerOf(event), event])).values()].sort(
+    (a, b) => b.index - a.index,
+  );
+  return [
+    ...ends.filter((event) => ownerOf(event) === wrong?.id).map((event) => selected(event, "wrong result")),
+    ...ends.filter((event) => ownerOf(event) !== wrong?.id).map((event) => selected(event)),
+  ];
+}
+
+/** A claim leaves no event in the trace, so it is shown at the input that the node handled at that moment, or else at the node's last event. */
+function claimEvent(
+  events: readonly TraceEvent[],
+  kind: ClaimKind,
+  { machine, atUs, position }: Claim,
+  label: string,
+): DecisiveEvent[] {
+  const own = events.filter(
+    (event) => event.machine === machine && event.timeUs <= atUs && event.kind !== "net.drop",
+  );
+  const event =
+    own.find((each) => each.timeUs === atUs && /^(net\.deliver|disk\.sync)$/.test(each.kind)) ?? own.at(-1);
+  const claim = `${machine} ${kind === "leader" ? "becomes the leader of term" : "commits index"} ${position}`;
+  return event === undefined ? [] : [{ event: event.index, label, claim }];
+}
+
+/** The latest election comes first. */
+function electionsUntil({ events, claims }: FailedRun, { timeUs }: TraceEvent): DecisiveEvent[] {
+  return (claims?.get("leader")?.firstClaims ?? [])
+    .filter(({ atUs }) => atUs <= timeUs)
+    .sort((a, b) => b.atUs - a.atUs)
+    .slice(0, 2)
+    .flatMap((claim) => claimEvent(events, "leader", claim, "election"));
+}
+
+/**
+ * The messages that an outcome rested on, latest first. If a timer or the disk completed it, they are the last protocol
+ * message that the node received, and the messages that caused that one.
+ */
+function exchangeBefore(events: readonly TraceEvent[], outcome: TraceEvent): TraceEvent[] {
+  const chain = nearestCauses(events, outcome.index);
+  const deliveries = (causes: readonly TraceEvent[]): TraceEvent[] =>
+    causes.filter(({ kind }) => kind === "net.deliver");
+  if (deliveries(chain)[0]?.timeUs === outcome.timeUs) return deliveries(chain);
+  const call = callOf(events, ownerOf(outcome));
+  const inputs = lastInputs(events.slice(call?.index ?? 0, outcome.index), outcome.machine);
+  if (inputs.length === 0) return deliveries(chain);
+  return deliveries(nearestCauses(events, Math.max(...inputs.map(({ index }) => index))));
+}
+
+/** The last change of each replica's copy of the key, latest first. */
+function lastCopyChanges(changes: readonly ReplicaChange[]): DecisiveEvent[] {
+  const last = new Map(
+    changes.filter(({ copy }) => copy !== undefined).map((change) => [change.machine, change]),
+  );
+  return [...last.values()]
+    .sort((a, b) => b.event - a.event)
+    .map(({ event, isSilent }) => ({ event, isSilent }));
+}
+
+/** A variable that rarely changes, such as a view number, says more than one that changes with each write. */
+function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): DecisiveEvent[] {
+  const nameOf = (variable: string): string => variable.slice(0, variable.indexOf("="));
+  const byName = groupBy(
+    changes.flatMap(({ variables }) => variables),
+    nameOf,
+  );
+  const rarity = ({ variables }: ReplicaChange): number =>
+    variables.reduce((sum, variable) => sum + 1 / (byName.get(nameOf(variable))?.length ?? 1), 0);
+  return changes
+    .filter(({ event, variables }) => event > afterEvent && variables.length > 0)
+    .sort((a, b) => rarity(b) - rarity(a) || b.event - a.event)
+    .map(({ event, isSilent }) => ({ event, isSilent }));
+}
+
+function faultBefore(events: readonly TraceEvent[], { index }: TraceEvent): DecisiveEvent[] {
+  const fault = events.slice(0, index).findLast(({ kind }) => kind === "fault.start");
+  return fault === undefined ? [] : [selected(fault)];
+}

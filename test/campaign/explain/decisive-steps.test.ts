@@ -1,0 +1,135 @@
+import { expect, test } from "vitest";
+import { describeCacheEvent } from "../../../sim/cache/adapter/cache-words.ts";
+import { createCacheSystem } from "../../../sim/cache/cache.ts";
+import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { decisiveEvents } from "../../../sim/campaign/explain/decisive-events.ts";
+import { explain } from "../../../sim/campaign/explain/explain.ts";
+import { pagePayload } from "../../../sim/campaign/report/html/page-payload.ts";
+import { renderExplanation } from "../../../sim/campaign/report/run/explain-report.ts";
+import { textDiagram } from "../../../sim/campaign/report/run/text-diagram.ts";
+import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
+import { replay } from "../../../sim/engine/trace/replay.ts";
+import { ClaimLedger, claimsUntil } from "../../../sim/engine/world/machines/claims.ts";
+import type { Policy } from "../../../src/index.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+
+const batching: Policy = {
+  name: "batching",
+  summary: "responds on a timer, without waiting for the disk",
+  promises: ["linearizable"],
+  faultBudget: { summary: "none", ownersLost: () => 0 },
+  background: [],
+  durability: ["journal"],
+  honoursDeadlines: true,
+  hasFixedOwners: false,
+  create({ durable, timers }) {
+    let value = typeof durable.value === "string" ? durable.value : null;
+    const waiting: (() => void)[] = [];
+    timers.every(10, () => waiting.splice(0).forEach((resolve) => resolve()));
+    const nextBatch = (): Promise<void> => new Promise((resolve) => void waiting.push(resolve));
+    return {
+      set(_operation, written) {
+        value = written;
+        durable.save(written, () => {});
+        return nextBatch();
+      },
+      delete: nextBatch,
+      async get() {
+        await nextBatch();
+        return value === null ? null : { value, source: "local", version: null };
+      },
+      answer: () => null,
+    };
+  },
+};
+
+const system = createCacheSystem([batching]);
+const plan = cachePlan({
+  policy: "batching",
+  cluster: { machines: ["n1"], replication: 1, durability: "journal" },
+  clients: [{ id: "c1", machine: "n1" }],
+  operations: [
+    { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "a" } },
+    { id: "c1#2", client: "c1", atMs: 500, f: "get", key: "k" },
+  ],
+  faults: [
+    { kind: "slow-disk", machine: "n1", factor: 100, startMs: 50, endMs: 150 },
+    { kind: "crash", machine: "n1", keepsDisk: true, startMs: 120, endMs: 200 },
+  ],
+  phases: { healMs: 700, settleMs: 700, endMs: 700 },
+  invariants: ["linearizable"],
+});
+
+test("operations that a timer completes keep the wrong read and its cause within ten steps", async () => {
+  const found = await explain(plan, { registry: { systems: [system], invariants }, runs: 1 });
+  if (found === null) throw new Error("the plan passes");
+  const steps = (isFull: boolean): string[] =>
+    renderExplanation(found, null, describeCacheEvent, { style: plainStyle, width: 200 }, { isFull }).filter(
+      (line) => /^ ?\d+\. /.test(line),
+    );
+  expect(steps(false).length).toBeLessThanOrEqual(10);
+  expect(steps(false).join("\n")).toMatch(
+    /c1#1 is answered by n1: ok.*\[data lost\].*not synced.*\[wrong result\].*c1#2 is answered by n1: ok, a miss$/s,
+  );
+  expect(steps(true).length).toBeGreaterThan(20);
+});
+
+test("the page links an operation and its violation to the response that a timer sent", async () => {
+  const replayed = await replay(plan, { system, invariants });
+  const responses = replayed.events.filter(({ kind }) => kind === "client.return");
+  expect(responses.map(({ activity }) => activity.startsWith("c1#"))).toEqual([false, false]);
+  const { operations, violations } = pagePayload(replayed, {
+    command: "",
+    whyExpected: () => null,
+    writer: { code: "", node: "" },
+  });
+  expect(operations.map(({ returnEvent }) => returnEvent)).toEqual(responses.map(({ index }) => index));
+  expect(violations[0]).toMatchObject({ invariant: "linearizable", event: responses[1]?.index });
+});
+
+test("two leaders of one term are explained by the votes that elected them", () => {
+  // n2 receives a request from each candidate and replies to it. The last message is unrelated.
+  const events = ["n2", "n1", "n2", "n3", "n1"].map((machine, index) => ({
+    index,
+    timeUs: index,
+    machine,
+    kind: "net.deliver",
+    cause: index % 2 === 1 ? index - 1 : -1,
+    activity: "election",
+    data: {},
+  }));
+  const ledger = new ClaimLedger();
+  for (const [machine, atUs] of [
+    ["n1", 1],
+    ["n3", 3],
+  ] as const)
+    ledger.add({ group: "", position: 7, value: `"${machine}"`, machine, incarnation: 1, atUs });
+  const claims = claimsUntil(new Map([["leader", ledger]]), Infinity);
+  const found = decisiveEvents({ events, claims, changes: [], operations: [], necessary: [], wrong: null });
+  expect(found.slice(0, 3)).toEqual([
+    { event: 3, label: "conflict", claim: "n3 becomes the leader of term 7" },
+    { event: 1, label: "conflict", claim: "n1 becomes the leader of term 7" },
+    { event: 1, label: "election", claim: "n1 becomes the leader of term 7" },
+  ]);
+  expect(new Set(found.map(({ event }) => event))).toEqual(new Set([0, 1, 2, 3]));
+});
+
+test("the text diagram draws messages, losses and faults, unless it is too wide", () => {
+  const steps = (
+    [
+      ["n1", "n3", false],
+      ["n2", "n1", true],
+      [null, "n2", false],
+      [null, null, false],
+    ] as const
+  ).map(([from, machine, isLoss]) => ({ event: 0, timeUs: 0, text: "", label: null, from, machine, isLoss }));
+  const { head, rows } = textDiagram(steps, 12);
+  expect([head, ...rows].map((line) => line.trimEnd())).toEqual([
+    "n1  n2  n3",
+    "+------->",
+    "x---+   |",
+    "|   o   |",
+    "~~~~~~~~~",
+  ]);
+  expect(textDiagram(steps, 11).rows).toEqual([]);
+});
