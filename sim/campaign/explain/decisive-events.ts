@@ -50,6 +50,9 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   const sources = new Set([last, ...lastExchange].map(({ machine }) => machine));
   const past = changes.filter(({ event, isDown, isInitial }) => event < last.index && !isDown && !isInitial);
   const atSources = past.filter(({ machine }) => sources.has(machine));
+  const received = atSources.filter(
+    ({ event, isSilent }) => !isSilent && events[event]?.kind === "net.deliver",
+  );
   const losses = ofKind(/^disk\.(loss|rot|older|foreign)$/, "data lost");
   const crashes = ofKind(/^machine\.crash$/);
   const elections = electionsUntil(run, last);
@@ -64,11 +67,12 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
       .slice(0, 2)
       .map((event) => selected(event)),
     ...rarestChanges(
-      atSources.filter(({ machine }) => machine === last.machine),
+      received.filter(({ machine }) => machine === last.machine),
       earlier.index,
     ).slice(0, 1),
     ...faultBefore(events, events[(losses[0] ?? crashes[0])?.event ?? -1] ?? last),
     ...crashes.slice(0, 1),
+    ...crashes.flatMap(({ event }) => recoveryAfter(events[event], received)).slice(0, 1),
     ...drops.slice(0, 1).map((event) => selected(event)),
     ...(start === undefined ? [] : [selected(start)]),
     ...faultBefore(events, earlier),
@@ -191,6 +195,12 @@ function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): D
     .filter(({ event, variables }) => event > afterEvent && variables.length > 0)
     .sort((a, b) => rarity(b) - rarity(a) || b.event - a.event)
     .map(({ event, isSilent }) => ({ event, isSilent }));
+}
+
+/** The first message that changed a node's state after its crash shows what the node recovered, and from which peer. */
+function recoveryAfter(crash: TraceEvent | undefined, received: readonly ReplicaChange[]): DecisiveEvent[] {
+  const change = received.find(({ machine, event }) => machine === crash?.machine && event > crash.index);
+  return change === undefined ? [] : [{ event: change.event }];
 }
 
 function faultBefore(events: readonly TraceEvent[], { index }: TraceEvent): DecisiveEvent[] {

@@ -8,12 +8,17 @@ import { wrap } from "../../campaign/report/text/wrap.ts";
 import { lineText } from "./call-text.ts";
 import { type CallStep, describeCalls } from "./described-calls.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
+import { openingSteps } from "../../campaign/report/page/opening-steps.ts";
 
 const TEXT_WIDTH_MIN = 40;
 
-export function renderCallStory(story: CallStory, page: Page): string[] {
+export function renderCallStory(story: CallStory, page: Page, isFull = true): string[] {
   const { steps, observation, alternatives } = describeCalls(story);
   const { style, width } = page;
+  const shown = isFull
+    ? steps
+    : openingSteps(steps, ({ call }) => observation?.calls.includes(call ?? -1) === true);
+  const folded = steps.length - shown.length;
   const order = observation?.kind === "race" ? "when each was answered" : "when each was sent";
   const places = (observation?.stacks ?? []).map((stack) => {
     const [, ...callers] = new Set(stack.map(lineText));
@@ -21,7 +26,8 @@ export function renderCallStory(story: CallStory, page: Page): string[] {
   });
   return [
     style.strong(`Calls that match the violation, in ms ${order} (replay --print calls lists all)`),
-    ...stepLines(steps, page),
+    ...stepLines(shown, page),
+    ...(folded === 0 ? [] : [style.faint(`--full shows ${counted(folded, "more step")}`)]),
     ...(observation === null
       ? []
       : ["", ...wrap(visible(observation.text), width).map(style.notable), ...places]),

@@ -12,6 +12,7 @@ import { replay } from "../../../sim/engine/trace/replay.ts";
 import { ClaimLedger, claimsUntil } from "../../../sim/engine/world/machines/claims.ts";
 import type { Policy } from "../../../src/index.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
+import { openingSteps } from "../../../sim/campaign/report/page/opening-steps.ts";
 
 const batching: Policy = {
   name: "batching",
@@ -132,4 +133,10 @@ test("the text diagram draws messages, losses and faults, unless it is too wide"
     "~~~~~~~~~",
   ]);
   expect(textDiagram(steps, 11).rows).toEqual([]);
+});
+
+test("a long explanation of a service opens with its suspect calls, its faults and its latest calls", () => {
+  const steps = Array.from({ length: 14 }, (_, index) => ({ call: index === 2 ? null : index }));
+  const opening = openingSteps(steps, ({ call }) => call === 0);
+  expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);
 });

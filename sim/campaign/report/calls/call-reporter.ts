@@ -8,7 +8,8 @@ import type { Page } from "../text/page.ts";
 
 /** Interprets the calls of a run for its reports. The system that recorded the calls provides it. */
 export interface CallReporter extends CallAnalysis {
-  renderCallStory(story: CallStory, page: Page): string[];
+  /** @param isFull false to show only the decisive steps */
+  renderCallStory(story: CallStory, page: Page, isFull?: boolean): string[];
   renderCalls(replay: Replay, page: Page): string[];
   /** The story as `--json` prints it. */
   describeCalls(story: CallStory): object;

@@ -43,7 +43,7 @@ export function renderExplanation(
           style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
           ...storyLines(explanation, describe, page, isFull),
         ]
-      : reporter.renderCallStory(callStory, page)),
+      : reporter.renderCallStory(callStory, page, isFull)),
     ...renderReplicaTable(
       replicaTable(
         explanation.followedKey ?? violation.key,

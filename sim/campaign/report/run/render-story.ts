@@ -9,8 +9,8 @@ import { type IncarnationNames, shortIncarnations } from "../page/short-incarnat
 import { messageKind } from "../page/message-kind.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import type { DecisiveStep } from "../page/payload.ts";
+import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
 
-const DECISIVE_STEPS_MAX = 10;
 /** Nobody reads a longer explanation. */
 const STEPS_MAX = 25;
 /** Changes of the replicas and their causes may lengthen it up to this. */

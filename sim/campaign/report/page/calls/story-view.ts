@@ -1,8 +1,9 @@
-import { element, milliseconds } from "../dom.ts";
+import { actionButton, element, milliseconds } from "../dom.ts";
 import { frameText } from "./call-detail.ts";
 import { changedRowsView } from "./changed-rows.ts";
 import type { PageCall, PageRace, PageStep, PageStory } from "./payload.ts";
 import { cell, outcomeCells, rowButton, type Select } from "./rows.ts";
+import { openingSteps } from "../opening-steps.ts";
 
 /** The few calls, faults and logs that led to a violation, numbered as in the diagram. */
 export function storyView(
@@ -31,7 +32,7 @@ export function storyView(
   return [
     ...(observation === null ? [] : [element("p", { class: "observation" }, observation)]),
     ...(race === null
-      ? [list]
+      ? [list, ...foldControl(steps, items)]
       : [
           raceTable(race, calls, requestOf, select),
           element("details", {}, element("summary", {}, "With times, faults and logs"), list),
@@ -40,6 +41,21 @@ export function storyView(
     ...(alternatives.length === 0 ? [] : [element("h3", {}, "Also seen")]),
     ...alternatives.map(({ text, call }) => rowButton({ call, event: -1 }, select, cell("said", text))),
   ];
+}
+
+/** Hides the less important rows of a long story, and returns the button that shows them in their places. */
+function foldControl(steps: readonly PageStep[], items: readonly HTMLElement[]): Node[] {
+  const opening = new Set(openingSteps(steps, ({ mark }) => mark !== ""));
+  const folded = steps.flatMap((step, index) => (opening.has(step) ? [] : (items[index] ?? [])));
+  if (folded.length === 0) return [];
+  const button = actionButton(() => expand(button.ariaExpanded !== "true"), { class: "more" });
+  function expand(isExpanded: boolean): void {
+    for (const item of folded) item.hidden = !isExpanded;
+    button.ariaExpanded = String(isExpanded);
+    button.textContent = isExpanded ? "Show only the decisive steps" : `Show all ${steps.length} steps`;
+  }
+  expand(false);
+  return [button];
 }
 
 function saidIn({ mark, text, outcome }: PageStep, call: PageCall | undefined): (Node | string)[] {
