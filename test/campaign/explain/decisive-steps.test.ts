@@ -13,6 +13,7 @@ import { ClaimLedger, claimsUntil } from "../../../sim/engine/world/machines/cla
 import type { Policy } from "../../../src/index.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 import { openingSteps } from "../../../sim/campaign/report/page/opening-steps.ts";
+import { explainedSplitPage } from "../../support/failing-page.ts";
 
 const batching: Policy = {
   name: "batching",
@@ -139,4 +140,14 @@ test("a long explanation of a service opens with its suspect calls, its faults a
   const steps = Array.from({ length: 14 }, (_, index) => ({ call: index === 2 ? null : index }));
   const opening = openingSteps(steps, ({ call }) => call === 0);
   expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);
+});
+
+test("the page lists a necessary operation that the history does not contain, as after a trial", async () => {
+  const { replayed, explanation } = await explainedSplitPage();
+  const outcome = { ...replayed.outcome, record: { ...replayed.outcome.record, history: [] } };
+  const payload = pagePayload(
+    { ...replayed, outcome },
+    { command: "", whyExpected: () => null, writer: { code: "", node: "" }, explanation },
+  );
+  expect(payload.explanation?.otherNecessary).toContain("operation c1#2");
 });

@@ -122,7 +122,11 @@ function pageExplanation(
     violation: violation < 0 ? null : violation,
     faults: necessary.faults,
     operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
-    otherNecessary: necessary.others,
+    // A trial sends the operations of its plan under other ids, so the history does not contain them.
+    otherNecessary: [
+      ...necessary.others,
+      ...ids.filter((id) => !placeOf.has(id)).map((id) => `operation ${id}`),
+    ],
     changes: necessary.changes.map((place) => nameOf(changeOf(plan.changes?.[place] ?? {}))),
   };
 }

@@ -19,7 +19,7 @@ export function showExplanation(model: RunModel, select: (event: number) => void
     ...replicaView(explanation.replicas ?? null, go),
     element(
       "details",
-      { id: "needs", ...(model.payload.programs !== null && { open: "" }) },
+      { id: "needs" },
       element("summary", {}, "What the failure needs, and when it was decided"),
       element("h3", {}, "What it needs"),
       partList(model, explanation, go),
