@@ -7,5 +7,5 @@ if [ "$services" = true ]; then
 else
   npx cache-sim run "$@" --seeds "$seeds" __RUN_FLAGS__ \
     --reports "$reports/run" --output "json=$reports/run/campaign.json" || [ $? -eq 1 ]
-  npx cache-sim hunt "$@" --for "$HUNT_TIME" --folder "$reports/hunt" || [ $? -eq 1 ]
+  npx cache-sim hunt "$@" --for "$HUNT_TIME" --first-seed random --folder "$reports/hunt" || [ $? -eq 1 ]
 fi

@@ -17,7 +17,7 @@ concurrency:
 env:
   # How long the job of a Node.js service takes, with its installation.
   JOB_SECONDS: 300
-  # How long any other target is tested with new seeds.
+  # How long any other target is tested with new seeds, and at most compared with the base commit.
   HUNT_TIME: 4m
 
 jobs:
@@ -70,20 +70,20 @@ jobs:
         run: |
           __CD__
           reports=$REPORTS services=${{ matrix.services }} baseline=$RUNNER_TEMP/baseline.json base_commit=${BASE_COMMIT:-}
+          # The default branch accepts its own findings. A failing regression, or testing nothing, still fails the job.
+          [ -n "$base_commit" ] || baseline=$reports/campaign.json
           __JUDGE__
-          cat "$reports"/*/summary.md | head -c 1000000 >> "$GITHUB_STEP_SUMMARY"
-          cp "$reports/run/campaign.json" "$baseline"
-          # On the default branch, findings are only recorded.
-          [ -n "$base_commit" ] || [ "$code" -ne 1 ] || code=0
+          cat "$reports/run/summary.md" >> "$GITHUB_STEP_SUMMARY"
+          cp "$reports/run/campaign.json" "$RUNNER_TEMP/baseline.json"
           exit "$code"
       - uses: actions/cache/save@v5
-        if: ${{ github.event_name == 'push' }}
+        if: ${{ !cancelled() && github.event_name == 'push' }}
         with:
           path: ${{ runner.temp }}/baseline.json
           key: cache-sim-baseline/${{ matrix.name }}/${{ github.sha }}
       # A private repository may have no code scanning.
       - uses: github/codeql-action/upload-sarif@v4
-        if: ${{ github.event_name == 'push' }}
+        if: ${{ !cancelled() && github.event_name == 'push' }}
         continue-on-error: true
         with:
           sarif_file: reports/${{ matrix.name }}/run/findings.sarif

@@ -34,7 +34,7 @@ cache-sim:
   variables:
     # How long the job of a Node.js service takes, with its installation.
     JOB_SECONDS: "300"
-    # How long any other target is tested with new seeds.
+    # How long any other target is tested with new seeds, and at most compared with the base commit.
     HUNT_TIME: 4m
   script:
     - |

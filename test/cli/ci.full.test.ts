@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -71,7 +71,7 @@ const TARGET = "my-own-policy-s";
 const REPORTS = `reports/${TARGET}`;
 
 /** Runs the step whose name begins so, for the first target. */
-function step(cwd: string, file: string, name: string) {
+function step(cwd: string, file: string, name: string, baseCommit = "0123abb") {
   const { jobs } = parse(readFileSync(join(cwd, ".github/workflows", file), "utf8")) as Workflow;
   const [matrix = {}] = jobs.test.strategy.matrix.include;
   const filled = (text: string): string =>
@@ -83,7 +83,7 @@ function step(cwd: string, file: string, name: string) {
     JOB_SECONDS: "0",
     STARTED: "0",
     // The stand-in for Git checks out nothing, so the base has no policy, and every finding is new.
-    BASE_COMMIT: "0123abb",
+    BASE_COMMIT: baseCommit,
     RUNNER_TEMP: cwd,
     TMPDIR: cwd,
     GITHUB_STEP_SUMMARY: join(cwd, "summary.md"),
@@ -109,23 +109,42 @@ describe("the workflow of a pull request", () => {
     expect(ended.code).toBe(code);
     const folders = [`${REPORTS}/run`, `${REPORTS}/hunt`];
     expect(linesOf(ended.stdout).filter((line) => line.startsWith("::error "))).toHaveLength(
-      folders.flatMap((folder) => reportIn(cwd, folder).findings).length,
+      reportIn(cwd, REPORTS).findings.length,
     );
+    expect(reportIn(cwd, `${REPORTS}/hunt`).campaign.seeds.first).toBeGreaterThan(1);
     for (const folder of folders) {
       const { findings, isComplete, rows } = reportIn(cwd, folder);
       expect({ isComplete, rows }).toMatchObject({ isComplete: true, rows: [{ policy: `./${POLICY}` }] });
       expect(findings.length > 0).toBe(code === 1);
       const summary = readFileSync(join(cwd, "summary.md"), "utf8");
-      expect(summary).toContain(code === 1 ? "FAILED" : "nothing unexpected");
+      expect(summary.match(/^## .*/gm)).toEqual([
+        expect.stringContaining(code === 1 ? "FAILED" : "nothing unexpected"),
+      ]);
       expect(summary).not.toMatch(/partial/i);
       const index = readFileSync(join(cwd, folder, "index.html"), "utf8");
       const links = [...index.matchAll(/href="([^"#]+\.html)[#"]/g)].map(([, link = ""]) =>
         decodeURIComponent(link),
       );
       if (code === 1) expect(links.length).toBeGreaterThan(0);
-      expect(readdirSync(join(cwd, folder))).toEqual(expect.arrayContaining(links));
+      expect(links.filter((link) => !existsSync(join(cwd, folder, link)))).toEqual([]);
     }
   });
+});
+
+test("on the default branch, findings pass and a failing regression fails", async () => {
+  const cwd = await project("github", "broken");
+  await step(cwd, "cache-sim.yml", "Replay", "");
+  expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(0);
+  const keptPlans = [{ from: "regressions", file: "scenarios/regressions/a.json", summary: "It fails." }];
+  writeFileSync(
+    join(cwd, REPORTS, "run/campaign.json"),
+    JSON.stringify({ ...reportIn(cwd, `${REPORTS}/run`), keptPlans }),
+  );
+  expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(1);
+  expect(readFileSync(join(cwd, "summary.md"), "utf8").match(/^## cache-sim: \w+/gm)).toEqual([
+    "## cache-sim: nothing",
+    "## cache-sim: FAILED",
+  ]);
 });
 
 test("the nightly workflow opens an issue for each finding, and keeps a plan of it", async () => {
@@ -191,8 +210,8 @@ test("an issue stays within what GitHub takes, and has the line that replays, ho
 });
 
 test.each([
-  { job: "cache-sim", policy: "sound", code: 0, last: "hunt" },
-  { job: "cache-sim", policy: "broken", code: 1, last: "hunt" },
+  { job: "cache-sim", policy: "sound", code: 0, last: "run" },
+  { job: "cache-sim", policy: "broken", code: 1, last: "run" },
   { job: "cache-sim nightly", policy: "sound", code: 0, last: "hunt" },
   { job: "cache-sim nightly", policy: "broken", code: 1, last: "hunt" },
 ] as const)("the job $job of GitLab ends as a $policy policy should", async ({ job, policy, code, last }) => {

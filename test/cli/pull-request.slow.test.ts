@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Validator } from "@cfworker/json-schema";
 import { expect, test } from "vitest";
@@ -49,7 +49,7 @@ test("a pull request fails on its own bug alone, which stands at its line in eve
   const { code, stdout } = await cli(merge, { cwd });
   expect({ code, stdout }).toEqual({
     code: 1,
-    stdout: expect.stringContaining("its plan fails on the base too"),
+    stdout: expect.stringContaining("against 0 of 8 on the base"),
   });
   expect(read("github").trimEnd().split("\n")).toEqual([
     expect.stringMatching(/^::error file=apps\/my shop\/src\/server\.mjs,line=5,.*'items'.*GET api\/cart/),
@@ -74,10 +74,9 @@ test("a pull request fails on its own bug alone, which stands at its line in eve
     expect.objectContaining({ id: results[0].partialFingerprints["findingId/v1"] }),
   );
 
-  // The change that adds the machine file only reveals what was there.
+  // A change that adds the machine file answers for its own bug, but not for the one that was there.
   rmSync(join(base, APP, "api.sim.mjs"));
-  expect(await cli(merge, { cwd })).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining("no machine file"),
-  });
+  expect((await cli(merge, { cwd })).code).toBe(1);
+  expect(read("markdown")).toMatch(/^## cache-sim: FAILED, 1 new problem, 1 known/);
+  expect(existsSync(join(base, APP, "api.sim.mjs"))).toBe(false);
 });

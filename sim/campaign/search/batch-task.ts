@@ -1,6 +1,6 @@
 import type { Job, SeedRange } from "../../engine/registry/job.ts";
 import type { Generation } from "./guided/guide.ts";
-import { isKnownIn } from "./finding-groups.ts";
+import { isInPlaces } from "./failure-places.ts";
 import { type IsExpected, rowFindings } from "./findings.ts";
 import type { JobTally } from "./tally.ts";
 
@@ -18,7 +18,7 @@ export interface BatchTask {
   readonly slot: number;
   /** Any violation is a failure, whatever the subject promises. */
   readonly isStrict: boolean;
-  /** The identities of the failures of a baseline. A seed that has only these has not failed. */
+  /** The places where a baseline fails. Failures there do not stop a campaign, since only their final rate can be judged. */
   readonly known?: ReadonlySet<string> | undefined;
   /** The first failure ends the campaign. */
   readonly failsFast?: boolean | undefined;
@@ -51,5 +51,5 @@ export function hasFailed(
   }
   const { replication } = scenario.cluster;
   const row = { scenario: scenario.name, policy, replication, tally, isComplete: true };
-  return rowFindings(row, isExpected).some((finding) => !finding.isExpected && !isKnownIn(known, finding));
+  return rowFindings(row, isExpected).some((finding) => !finding.isExpected && !isInPlaces(known, finding));
 }

@@ -24,7 +24,7 @@ const IMPLIED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Errors and assertions describe themselves, so different messages have different causes. */
-const IDENTIFIED_BY_MESSAGE = ["no-unhandled-rejection", "assertions-hold"];
+export const IDENTIFIED_BY_MESSAGE: readonly string[] = ["no-unhandled-rejection", "assertions-hold"];
 
 /** Invariants that no subject may break. An invariant in the user's own file may be one too. */
 export const OWED_BY_ALL: ReadonlySet<string> = new Set([

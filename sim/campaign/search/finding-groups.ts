@@ -114,7 +114,7 @@ export function identitiesOf(finding: Finding): string[][] {
 }
 
 /** @param known the identities of the findings of an earlier report */
-export function isKnownIn(known: ReadonlySet<string>, finding: Finding): boolean {
+export function isKnownIn(known: Pick<ReadonlySet<string>, "has">, finding: Finding): boolean {
   // No baseline makes a campaign pass that has tested nothing.
   return (
     finding.kind !== "untested" &&

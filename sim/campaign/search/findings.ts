@@ -48,6 +48,8 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   readonly violation: Violation | null;
   /** Of services: its story and its line, if it is the example of its cause. */
   readonly diagnosis?: Diagnosis;
+  /** Why the failure is new or known, if it was compared with a base. */
+  readonly comparison?: string | undefined;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
   /** True for a measurement: the subject does not promise the invariant, or not in these runs. */

@@ -90,7 +90,7 @@ export function ciFiles(
         ...installCommands(setup),
         ...recordCommands(setup),
       ].join("\n"),
-      ...changeValues('--output "junit=$to/junit.xml"'),
+      ...changeValues('--output "junit=$to/junit.xml" --output "markdown=$to/summary.md"'),
       NAMES: `[${targets.map(({ name }) => `"${name}"`).join(", ")}]`,
       TARGETS: targets.map(caseBranch).join("\n"),
     });

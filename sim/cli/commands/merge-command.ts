@@ -2,11 +2,12 @@ import { dirname } from "node:path";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { renderKeptPlans } from "../../campaign/report/campaign/kept-plans.ts";
 import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
-import { isFailure, missingText } from "../../campaign/report/campaign/verdict.ts";
+import { isFailure, isOutOfTime, missingText } from "../../campaign/report/campaign/verdict.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { compareWith } from "../../campaign/search/document/baseline.ts";
+import { type BaselineComparison, compareWith } from "../../campaign/search/document/baseline.ts";
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
-import { mergeDocuments } from "../../campaign/search/document/merge-documents.ts";
+import { mergeDocuments, withHunt } from "../../campaign/search/document/merge-documents.ts";
 import {
   type NamedDocument,
   type RepeatedShard,
@@ -26,16 +27,7 @@ const BASE_BUDGET_MS = 60_000;
 async function merge(context: CliContext, flags: MergeFlags, ...files: string[]): Promise<ExitCode> {
   const { stdout, env } = context.process;
   const { shards, remarks } = readShards(files);
-  const document = mergeDocuments(shards);
-  const { base, timeBudget: budgetMs = BASE_BUDGET_MS } = flags;
-  const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
-  const inherited =
-    base === undefined
-      ? undefined
-      : await (
-          await import("./base-findings.ts")
-        ).inheritedFrom(context, document, { base, baseline, budgetMs });
-  const comparison = compareWith(document, baseline, inherited);
+  const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process.cwd());
   const page = pageFor(stdout, env);
   const { rows, timings, campaign } = document;
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
@@ -61,14 +53,41 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   // Pages are beside the reports of the shards, or beside the page that this command writes.
   const pageFolders = [
     ...outputs.filter(({ format }) => format === "html"),
-    ...files.map((file) => ({ file })),
+    ...files.concat(flags.hunt ?? []).map((file) => ({ file })),
   ]
     .filter(({ file }) => file !== "-")
     .map(({ file }) => dirname(file));
   const isWritten = await writeOutputs(context, outputs, { document, comparison, pageFolders });
   if (isFailure(document, comparison)) return EXIT.violation;
-  const isLacking = missing !== null || document.stoppedBy === "signal";
+  const isLacking = missing !== null || document.stoppedBy === "signal" || isOutOfTime(document);
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
+}
+
+/** Adds the hunt, and compares the result with the baseline and the base commit. */
+async function compare(
+  campaign: CampaignDocument,
+  flags: MergeFlags,
+  cwd: string,
+): Promise<{ document: CampaignDocument; comparison: BaselineComparison }> {
+  const { base, timeBudget: budgetMs = BASE_BUDGET_MS } = flags;
+  const { seeds, isStrict } = campaign.campaign;
+  const hunt = flags.hunt === undefined ? null : documentIn(flags.hunt);
+  if (hunt !== null && hunt.campaign.isStrict !== isStrict)
+    throw new UsageError(
+      `--hunt ${flags.hunt}: give --strict to both the campaign and the hunt, or to neither`,
+    );
+  const document = hunt === null ? campaign : withHunt(campaign, hunt);
+  const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
+  const experiment =
+    base === undefined
+      ? undefined
+      : await (
+          await import("./base-experiment.ts")
+        ).runExperiment(document, { cwd, base, baseline, seeds, budgetMs });
+  const comparison = compareWith(document, baseline, experiment);
+  // Costs are compared on equal seeds, which the hunt does not have.
+  const { shifts } = hunt === null ? comparison : compareWith(campaign, baseline, experiment);
+  return { document, comparison: { ...comparison, shifts } };
 }
 
 interface ReadShards {

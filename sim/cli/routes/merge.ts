@@ -13,9 +13,11 @@ rest, and the exit code is 2 (1 if a failure was found). A shard that ran twice
 counts once. You can also pass the single report of an unsharded campaign.
 
 With --base DIR, only failures that your change introduced fail the command. DIR
-is an installed and built checkout of the commit before the change. merge tries
-to reproduce each failure there, first with its saved plan and then by searching
-its scenario. Run merge in the folder where the campaign ran.`,
+is an installed and built checkout of the commit before the change. merge runs
+the same seeds there, with the cache-sim installed in DIR, and adds seeds
+on both sides while the result is unclear. A failure is known only if the base
+fails in the same scenario or route, about as often and about as badly (Fisher's
+exact test). Run merge in the folder where the campaign ran.`,
   outro: `EXAMPLES
   cache-sim run --shard 1/2 --output json=one.json
   cache-sim run --shard 2/2 --output json=two.json
@@ -26,6 +28,7 @@ ${EXIT_CODES}`,
   flags: {
     output,
     baseline,
+    hunt: text("FILE.json", "Report of a hunt to include"),
     base: text("DIR", "Checkout of the base commit"),
     timeBudget: parsed(parseTimeBudget, "TIME", "Time limit for the runs in --base (60s)"),
     full,

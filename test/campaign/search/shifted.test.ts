@@ -84,14 +84,13 @@ test("a campaign names the clearest changes of each policy", () => {
     shift,
     ...Array.from({ length: 9 }, () => ({ ...shift, name: NAME, before: 0.25, now: 3 })),
   ];
-  const comparison = { news: [], known: [], vanished: [], silenced: [], shifts };
+  const comparison = { news: [], known: [], vanished: [], dropped: [], silenced: [], shifts };
   const lines = renderComparison(comparison, { style: plainStyle, width: 120 });
-  expect(lines.slice(0, 5)).toEqual([
+  expect(lines.slice(0, 4)).toEqual([
     "",
-    "These counts per run have changed since the baseline:",
-    "  abd",
-    "    bytes sent: 57,000, before 1,200 (calm)",
-    "    message store: 3, before 0.25 (calm)",
+    "Changed costs and counts per run:",
+    "  abd: bytes sent: 57,000, before 1,200 (calm)",
+    "  abd: message store: 3, before 0.25 (calm)",
   ]);
-  expect(lines.at(-1)).toBe("    and 2 more");
+  expect(lines.at(-1)).toBe("  abd: and 2 more");
 });

@@ -38,12 +38,12 @@ test("only runs that both reports have are compared, and faults are the choice o
   expect(featuresOf(report({ calm: [] }, "paxos"), before)).toEqual([]);
 });
 
-test("a campaign asks whether a change has switched it off", () => {
+test("a campaign lists it as lost coverage", () => {
   const silenced = silencedIn(report({ calm: [] }), report({ calm: [["message/fetch", 90]] }));
-  const comparison = { news: [], known: [], vanished: [], silenced, shifts: [] };
+  const comparison = { news: [], known: [], vanished: [], dropped: [], silenced, shifts: [] };
   expect(renderComparison(comparison, { style: plainStyle, width: 120 })).toEqual([
     "",
-    "Coverage lost since the baseline. Has a change disabled it?",
+    "Lost coverage:",
     "  abd: message fetch (90 runs before)",
   ]);
 });

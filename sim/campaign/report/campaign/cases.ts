@@ -11,7 +11,7 @@ import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diag
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { causeSentences } from "./cause-text.ts";
-import { groupSeeds } from "./group-text.ts";
+import { groupNotes, groupSeeds } from "./group-text.ts";
 
 /** One thing that a campaign checked, as build servers count them: a promise of a subject in a scenario. */
 export interface Case {
@@ -51,8 +51,11 @@ export const SKIPPED: Partial<Readonly<Record<Case["status"], string>>> = {
 };
 
 /** Row by row, in the order of the invariants. */
-export function casesOf(document: CampaignDocument, { known }: BaselineComparison): Case[] {
-  const unexpected = documentFindings(document).filter(({ isExpected }) => !isExpected);
+export function casesOf(document: CampaignDocument, { news, known }: BaselineComparison): Case[] {
+  const comparisons = new Map([...known, ...news].map((finding) => [nameOf(finding), finding.comparison]));
+  const unexpected: Finding[] = documentFindings(document)
+    .filter(({ isExpected }) => !isExpected)
+    .map((finding) => ({ ...finding, comparison: comparisons.get(nameOf(finding)) }));
   const knownNames = new Set(known.map(nameOf));
   const isKnown = (finding: Finding): boolean => knownNames.has(nameOf(finding));
   const groupOf = new Map(
@@ -120,6 +123,7 @@ export function caseText({ problems, file }: Case): string {
       return [
         here.finding.summary,
         groupSeeds(here),
+        ...groupNotes(here),
         // Only the example of a bug has a story.
         ...storyText(storyOf(here.finding) ?? storyOf(whole.finding)),
         ...(isOnlyHere ? [] : [`the same bug, ${whole.id}: ${groupSeeds(whole)}`]),

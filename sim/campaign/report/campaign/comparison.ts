@@ -1,15 +1,15 @@
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { Shift } from "../../search/document/shifted.ts";
-import type { Silenced } from "../../search/document/silenced.ts";
+import type { DroppedCheck } from "../../search/document/dropped-checks.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Page } from "../text/page.ts";
 import type { Style } from "../text/style.ts";
 import { count, counted } from "../text/units.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
-import { INDENT, paragraph } from "../text/wrap.ts";
-import { groupTitle } from "./group-text.ts";
+import { INDENT, indented, innerPage, paragraph } from "../text/wrap.ts";
+import { groupComparisons, groupTitle } from "./group-text.ts";
 
 const BROAD_BASELINE =
   "The baseline identifies findings by route, so it also hides new bugs on those routes. To narrow it to their causes, write it again with --output json=FILE.";
@@ -17,55 +17,88 @@ const BROAD_BASELINE =
 /** What an earlier report has to do with this one; nothing where there was none. */
 export function renderComparison(comparison: BaselineComparison, page: Page): string[] {
   const { style } = page;
-  const { known, vanished } = groupCompared(comparison);
+  const { news, known, vanished } = groupCompared(comparison);
   const listed = (groups: readonly FindingGroup[], state: string, set: Style["good"]): string[] => {
-    const title = set(`${counted(groups.length, "problem")} of the baseline, ${state}:`);
+    const title = set(`${counted(groups.length, "problem")} ${state}:`);
     return groups.length === 0
       ? []
-      : ["", title, ...groups.map((group) => INDENT + visible(groupTitle(group)))];
+      : [
+          "",
+          title,
+          ...groups.flatMap((group) => [
+            INDENT + visible(groupTitle(group)),
+            ...groupComparisons(group).flatMap((note) => indented(paragraph(note, innerPage(page)), INDENT)),
+          ]),
+        ];
   };
   return [
-    ...listed(known, "still there", style.notable),
+    ...listed(comparison.isCompared === true ? news : [], "new or worse since the baseline", style.bad),
+    ...listed(known, "of the baseline, still there", style.notable),
     ...(comparison.isKnownByRoute === true ? paragraph(BROAD_BASELINE, page) : []),
-    ...listed(vanished, "gone", style.good),
-    ...renderSilenced(comparison.silenced, page),
-    ...renderShifts(comparison.shifts, page),
+    ...listed(vanished, "of the baseline, gone", style.good),
+    ...testNote(comparison).flatMap((note) => ["", ...paragraph(note, page)]),
+    ...changeSections(comparison).flatMap(({ title, items }) => [
+      "",
+      style.notable(`${title}:`),
+      ...items.flatMap((item) => paragraph(item, page)),
+    ]),
   ];
 }
 
-function renderSilenced(silenced: readonly Silenced[], page: Page): string[] {
-  if (silenced.length === 0) return [];
-  const lines = [...groupBy(silenced, ({ policy }) => policy)].flatMap(([subject, own]) => {
-    const names = own.map(
-      ({ feature, runs }) => `${feature.replace("/", " ")} (${counted(runs, "run")} before)`,
+/** Names the statistical test, if any failure was judged by it. */
+export function testNote({ news, known }: BaselineComparison): string[] {
+  return [...news, ...known].some(({ comparison }) => comparison?.includes("(p = "))
+    ? [
+        "The p-values are from Fisher's exact test (one-sided). A small value means that the rise is unlikely to be chance.",
+      ]
+    : [];
+}
+
+/** The differences from the base that fail no build, but that a reviewer should see. */
+export function changeSections({
+  dropped,
+  silenced,
+  shifts,
+}: BaselineComparison): { title: string; items: string[] }[] {
+  const droppedOf = (kind: DroppedCheck["kind"], lead = ""): string[] =>
+    bySubject(
+      dropped.filter((each) => each.kind === kind),
+      (own) => [lead + own.map(({ name }) => name).join(", ")],
     );
-    return paragraph(`${subjectName(subject)}: ${names.join(", ")}`, page);
-  });
-  return ["", page.style.notable("Coverage lost since the baseline. Has a change disabled it?"), ...lines];
+  const lost = [
+    ...droppedOf("scenario", "no longer runs "),
+    ...droppedOf("request", "no longer has a successful "),
+    ...bySubject(silenced, (own) => [
+      own
+        .map(({ feature, runs }) => `${feature.replace("/", " ")} (${counted(runs, "run")} before)`)
+        .join(", "),
+    ]),
+  ];
+  return [
+    { title: "Dropped guarantees", items: droppedOf("guarantee") },
+    { title: "Lost coverage", items: lost },
+    { title: "Changed costs and counts per run", items: bySubject(shifts, shiftLines) },
+  ].filter(({ items }) => items.length > 0);
+}
+
+function bySubject<Each extends { readonly policy: string }>(
+  all: readonly Each[],
+  linesOf: (own: readonly Each[]) => string[],
+): string[] {
+  return [...groupBy(all, ({ policy }) => policy)].flatMap(([subject, own]) =>
+    linesOf(own).map((line) => `${subjectName(subject)}: ${line}`),
+  );
 }
 
 /** For each subject. One change of the code can move many amounts, and the clearest say what it was. */
 const SHIFTS_SHOWN = 8;
 
-function renderShifts(shifts: readonly Shift[], { style }: Page): string[] {
-  if (shifts.length === 0) return [];
-  const subjects = [...new Set(shifts.map(({ policy }) => policy))].sort();
-  return [
-    "",
-    style.notable("These counts per run have changed since the baseline:"),
-    ...subjects.flatMap((subject) => {
-      const all = shifts.filter((each) => each.policy === subject);
-      const lines = all.slice(0, SHIFTS_SHOWN).map(({ name, scenario, before, now }) => {
-        const what = name.replace(/^total\//, "").replace("/", " ");
-        return `${visible(what)}: ${amount(now)}, before ${amount(before)} (${visible(scenario)})`;
-      });
-      const left = all.length - lines.length;
-      return [
-        `${INDENT}${visible(subjectName(subject))}`,
-        ...[...lines, ...(left > 0 ? [`and ${left} more`] : [])].map((line) => `${INDENT}${INDENT}${line}`),
-      ];
-    }),
-  ];
+function shiftLines(shifts: readonly Shift[]): string[] {
+  const lines = shifts.slice(0, SHIFTS_SHOWN).map(({ name, scenario, before, now }) => {
+    const what = name.replace(/^total\//, "").replace("/", " ");
+    return `${what}: ${amount(now)}, before ${amount(before)} (${scenario})`;
+  });
+  return shifts.length > lines.length ? [...lines, `and ${shifts.length - lines.length} more`] : lines;
 }
 
 /** Two significant digits are as exact as a typical run is. */

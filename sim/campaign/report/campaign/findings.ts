@@ -13,7 +13,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
-import { groupOthers, groupPlaces, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupOthers, groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
 import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
@@ -162,7 +162,7 @@ function shrunkLines({ shrunk, plan, summary, example }: Diagnosis, page: Page):
 
 function othersLines(group: FindingGroup, { style, width }: Page): string[] {
   const others = groupOthers(group);
-  return [...groupPlaces(group), ...(others === null ? [] : [others])].flatMap((text) =>
+  return [...groupNotes(group), ...(others === null ? [] : [others])].flatMap((text) =>
     indented(wrap(visible(text), width - INDENT.length).map(style.faint), INDENT),
   );
 }

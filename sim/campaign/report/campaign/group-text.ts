@@ -37,11 +37,23 @@ export function groupSeeds({ finding, findings, seedCount }: FindingGroup): stri
   return `${counted(seedCount, unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
 }
 
-/** Lists the scenarios and the routes of a finding, if it has several. */
-export function groupPlaces({ findings }: FindingGroup): string[] {
-  return Object.entries({ scenarios: placesOf(findings).scenarios, routes: routeNames(findings) })
+/** Lists the scenarios and the routes of a finding, if it has several, and says how it compares with the base. */
+export function groupNotes(group: FindingGroup): string[] {
+  const { findings } = group;
+  const places = Object.entries({ scenarios: placesOf(findings).scenarios, routes: routeNames(findings) })
     .filter(([, names]) => names.length > 1)
     .map(([title, names]) => `${title}: ${names.join(", ")}`);
+  return [...places, ...groupComparisons(group).slice(0, COMPARISONS_SHOWN)];
+}
+
+const COMPARISONS_SHOWN = 5;
+
+/** Why the finding is new or known in each scenario. Empty if there was no base. */
+export function groupComparisons({ finding, findings }: FindingGroup): string[] {
+  const compared = [finding, ...findings].filter(
+    ({ name, comparison }) => name === finding.name && comparison !== undefined,
+  );
+  return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
 /** "broken with it: regular 45, read-your-writes 3", each with its seeds; null when nothing else is */

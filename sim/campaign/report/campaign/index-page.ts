@@ -4,7 +4,7 @@ import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts
 import { escapeHtml, htmlDocument } from "../html/document.ts";
 import { textHtml } from "../html/table.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
-import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupNotes, groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import {
   coverageSection,
   gatesSection,
@@ -61,12 +61,12 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
 
 function article(group: FindingGroup, document: CampaignDocument, links: PageLinks): string {
   const { finding } = group;
-  const others = groupOthers(group);
+  const notes = [groupSeeds(group), groupOthers(group) ?? [], groupNotes(group)].flat();
   const file = scenarioFileOf(document, finding);
   const address = runLink(finding, links);
   const link = address === null ? "" : ` <a href="${escapeHtml(address)}">look at the run</a>`;
   return `<article><h3>${textHtml(groupTitle(group))}</h3>
 <p>${textHtml(finding.summary)}</p>
-<p class="quiet">${textHtml(groupSeeds(group))}${others === null ? "" : `; ${textHtml(others)}`}${link}</p>
+<p class="quiet">${textHtml(notes.join("; "))}${link}</p>
 <pre tabindex="0"><code>${textHtml(findingCommand(finding, file))}</code></pre></article>`;
 }

@@ -7,9 +7,10 @@ import { count, counted, span } from "../text/units.ts";
 import { cut, visible } from "../text/visible.ts";
 import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type Story, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";
+import { changeSections, testNote } from "./comparison.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
-import { groupOthers, groupPlaces, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupOthers, groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
 import { evidenceTexts } from "./evidence.ts";
@@ -92,7 +93,7 @@ function summaryOf(
     return item(groupTitle(group), finding.summary, command, {
       seeds: ` (${cell(groupSeeds(group))})`,
       others: groupOthers(group),
-      notes: groupPlaces(group),
+      notes: groupNotes(group),
       story: storyOf(finding),
     });
   };
@@ -103,15 +104,12 @@ function summaryOf(
       item(keptPlanTitle(plan), plan.summary, keptPlanCommand(plan)),
     ),
     ...list("New", news, groupItem),
+    ...changeSections(comparison).flatMap((section) =>
+      list(section.title, section.items, (text) => [`- ${cell(cut(text, textMax))}`, ""]),
+    ),
     ...list("Known", known, groupItem),
-    ...(vanished.length === 0
-      ? []
-      : [
-          "### Gone",
-          "",
-          ...vanished.slice(0, listedMax).map((group) => `- ${cell(groupTitle(group))} :tada:`),
-          "",
-        ]),
+    ...testNote(comparison).flatMap((note) => [note, ""]),
+    ...list("No longer found", vanished, (group) => [`- ${cell(groupTitle(group))}`, ""]),
     ...list("Warnings", listedWarnings(document), (warning) =>
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),

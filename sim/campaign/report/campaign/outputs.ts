@@ -5,6 +5,7 @@ import { routeNames } from "../../search/failure-extent.ts";
 import { groupFingerprints } from "../../search/finding-groups.ts";
 import { githubAnnotations } from "./annotations.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
+import { groupComparisons } from "./group-text.ts";
 import { indexPage } from "./index-page.ts";
 import type { PageLinks } from "./run-link.ts";
 import { junitXml } from "./junit.ts";
@@ -57,7 +58,8 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
   const { news, known } = groupCompared(comparison);
 
   return [false, true].flatMap((isKnown) =>
-    (isKnown ? known : news).map(({ id, finding, findings, seedCount }) => {
+    (isKnown ? known : news).map((group) => {
+      const { id, finding, findings, seedCount } = group;
       const { kind, name, policy, shape, scenario, seed, summary } = finding;
       const scenarios = [...new Set(findings.map((each) => each.scenario))];
       const routes = routeNames(findings);
@@ -85,6 +87,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
         seed,
         summary,
         isKnown,
+        ...(finding.comparison !== undefined && { comparisons: groupComparisons(group) }),
         replay,
         policies: subjects,
         fingerprints,

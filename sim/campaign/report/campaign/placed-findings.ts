@@ -7,7 +7,7 @@ import type { CampaignDocument, ListedWarning } from "../../search/document/docu
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import { findingCommand, scenarioFileOf, storyOf, storyText, type Story } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
-import { groupPlaces, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 
 /** The files of the user's repository. */
@@ -79,7 +79,7 @@ export function placedFindings(
       severity: "failure",
       isKnown,
       title: groupTitle(group),
-      text: [finding.summary, groupSeeds(group), ...groupPlaces(group), ...storyText(story)].join("\n"),
+      text: [finding.summary, groupSeeds(group), ...groupNotes(group), ...storyText(story)].join("\n"),
       story,
       command: findingCommand(finding, scenario),
       place: placeOf(finding.summary, story, [

@@ -34,10 +34,14 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
       ? `FAILED, ${counted(problems, "new problem")}`
       : isOutOfTime(document)
         ? "NOTHING TESTED"
-        : `nothing unexpected${hiddenKindsText(rows)}`;
+        : stoppedBy === "signal"
+          ? "INCOMPLETE"
+          : `nothing unexpected${hiddenKindsText(rows)}`;
   const why = missingText(document) ?? (stoppedBy === null ? null : STOPPED[stoppedBy]);
   const partial = why === null ? "" : ` (partial: ${why})`;
-  return `${verdict}${old}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
+  const droppedCount = comparison.dropped.filter(({ kind }) => kind === "guarantee").length;
+  const dropped = droppedCount === 0 ? "" : `, ${counted(droppedCount, "guarantee")} dropped`;
+  return `${verdict}${old}${dropped}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
 }
 
 /** Which shards a merged report lacks; null when it has them all. */

@@ -1,5 +1,6 @@
 import { checkSummary } from "../../trials/built-in-checks.ts";
-import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { placesOf } from "../failure-places.ts";
 import { isTrialCheck } from "../../trials/trials.ts";
 import { OWED_BY_ALL, trialCauseOf } from "../finding-causes.ts";
 import {
@@ -11,20 +12,22 @@ import {
 } from "../finding-groups.ts";
 import type { Finding } from "../findings.ts";
 import { type CampaignDocument, documentFindings } from "./document.ts";
+import { type DroppedCheck, droppedChecks, guaranteesOf } from "./dropped-checks.ts";
+import { judgeFailure, type Judgement } from "./judge-failure.ts";
+import { jobName } from "./paired-rows.ts";
+import { emptyExperiment, type Experiment, type JobSamples, samplesOf } from "./samples.ts";
 import { type Shift, shiftsIn } from "./shifted.ts";
 import { type Silenced, silencedIn } from "./silenced.ts";
 
-/**
- * Findings compared with those of an earlier report, by their fingerprints. A known finding is not new in
- * another scenario.
- */
+/** A campaign compared with its base: an earlier report, runs of the base commit, or both. */
 export interface BaselineComparison {
-  /** Unexpected findings that the earlier report does not have. They fail a build. */
+  /** Failures that the base does not have in that place, or has less often or less badly. They fail a build. */
   readonly news: readonly Finding[];
-  /** Unexpected findings that the earlier report has too. */
+  /** The other failures. */
   readonly known: readonly Finding[];
   /** Findings of the earlier report that are gone, although their scenario and subject ran again. */
   readonly vanished: readonly Finding[];
+  readonly dropped: readonly DroppedCheck[];
   /** What happened in the runs of the earlier report, and no longer does. */
   readonly silenced: readonly Silenced[];
   /** What there is clearly more or less of than in these runs, the clearest first. */
@@ -37,58 +40,116 @@ export interface BaselineComparison {
   readonly isCompared?: boolean;
 }
 
-/**
- * @param baseline null if there is none; all findings are then new
- * @param inherited the identities of other failures that the earlier code is known to have
- */
+/** @param baseline null if there is none; without an experiment, all findings are then new */
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
-  inherited?: ReadonlySet<string>,
+  experiment?: Experiment,
 ): BaselineComparison {
-  const found = unexpected(document);
-  const earlier = baseline === null ? [] : unexpected(baseline);
-  const identities = new Set(found.flatMap(identitiesOf).flat());
-  const knownIdentities = new Set([...knownIn(baseline), ...(inherited ?? [])]);
-  const isKnown = (finding: Finding): boolean => isKnownIn(knownIdentities, finding);
-  const isKnownByRoute = found.some(
-    (finding) =>
-      trialCauseOf(finding) !== undefined &&
-      isKnown(finding) &&
-      !damageIdentities(finding).every((each) => knownIdentities.has(each)),
+  if (baseline === null && experiment === undefined)
+    return {
+      news: unexpected(document),
+      known: [],
+      vanished: [],
+      dropped: [],
+      silenced: [],
+      shifts: [],
+      isCompared: false,
+    };
+  const judged = judgeFailures(document, baseline, experiment ?? emptyExperiment());
+  const failures = (isKnown: boolean): Finding[] =>
+    judged
+      .filter(({ verdict }) => (verdict === "known") === isKnown)
+      .map(({ failure, reason }) => ({ ...failure, comparison: reason }));
+  const earlier = baseline ?? { ...document, rows: experiment?.repeated ?? [], diagnoses: undefined };
+  const known = failures(true);
+  const causes = new Set(
+    [earlier, { ...document, rows: experiment?.repeated ?? [] }]
+      .flatMap(unexpected)
+      .flatMap(damageIdentities),
   );
-  // A cause has one example, so nothing shows whether the other routes of such a report still fail.
-  const comparable = earlier.filter(({ name }) => !isKnownByRoute || !isTrialCheck(name));
-  const wasRun = new Set(
-    document.rows
-      .filter(({ isComplete }) => isComplete)
-      .map(({ scenario, policy }) => jobName({ scenario, policy })),
+  const isKnownByRoute = known.some(
+    (finding) =>
+      trialCauseOf(finding) !== undefined && !damageIdentities(finding).every((each) => causes.has(each)),
   );
   return {
-    news: found.filter((finding) => !isKnown(finding)),
-    known: found.filter(isKnown),
-    vanished: comparable.filter(
-      (finding) =>
-        !lastingIdentities(finding, document).some((each) => identities.has(each)) &&
-        wasRun.has(jobName(finding)),
-    ),
-    silenced: baseline === null ? [] : silencedIn(document, baseline),
-    shifts: baseline === null ? [] : shiftsIn(document, baseline),
+    news: failures(false),
+    known,
+    // A cause has one example, so nothing shows whether the other routes of such a report still fail.
+    vanished: vanishedIn(document, earlier).filter(({ name }) => !isKnownByRoute || !isTrialCheck(name)),
+    dropped: droppedChecks(document, earlier),
+    silenced: silencedIn(document, earlier),
+    shifts: shiftsIn(document, earlier),
     ...(baseline !== null && { baseline }),
     ...(isKnownByRoute && { isKnownByRoute }),
-    isCompared: baseline !== null || inherited !== undefined,
+    isCompared: true,
   };
+}
+
+export interface JudgedFailure extends Judgement {
+  readonly failure: Finding;
+}
+
+export function judgeFailures(
+  document: CampaignDocument,
+  baseline: CampaignDocument | null,
+  experiment: Experiment,
+): JudgedFailure[] {
+  const samples = samplesOf(document, baseline, experiment);
+  const samplesFor = (job: Pick<Finding, "scenario" | "policy">): JobSamples =>
+    samples.get(jobName(job)) as JobSamples;
+  const subjects = new Map(
+    [...groupBy(document.rows, ({ policy }) => policy)].map(([policy, rows]) => [
+      policy,
+      rows.map(samplesFor),
+    ]),
+  );
+  const fingerprints = new Set(
+    [...samples.values()]
+      .flatMap(({ baseFailures }) => baseFailures)
+      .flatMap((each) => lastingIdentities(each, document)),
+  );
+  return unexpected(document).map((failure) => {
+    if (failure.kind === "untested")
+      return {
+        failure,
+        verdict: "absent",
+        reason: "a missing test fails whatever the base does",
+        needsRuns: false,
+      };
+    const judgement = judgeFailure(failure, samplesFor(failure), {
+      scenarios: subjects.get(failure.policy) ?? [],
+      hasFingerprint: isKnownIn(fingerprints, failure),
+    });
+    const obstacle = experiment.obstacles.get(jobName(failure));
+    return {
+      failure,
+      ...judgement,
+      ...(obstacle !== undefined && { reason: `${judgement.reason}; ${obstacle}` }),
+    };
+  });
+}
+
+/** The earlier failures that no longer occur, although their scenario ran to its end and still checks for them. */
+function vanishedIn(document: CampaignDocument, earlier: CampaignDocument): Finding[] {
+  const identities = new Set(unexpected(document).flatMap(identitiesOf).flat());
+  const rows = new Map(document.rows.map((row) => [jobName(row), row]));
+  return unexpected(earlier).filter((finding) => {
+    const { kind, name } = finding;
+    const row = rows.get(jobName(finding));
+    if (row?.isComplete !== true) return false;
+    const isChecked = (kind !== "violation" && kind !== "bound") || guaranteesOf(row).includes(name);
+    return isChecked && !lastingIdentities(finding, document).some((each) => identities.has(each));
+  });
 }
 
 function unexpected(document: CampaignDocument): Finding[] {
   return documentFindings(document).filter(({ isExpected }) => !isExpected);
 }
 
-/** The identities of the failures that a report has. */
+/** The places in which a report has failures. */
 export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
-  return new Set(
-    baseline === null ? [] : unexpected(baseline).flatMap((each) => lastingIdentities(each, baseline)),
-  );
+  return placesOf(baseline === null ? [] : unexpected(baseline));
 }
 
 /**
@@ -101,10 +162,6 @@ function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string
   const isIncidental =
     isOfServices && violation !== null && checkSummary(name) === undefined && !OWED_BY_ALL.has(name);
   return damageIdentities(isIncidental ? { ...finding, shape: null } : finding);
-}
-
-function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {
-  return JSON.stringify([scenario, subjectIdentity(policy)]);
 }
 
 /** The result of a comparison, with one entry for each defect. */

@@ -377,6 +377,7 @@ export const documentSchema = z
           seed,
           summary: text,
           isKnown: z.boolean().describe("Whether the baseline has it."),
+          comparisons: z.array(text).optional().describe("Why the bug is new or known in each scenario."),
           replay: text.describe("The command that shows it."),
           policies: z.array(name).optional(),
           diagnosis: diagnosisSchema.optional(),

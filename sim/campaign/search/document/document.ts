@@ -71,6 +71,8 @@ export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" 
   readonly seed: number;
   readonly summary: string;
   readonly isKnown: boolean;
+  /** Why it is new or known in each scenario. */
+  readonly comparisons?: readonly string[];
   /** The command that replays the example. */
   readonly replay: string;
   /** The subjects under which it shows. */

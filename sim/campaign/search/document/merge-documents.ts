@@ -45,6 +45,20 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   };
 }
 
+/** Adds the runs of a hunt to those of the campaign before it. Coverage over time is measured on the hunt's seeds. */
+export function withHunt(campaign: CampaignDocument, hunt: CampaignDocument): CampaignDocument {
+  const merged = mergeDocuments({
+    parts: [campaign, hunt].map((document) => ({ file: "", document })),
+    missing: [],
+  });
+  const { workers, elapsedMs } = campaign.timings;
+  return {
+    ...merged,
+    campaign: { ...merged.campaign, seeds: hunt.campaign.seeds },
+    timings: { ...merged.timings, workers, elapsedMs: elapsedMs + hunt.timings.elapsedMs },
+  };
+}
+
 /** Every machine replays the kept plans that it has, and most of these are the same. */
 function mergeKeptPlans(documents: readonly CampaignDocument[]): KeptPlan[] {
   const plans = new Map<string, KeptPlan>();

@@ -20,6 +20,10 @@ export function pairRows(
   return subjects;
 }
 
+export function jobName({ scenario, policy }: Pick<DocumentRow, "scenario" | "policy">): string {
+  return JSON.stringify([scenario, subjectIdentity(policy)]);
+}
+
 function rowName({ scenario, policy, replication }: DocumentRow): string {
   return JSON.stringify([scenario, subjectIdentity(policy), replication]);
 }

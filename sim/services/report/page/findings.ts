@@ -8,7 +8,12 @@ import { textHtml } from "../../../campaign/report/html/table.ts";
 import { commandLine, verifyCommand } from "../../../campaign/report/text/command-line.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { findingCommand, scenarioFileOf } from "../../../campaign/report/campaign/cases.ts";
-import { groupOthers, groupSeeds, groupTitle } from "../../../campaign/report/campaign/group-text.ts";
+import {
+  groupNotes,
+  groupOthers,
+  groupSeeds,
+  groupTitle,
+} from "../../../campaign/report/campaign/group-text.ts";
 import { type PageLinks, runLink } from "../../../campaign/report/campaign/run-link.ts";
 import { severityOf } from "../../../campaign/search/severity.ts";
 import { ruleSectionHtml } from "./rule-section.ts";
@@ -43,7 +48,9 @@ export function findingHtml(
     summary: diagnosis?.summary ?? finding.summary,
     tags: [damage, groupTitle(group)],
     story: diagnosis ?? (violation && ownStoryOf(violation)),
-    seen: [`Seen in ${groupSeeds(group)}`, groupOthers(group) ?? [], shrunkText(diagnosis)].flat().join("; "),
+    seen: [`Seen in ${groupSeeds(group)}`, groupOthers(group) ?? [], groupNotes(group), shrunkText(diagnosis)]
+      .flat()
+      .join("; "),
     link: runLink(finding, links),
     verify: diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id),
     command:

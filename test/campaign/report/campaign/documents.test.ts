@@ -428,9 +428,9 @@ describe("what is made of a report", () => {
     expect(summary.match(/^ {2}npx cache-sim replay .*$/gm)).toHaveLength(shownCount);
   });
 
-  test("a finding of the baseline is known in another scenario as well, and by reports without fingerprints", () => {
+  test("a finding of the baseline is new in another scenario, and known by reports without fingerprints", () => {
     const moved = { ...whole, rows: whole.rows.map((row) => ({ ...row, scenario: "another" })) };
-    expect(compareWith(moved, whole).news).toEqual([]);
+    expect(compareWith(moved, whole).news).toHaveLength(comparison.news.length);
     const plain = whole.rows.map((row) => ({
       ...row,
       tally: {

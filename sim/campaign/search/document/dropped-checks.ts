@@ -1,0 +1,34 @@
+/** Finds what an earlier report checked and this one does not. Removing a check removes its failures too, but repairs nothing. */
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import type { CampaignDocument, DocumentRow } from "./document.ts";
+import { jobName, pairRows } from "./paired-rows.ts";
+
+export interface DroppedCheck {
+  readonly policy: string;
+  /** A `guarantee` is an invariant or a performance bound. A `request` used to succeed, and now never does. */
+  readonly kind: "guarantee" | "scenario" | "request";
+  readonly name: string;
+}
+
+export const guaranteesOf = ({ mustHold, tally }: DocumentRow): string[] => [
+  ...mustHold,
+  ...tally.gates.map(({ bound }) => bound),
+];
+
+export function droppedChecks(document: CampaignDocument, baseline: CampaignDocument): DroppedCheck[] {
+  const planned = new Set([...document.rows, ...(document.campaign.jobs ?? [])].map(jobName));
+  const dropped = baseline.rows
+    .filter((row) => !planned.has(jobName(row)))
+    .map(({ policy, scenario }): DroppedCheck => ({ policy, kind: "scenario", name: scenario }));
+  for (const [policy, pairs] of pairRows(document, baseline)) {
+    const worked = new Set(pairs.flatMap(([now]) => now.tally.tested?.worked ?? []));
+    for (const [now, before] of pairs.filter(([{ tally }]) => tally.seedCount > 0)) {
+      const kept = new Set(guaranteesOf(now));
+      for (const name of guaranteesOf(before))
+        if (!kept.has(name)) dropped.push({ policy, kind: "guarantee", name });
+      for (const name of before.tally.tested?.worked ?? [])
+        if (!worked.has(name)) dropped.push({ policy, kind: "request", name });
+    }
+  }
+  return [...groupBy(dropped, (each) => JSON.stringify(each)).values()].map(([first]) => first);
+}

@@ -1,0 +1,213 @@
+/** A failure is known only if the base fails in the same place, about as often and about as badly. */
+import { sumOf } from "../../../engine/kernel/collections.ts";
+import { trialCountsOf } from "../../trials/trial-tally.ts";
+import { judgeExpectation } from "../expectations/judge-expectation.ts";
+import { figureText } from "../expectations/missed-expectations.ts";
+import type { AffectedRoute } from "../failure-extent.ts";
+import { isInPlaces, namesCause, placesOf } from "../failure-places.ts";
+import { findingIdentity } from "../finding-groups.ts";
+import type { Finding } from "../findings.ts";
+import { SEVERITIES, severityOf } from "../severity.ts";
+import { countErrors } from "../tally.ts";
+import { fisherTest, oddsRatio, type Rate } from "./fisher-test.ts";
+import type { JobSamples, Sample, SamplePair } from "./samples.ts";
+
+export interface Judgement {
+  /** `absent`: the base has not failed in this place. `worse`: it has, but less often or less badly. */
+  readonly verdict: "known" | "absent" | "worse";
+  /** The evidence, as a clause. */
+  readonly reason: string;
+  /** Whether more seeds may change the verdict. */
+  readonly needsRuns: boolean;
+}
+
+export interface JudgeContext {
+  /** The samples of all scenarios of the failure's subject. */
+  readonly scenarios: readonly JobSamples[];
+  /** Whether the base has the failure's fingerprint in any scenario. */
+  readonly hasFingerprint: boolean;
+}
+
+/** The significance level, which the failing scenarios of a subject share (Bonferroni). */
+const LEVEL = 0.01;
+/** The level for a fingerprint that the base has never shown. */
+const NEW_FINGERPRINT_LEVEL = 0.05;
+/** A smaller rise counts as "about the same", however significant: any change of timing moves rates a little. */
+const RATIO_MIN = 1.5;
+/** With fewer runs the test could notice nothing, so it cannot excuse a new fingerprint. */
+const RUNS_MIN = 10;
+/** Any rise is followed up to the first number of runs, and a rise of `RATIO_MIN` up to the second. */
+const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
+
+export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): Judgement {
+  if (samples.before.tally.seedCount === 0) return final("absent", "the base has no run of this scenario");
+  if (trialCountsOf(samples.now.tally) !== undefined) return judgeTrial(failure, samples);
+  return (
+    (failure.kind === "bound" ? widerMiss(failure, samples) : null) ?? judgeRates(failure, samples, context)
+  );
+}
+
+const final = (verdict: Judgement["verdict"], reason: string): Judgement => ({
+  verdict,
+  reason,
+  needsRuns: false,
+});
+
+interface RateTest {
+  readonly ratio: number;
+  readonly p: number;
+  readonly text: string;
+}
+
+function judgeRates(
+  failure: Finding,
+  samples: JobSamples,
+  { scenarios, hasFingerprint }: JudgeContext,
+): Judgement {
+  const alike = ({ failures }: Sample): Finding[] => failures.filter((other) => isAlike(failure, other));
+  const test = (
+    what: string,
+    countOf: (each: Finding) => number,
+    pairs: readonly SamplePair[] = [samples],
+  ): RateTest => {
+    const rateOf = (side: keyof SamplePair): Rate => {
+      const runs = sumOf(pairs, (pair) => runsOf(failure, pair[side]));
+      // Under --strict, one run can have both a waived and an ordinary violation.
+      return {
+        runs,
+        count: Math.min(
+          runs,
+          sumOf(pairs, (pair) => sumOf(alike(pair[side]), countOf)),
+        ),
+      };
+    };
+    return testRates(what, rateOf("now"), rateOf("before"));
+  };
+  const fingerprintTest = (of: Finding): RateTest =>
+    test(`fails with "${of.shape?.join(" + ")}"`, (each) =>
+      each.shape === null || findingIdentity(each) === findingIdentity(of) ? each.seedCount : 0);
+  const overall = test("fails", ({ seedCount }) => seedCount);
+  const [now, before] = [alike(samples.now), alike(samples.before)];
+  const hasSizes = [...now, ...before].every(({ sizeCounts, seedCount }) => sizeCounts?.[0] === seedCount);
+  const length = hasSizes ? Math.max(0, ...now.map(({ sizeCounts = [] }) => sizeCounts.length - 1)) : 0;
+  const tests = [
+    overall,
+    ...Array.from({ length }, (_, at) =>
+      test(`has ${2 ** (at + 1)} or more violations`, ({ sizeCounts }) => sizeCounts?.[at + 1] ?? 0),
+    ),
+    ...now.map(fingerprintTest),
+    test(
+      "over all scenarios, fails",
+      ({ seedCount }) => seedCount,
+      scenarios.flatMap(({ balanced }) => balanced),
+    ),
+  ];
+  const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
+  const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
+  const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
+  // Stopping at the first significant result would give chance a try in every round.
+  const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
+  if (!isInPlaces(placesOf(samples.baseFailures), failure))
+    return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
+  if (rise !== undefined && rise.p < level) return { verdict: "worse", reason: rise.text, needsRuns: isOpen };
+  const own = fingerprintTest(failure);
+  if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL))
+    return { verdict: "absent", reason: own.text, needsRuns: isOpen };
+  const isInDoubt =
+    runs < RUNS_USUAL
+      ? runs < samples.now.tally.seedCount || tests.some(({ ratio }) => ratio > 1)
+      : overall.ratio >= RATIO_MIN || (rise?.p ?? 1) < 0.1;
+  const reason =
+    before.length > 0
+      ? overall.text
+      : `${overall.text}; the base has failed here in a run outside this sample`;
+  return { verdict: "known", reason, needsRuns: isOpen && isInDoubt };
+}
+
+function isAlike(failure: Finding, other: Finding): boolean {
+  if (other.kind !== failure.kind || other.name !== failure.name) return false;
+  return !namesCause(failure) || other.shape === null || findingIdentity(other) === findingIdentity(failure);
+}
+
+/** The runs that could have shown the failure. */
+function runsOf({ kind }: Finding, { tally }: Sample): number {
+  if (kind === "nondeterminism") return tally.rerunCount;
+  return tally.seedCount - (kind === "violation" ? countErrors(tally) : 0);
+}
+
+function testRates(what: string, now: Rate, before: Rate): RateTest {
+  const p = fisherTest(now, before);
+  const text = `${what} in ${now.count} of ${now.runs} runs, against ${before.count} of ${before.runs} on the base (p = ${Number(p.toPrecision(2))})`;
+  return { ratio: oddsRatio(now, before), p, text };
+}
+
+/** Both sides may miss a bound in every run, so the distance from its limit is compared too. */
+function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
+  const [now, before] = [samples.now, samples.before].map(({ tally }) => {
+    const gate = tally.gates.find(({ bound }) => bound === name);
+    if (gate === undefined || gate.worst === null) return undefined;
+    const judged = judgeExpectation(gate);
+    const value = judged.value ?? gate.worst.value;
+    return { ...judged, value: value === "never" ? Infinity : value };
+  });
+  if (now?.verdict !== "crossed" || before?.verdict !== "crossed") return null;
+  const {
+    bound: { limit },
+    measure: { unit },
+  } = now.expectation;
+  // Keeps noise from deciding when the base misses the bound only narrowly.
+  const margin = (unit === "share" ? Math.min(limit, 1 - limit) : limit) / 10;
+  if (Math.abs(now.value - limit) <= RATIO_MIN * Math.abs(before.value - limit) + margin) return null;
+  return final(
+    "worse",
+    `measures ${figureText(now.value, unit, name)}, against ${figureText(before.value, unit, name)} on the base`,
+  );
+}
+
+/** Trials enumerate their cases and draw nothing, so they are compared route by route and need no statistics. */
+function judgeTrial(failure: Finding, samples: JobSamples): Judgement {
+  const { baseFailures } = samples;
+  const places = placesOf(baseFailures);
+  if (!isInPlaces(places, failure, [])) return final("absent", "the base's search did not find this cause");
+  const { routes = [] } = failure;
+  const listed = (some: readonly AffectedRoute[]): string =>
+    some.map(({ route, seed }) => `${route} (seed ${seed})`).join(", ");
+  const recorded = placesOf(baseFailures.filter((each) => each.routes !== undefined));
+  const added = routes.filter(
+    ({ route }) =>
+      !isInPlaces(recorded, failure, [route]) &&
+      (!isInPlaces(places, failure, [route]) || failsMoreTrials(route, samples)),
+  );
+  if (added.length > 0) return final("absent", `newly affects ${listed(added)}`);
+  const worse = routes.filter((affected) => {
+    const asBad = baseFailures.map((each) => ({
+      ...each,
+      routes: each.routes?.filter((other) => levelOf(each, other) <= levelOf(failure, affected)),
+    }));
+    return !isInPlaces(placesOf(asBad), failure, [affected.route]);
+  });
+  if (worse.length > 0) return final("worse", `does more severe damage than on the base in ${listed(worse)}`);
+  return final("known", "the base has the same cause, and no route is newly affected");
+}
+
+/** Lower is worse. */
+function levelOf(failure: Finding, { damage, impact }: AffectedRoute): number {
+  const violation = failure.violation && { ...failure.violation, damage, impact };
+  const { name } = severityOf({ findings: [{ ...failure, violation }] });
+  return SEVERITIES.findIndex((each) => each.name === name);
+}
+
+/** Earlier reports do not list the routes of a finding, but most count the failed trials of each request. */
+function failsMoreTrials(route: string, samples: SamplePair): boolean {
+  const [now = 0, before = Infinity] = [samples.now, samples.before].map(({ tally }) => {
+    const table: readonly { request: string; failed: number }[] | undefined = (
+      tally.races ??
+      tally.faults ??
+      tally.scaleOut
+    )?.table;
+    return (
+      table && sumOf(table, ({ request, failed }) => (route.split(" + ").includes(request) ? failed : 0))
+    );
+  });
+  return now > before;
+}

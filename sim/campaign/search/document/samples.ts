@@ -1,0 +1,92 @@
+/** Collects the runs of a change and of its base, for each scenario and subject. */
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { type Finding, rowFindings } from "../findings.ts";
+import { emptyTally, type JobTally, mergeTallies } from "../tally.ts";
+import { type CampaignDocument, type DocumentRow, expectationIn } from "./document.ts";
+import { jobName } from "./paired-rows.ts";
+
+/** The runs that `merge --base` adds to those of the reports. */
+export interface Experiment {
+  /** The base with the campaign's seeds. */
+  readonly repeated: DocumentRow[];
+  /** The base with single seeds that fail after the change. These are no random sample, so they count in no rate. */
+  readonly replayed: DocumentRow[];
+  /** Both sides with the same new seeds. */
+  readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };
+  /** Why the base could not run a job, by `jobName`. */
+  readonly obstacles: Map<string, string>;
+}
+
+export const emptyExperiment = (): Experiment => ({
+  repeated: [],
+  replayed: [],
+  added: { now: [], before: [] },
+  obstacles: new Map(),
+});
+
+export interface Sample {
+  readonly tally: JobTally;
+  readonly failures: readonly Finding[];
+}
+
+export interface SamplePair {
+  readonly now: Sample;
+  readonly before: Sample;
+}
+
+export interface JobSamples extends SamplePair {
+  /** All failures of the base, including those outside its sample. */
+  readonly baseFailures: readonly Finding[];
+  /** Equally many runs of both sides that were not selected for their results, so that scenarios can be added up. */
+  readonly balanced: readonly SamplePair[];
+}
+
+/** @returns the samples by `jobName` */
+export function samplesOf(
+  document: CampaignDocument,
+  baseline: CampaignDocument | null,
+  experiment: Experiment,
+): Map<string, JobSamples> {
+  const { isStrict } = document.campaign;
+  const byJob = (rows: readonly DocumentRow[]): ((row: DocumentRow) => DocumentRow[]) => {
+    const groups = groupBy(rows, jobName);
+    return (row) => groups.get(jobName(row)) ?? [];
+  };
+  const [stored, repeated, replayed] = [
+    byJob(baseline?.rows ?? []),
+    byJob(experiment.repeated),
+    byJob(experiment.replayed),
+  ];
+  const [addedNow, addedBefore] = [byJob(experiment.added.now), byJob(experiment.added.before)];
+  const wasStrict = baseline?.campaign.isStrict ?? isStrict;
+  return new Map(
+    document.rows.map((row) => {
+      const ofReports = { now: sampleOf([row], isStrict), before: sampleOf(stored(row), wasStrict) };
+      const added = { now: sampleOf(addedNow(row), isStrict), before: sampleOf(addedBefore(row), isStrict) };
+      // The baseline may have the seeds that the experiment ran, so only one of them counts.
+      const before =
+        repeated(row).length > 0
+          ? sampleOf([...repeated(row), ...addedBefore(row)], isStrict)
+          : ofReports.before;
+      const samples: JobSamples = {
+        now: sampleOf([row, ...addedNow(row)], isStrict),
+        before,
+        baseFailures: [before, ofReports.before, sampleOf(replayed(row), isStrict)].flatMap(
+          ({ failures }) => failures,
+        ),
+        balanced: [ofReports, added].filter(
+          (pair) => pair.now.tally.seedCount === pair.before.tally.seedCount,
+        ),
+      };
+      return [jobName(row), samples];
+    }),
+  );
+}
+
+function sampleOf(rows: readonly DocumentRow[], isStrict: boolean): Sample {
+  const [first] = rows;
+  if (first === undefined) return { tally: emptyTally, failures: [] };
+  const tally = rows.map((row) => row.tally).reduce(mergeTallies);
+  const findings = rowFindings({ ...first, tally }, expectationIn(first, isStrict), "whole");
+  return { tally, failures: findings.filter(({ isExpected }) => !isExpected) };
+}

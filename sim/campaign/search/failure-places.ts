@@ -1,0 +1,47 @@
+/** The place of a failure is its subject, scenario and invariant, plus its cause and route if it has them. */
+import { IDENTIFIED_BY_MESSAGE, trialCauseOf } from "./finding-causes.ts";
+import { routeNames } from "./failure-extent.ts";
+import { damageIdentities, isKnownIn } from "./finding-groups.ts";
+import type { Finding } from "./findings.ts";
+
+/** Stands for the route of a failure that lists none, and so matches every route. */
+const ANY_ROUTE = "*";
+/** Is recorded for every failure, so that one without routes can look up its scenario. */
+const SOME_ROUTE = "";
+
+/** Otherwise the fingerprint describes a counterexample, which changes with the seed. */
+export function namesCause(finding: Finding): boolean {
+  const { name, violation } = finding;
+  return (
+    violation === null ||
+    IDENTIFIED_BY_MESSAGE.includes(name) ||
+    (violation.cause ?? trialCauseOf(finding)) !== undefined
+  );
+}
+
+export function placesOf(failures: readonly Finding[]): ReadonlySet<string> {
+  return new Set(
+    failures.flatMap((failure) => {
+      const routes = [SOME_ROUTE, ...(failure.routes ? routeNames([failure]) : [ANY_ROUTE])];
+      return damageIdentities(namesCause(failure) ? failure : { ...failure, shape: null }).flatMap(
+        (identity) => routes.map((route) => placeKey(failure, route, identity)),
+      );
+    }),
+  );
+}
+
+/** Whether `places` has the failure in its scenario, and on each of these routes. */
+export function isInPlaces(
+  places: ReadonlySet<string>,
+  failure: Finding,
+  routes: readonly string[] = routeNames([failure]),
+): boolean {
+  return [SOME_ROUTE, ...routes].every((route) => {
+    const has = (identity: string): boolean =>
+      [route, ANY_ROUTE].some((each) => places.has(placeKey(failure, each, identity)));
+    return isKnownIn({ has }, failure);
+  });
+}
+
+const placeKey = ({ scenario }: Finding, route: string, identity: string): string =>
+  `${scenario}\n${route}\n${identity}`;

@@ -1,0 +1,138 @@
+/** Runs the jobs of a report again: in this checkout, or in that of the base commit with the cache-sim that is installed there. */
+import { execFile } from "node:child_process";
+// oxlint-disable-next-line no-restricted-imports -- A copied machine file must keep its secrets, and is no output.
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative, resolve, sep } from "node:path";
+import { fileURLToPath } from "node:url";
+import { strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
+import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
+import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
+import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { isShippedScenario } from "../../engine/files/shipped-files.ts";
+import { foldersAbove, repositoryRoot } from "./checkout.ts";
+
+/** One side of the comparison. */
+export interface Side {
+  readonly folder: string;
+  /** The script of the `cache-sim` command. Undefined if it is not installed. */
+  readonly bin: string | undefined;
+}
+
+const BIN = "bin/cache-sim.js";
+/** How long a command may take beyond its time budget, to start and to end. */
+const PATIENCE_MS = 15_000;
+
+export const ownSide = (folder: string): Side => ({ folder, bin: fileURLToPath(packageFile(BIN)) });
+
+/** The package contains the cache, so this checkout's copy would bring the bugs of an upgrade to the base. */
+export function baseSide(cwd: string, base: string): Side {
+  const root = repositoryRoot(cwd);
+  const folder = resolve(cwd, base, relative(root, cwd));
+  // A base inside this repository must not find this repository's node_modules.
+  const bin = installedIn(
+    foldersAbove(folder).filter((each) => isInside(resolve(cwd, base), each) || !isInside(root, each)),
+  );
+  // A global installation is no part of the change.
+  return bin === undefined && installedIn(foldersAbove(cwd)) === undefined
+    ? ownSide(folder)
+    : { folder, bin };
+}
+
+const isInside = (folder: string, path: string): boolean => `${path}${sep}`.startsWith(`${folder}${sep}`);
+
+function installedIn(folders: readonly string[]): string | undefined {
+  return folders
+    .flatMap((folder) => [join(folder, "node_modules/cache-sim", BIN), join(folder, BIN)])
+    .find((file) => existsSync(file));
+}
+
+/**
+ * Lets the change that adds a machine file test the base's service with it. Copies the file and the data that it names, but no
+ * other code, and overwrites nothing.
+ *
+ * @returns the new files and folders, which the caller removes
+ */
+export function lendMachineFile(file: string, cwd: string, { folder }: Side): string[] {
+  const source = resolve(cwd, file);
+  const named = [...readFileSync(source, "utf8").matchAll(/["'](\.\.?\/[^"'\n]+)["']/g)].map(
+    ([, path = ""]) => resolve(dirname(source), path),
+  );
+  const filter = (path: string): boolean => path === source || !/\.[cm]?[jt]sx?$/.test(path);
+  return [source, ...named].flatMap((from) => {
+    const to = resolve(folder, relative(cwd, from));
+    const created = foldersAbove(to).findLast((each) => !existsSync(each));
+    if (created === undefined || !existsSync(from) || !isInside(repositoryRoot(cwd), from)) return [];
+    cpSync(from, to, { recursive: true, filter });
+    return created;
+  });
+}
+
+/** Rows with the same flags can run in one command. */
+export function jobFlags(row: DocumentRow, cwd: string): string[] {
+  return [
+    ...subjectFlags(row),
+    ...strategyFlag(row.strategy),
+    ...Object.entries(row.releases ?? {}).flatMap(([name, path]) => [
+      "--release",
+      `${name}=${resolve(cwd, path)}`,
+    ]),
+    ...row.mustHold.filter(isInvariantFile).flatMap((name) => ["--invariant", name]),
+  ];
+}
+
+/** Both sides read this checkout's scenario file, so that they draw the same plans. Each version has its own shipped scenarios. */
+export function scenarioWord({ file, scenario }: DocumentRow, cwd: string): string {
+  const path = resolve(cwd, file);
+  return isShippedScenario(path) || file === scenario || !existsSync(path) ? scenario : path;
+}
+
+/** @returns the command's standard error */
+export function commandIn(
+  { folder, bin }: Side,
+  words: readonly string[],
+  budgetMs: number,
+): Promise<string> {
+  if (bin === undefined) return Promise.resolve("cache-sim is not installed there");
+  if (!existsSync(folder)) return Promise.resolve(`${folder} does not exist`);
+  const options = { cwd: folder, timeout: Math.ceil(budgetMs + PATIENCE_MS), maxBuffer: Infinity };
+  return new Promise((done) =>
+    execFile(process.execPath, [bin, ...words], options, (_error, _stdout, text) => done(text)),
+  );
+}
+
+/**
+ * Calls `run`, only with flags that older versions have too.
+ *
+ * @returns the report, or why there is none
+ */
+export async function campaignIn(
+  side: Side,
+  words: readonly string[],
+  budgetMs: number,
+): Promise<CampaignDocument | string> {
+  const reports = mkdtempSync(join(tmpdir(), "cache-sim-base-"));
+  const report = join(reports, "campaign.json");
+  const limits = [
+    "--regressions",
+    "none",
+    "--time-budget",
+    `${Math.ceil(budgetMs)}ms`,
+    "--shrink-budget",
+    "1ms",
+  ];
+  try {
+    const stderr = await commandIn(
+      side,
+      ["run", ...words, ...limits, "--reports", reports, "--output", `json=${report}`],
+      budgetMs,
+    );
+    return existsSync(report) ? readDocument(report) : stderr.trim().split("\n")[0] || "it took too long";
+  } catch (error) {
+    if (error instanceof DocumentError) return `this version cannot read its report: ${error.message}`;
+    throw error;
+  } finally {
+    rmSync(reports, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,218 @@
+/** The paired experiment of `merge --base`. It only collects runs; `judge-failure.ts` decides what they mean, and when they are enough. */
+import { existsSync, rmSync } from "node:fs";
+import { resolve } from "node:path";
+import { subjectFlags } from "../../campaign/report/text/command-line.ts";
+import { type JudgedFailure, judgeFailures } from "../../campaign/search/document/baseline.ts";
+import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
+import { jobName } from "../../campaign/search/document/paired-rows.ts";
+import { emptyExperiment, type Experiment } from "../../campaign/search/document/samples.ts";
+import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
+import {
+  baseSide,
+  campaignIn,
+  commandIn,
+  jobFlags,
+  lendMachineFile,
+  ownSide,
+  scenarioWord,
+  type Side,
+} from "../ci/base-checkout.ts";
+import { isServiceFile } from "../library/machine-file-loader.ts";
+import { UsageError } from "../usage-error.ts";
+
+export interface ExperimentOptions {
+  readonly cwd: string;
+  /** The root of the base's checkout, which is installed and built. */
+  readonly base: string;
+  readonly baseline: CampaignDocument | null;
+  /** The seeds of the campaign, without those of a hunt. */
+  readonly seeds: SeedRange;
+  readonly budgetMs: number;
+}
+
+/** The base's first runs get this long even if the budget is used up, because without them every failure is new. */
+const FIRST_RUNS_MS = 15_000;
+/** A command needs about this long to start. */
+const COMMAND_MS_MIN = 1000;
+/** Each later round has twice as many seeds. */
+const FIRST_ROUND_SEEDS = 32;
+
+interface Session extends Omit<ExperimentOptions, "base"> {
+  readonly document: CampaignDocument;
+  readonly experiment: Experiment;
+  readonly base: Side;
+  leftMs(): number;
+}
+
+export async function runExperiment(
+  document: CampaignDocument,
+  options: ExperimentOptions,
+): Promise<Experiment> {
+  const { cwd, baseline, budgetMs } = options;
+  if (!existsSync(resolve(cwd, options.base)))
+    throw new UsageError(`--base ${options.base}: no such folder; expected a checkout`);
+  const endMs = performance.now() + budgetMs;
+  const found = baseSide(cwd, options.base);
+  const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
+    .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
+    .flatMap((file) => lendMachineFile(file, cwd, found));
+  // The change that adds the first machine file usually adds cache-sim too.
+  const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
+  const session: Session = {
+    ...options,
+    document,
+    base,
+    experiment: emptyExperiment(),
+    leftMs: () => endMs - performance.now(),
+  };
+  try {
+    const doubtful = rowsWith(session, ({ verdict, needsRuns }) => verdict !== "known" || needsRuns);
+    await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
+    await replayFailingSeeds(session);
+    await addSeeds(session);
+    // These rows cannot fail the change, but show its dropped guarantees, lost coverage and costs.
+    if (baseline === null)
+      await repeatCampaign(
+        session,
+        document.rows.filter((row) => !doubtful.includes(row)),
+        0,
+      );
+    return session.experiment;
+  } finally {
+    for (const path of lent) rmSync(path, { recursive: true, force: true });
+  }
+}
+
+const isOfTrials = ({ tally }: DocumentRow): boolean => trialCountsOf(tally) !== undefined;
+
+function failuresIn({ document, baseline, experiment }: Session): JudgedFailure[] {
+  return judgeFailures(document, baseline, experiment).filter(
+    ({ failure }) => failure.kind !== "untested" && !experiment.obstacles.has(jobName(failure)),
+  );
+}
+
+function rowsWith(session: Session, isWanted: (judged: JudgedFailure) => boolean): DocumentRow[] {
+  const jobs = new Set(
+    failuresIn(session)
+      .filter(isWanted)
+      .map(({ failure }) => jobName(failure)),
+  );
+  return session.document.rows.filter((row) => jobs.has(jobName(row)));
+}
+
+type Batch = readonly [DocumentRow, ...DocumentRow[]];
+
+function batchesOf({ cwd }: Session, rows: readonly DocumentRow[]): Batch[] {
+  return [...groupBy(rows, (row) => JSON.stringify([isOfTrials(row), jobFlags(row, cwd)])).values()];
+}
+
+async function repeatCampaign(
+  session: Session,
+  rows: readonly DocumentRow[],
+  floorMs: number,
+): Promise<void> {
+  const { base, cwd, seeds, experiment } = session;
+  const batches = batchesOf(session, rows);
+  for (const [index, batch] of batches.entries()) {
+    const [row] = batch;
+    // Failures of seeded runs need time for the later steps too.
+    const shares = batches.length - index + (floorMs > 0 && !isOfTrials(row) ? 1 : 0);
+    const shareMs = (): number => Math.max(floorMs, session.leftMs() / shares);
+    if (shareMs() < COMMAND_MS_MIN) continue;
+    // Fills the base's disk cache. Under a time budget, `run` would leave operations out of its survey.
+    if (row.system !== undefined && isServiceFile(row.system))
+      await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
+    const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));
+    experiment.repeated.push(
+      ...(await runBatch(
+        session,
+        base,
+        batch,
+        { first: seeds.first, last: seeds.first + count - 1 },
+        shareMs(),
+      )),
+    );
+  }
+}
+
+/** A rare failure, as from a hunt, is most likely to occur on the base with its own seed. */
+async function replayFailingSeeds(session: Session): Promise<void> {
+  const { base, document, seeds, experiment } = session;
+  const tried = new Set<string>();
+  const keyOf = ({ failure }: JudgedFailure): string => `${jobName(failure)} ${failure.seed}`;
+  const wasRepeated = ({ failure }: JudgedFailure): boolean =>
+    experiment.repeated.some(
+      (row) =>
+        jobName(row) === jobName(failure) &&
+        row.isComplete &&
+        failure.seed >= seeds.first &&
+        failure.seed < seeds.first + row.tally.seedCount,
+    );
+  while (session.leftMs() >= COMMAND_MS_MIN) {
+    const next = failuresIn(session).find(
+      (each) => each.verdict === "absent" && each.needsRuns && !tried.has(keyOf(each)) && !wasRepeated(each),
+    );
+    if (next === undefined) return;
+    tried.add(keyOf(next));
+    const { seed } = next.failure;
+    const row = document.rows.find((each) => jobName(each) === jobName(next.failure)) as DocumentRow;
+    experiment.replayed.push(
+      ...(await runBatch(session, base, [row], { first: seed, last: seed }, session.leftMs())),
+    );
+  }
+}
+
+/** An edit changes what a seed does, so both sides run new seeds until their rates are clearly alike or clearly different. */
+async function addSeeds(session: Session): Promise<void> {
+  const { base, cwd, document, experiment } = session;
+  let first = Math.max(document.campaign.seeds.last, session.seeds.last) + 1;
+  for (let count = FIRST_ROUND_SEEDS; ; first += count, count *= 2) {
+    const batches = batchesOf(
+      session,
+      rowsWith(session, ({ needsRuns }) => needsRuns),
+    );
+    if (batches.length === 0) return;
+    for (const [index, batch] of batches.entries()) {
+      const shareMs = session.leftMs() / (batches.length - index) / 2;
+      if (shareMs < COMMAND_MS_MIN) return;
+      const seeds = { first, last: first + count - 1 };
+      experiment.added.before.push(...(await runBatch(session, base, batch, seeds, shareMs)));
+      experiment.added.now.push(...(await runBatch(session, ownSide(cwd), batch, seeds, shareMs)));
+    }
+  }
+}
+
+/** @returns the rows that have run. Records an obstacle for those that the command rejects. */
+async function runBatch(
+  session: Session,
+  side: Side,
+  batch: Batch,
+  seeds: SeedRange,
+  budgetMs: number,
+): Promise<DocumentRow[]> {
+  const { cwd, document, experiment } = session;
+  const words = [
+    ...batch.map((row) => scenarioWord(row, cwd)),
+    ...jobFlags(batch[0], cwd),
+    // The seeds of trials number the request pairs, and the base may have other pairs.
+    ...(isOfTrials(batch[0]) ? [] : ["--seeds", `${seeds.first}..${seeds.last}`]),
+    ...(document.campaign.isStrict ? ["--strict"] : []),
+    ...(document.timings.workers === 1 ? ["--workers", "1"] : []),
+  ];
+  const report = await campaignIn(side, words, budgetMs);
+  if (typeof report !== "string") return report.rows.filter(({ tally }) => tally.seedCount > 0);
+  // An older version may reject one scenario, and still run the others.
+  const named = batch.filter(
+    (row) => report.includes(`"${row.scenario}"`) || report.startsWith(resolve(cwd, row.file)),
+  );
+  const rejected = named.length > 0 ? named : batch;
+  for (const row of rejected)
+    experiment.obstacles.set(
+      jobName(row),
+      `${side === session.base ? "the base" : "this checkout"} could not run it: ${report}`,
+    );
+  const [next, ...rest] = batch.filter((row) => !rejected.includes(row));
+  return next === undefined ? [] : runBatch(session, side, [next, ...rest], seeds, budgetMs);
+}

@@ -1,0 +1,186 @@
+import { expect, test } from "vitest";
+import { markdownSummary } from "../../../sim/campaign/report/campaign/markdown.ts";
+import { compareWith, judgeFailures } from "../../../sim/campaign/search/document/baseline.ts";
+import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/search/document/document.ts";
+import { emptyExperiment } from "../../../sim/campaign/search/document/samples.ts";
+import { extentOf, mergeExtents } from "../../../sim/campaign/search/failure-extent.ts";
+import { emptyTally, type JobTally, type ProblemKind } from "../../../sim/campaign/search/tally.ts";
+import type { Violation } from "../../../sim/engine/contract/invariant.ts";
+
+type Failure = ProblemKind<Violation>;
+
+const example: Violation = {
+  invariant: "linearizable",
+  key: "k",
+  summary: "Lost.",
+  operations: [],
+  notes: [],
+};
+const lost = (seedCount: number, parts: Partial<Failure> = {}): Failure => ({
+  name: "linearizable",
+  shape: ["a miss"],
+  seedCount,
+  seed: 1,
+  example,
+  sizeCounts: [seedCount],
+  ...parts,
+});
+
+function row(
+  seedCount: number,
+  violations: Failure[],
+  scenario = "outage",
+  parts: Partial<JobTally> = {},
+): DocumentRow {
+  const tally = { ...emptyTally, seedCount, violations, ...parts };
+  return {
+    scenario,
+    file: scenario,
+    policy: "abd",
+    replication: 3,
+    tally,
+    isComplete: true,
+    mustHold: ["linearizable", "no-races"],
+    reachable: [],
+  };
+}
+
+const report = (...rows: DocumentRow[]): CampaignDocument => ({
+  kind: "cache-sim campaign",
+  version: 1,
+  campaign: { identity: "", seeds: { first: 1, last: 20 }, isStrict: false, shard: null },
+  isComplete: true,
+  stoppedBy: null,
+  regressions: { replayed: 0, wrong: [] },
+  keptPlans: [],
+  rows,
+  timings: { workers: 1, elapsedMs: 1, busyMs: [] },
+});
+
+const verdicts = (now: DocumentRow[], before: DocumentRow[]): string =>
+  [
+    ...new Set(
+      judgeFailures(report(...now), report(...before), emptyExperiment()).map(({ verdict }) => verdict),
+    ),
+  ].join();
+
+const stale = { shape: ["a stale value"] };
+
+test.each([
+  ["one more seed", row(20, [lost(5)]), row(20, [lost(4)]), "known"],
+  ["the same rate in more seeds", row(2000, [lost(400)]), row(20, [lost(4)]), "known"],
+  ["a slight rise in very many seeds", row(1e5, [lost(11_000)]), row(1e5, [lost(10_000)]), "known"],
+  ["every seed", row(20, [lost(20)]), row(20, [lost(4)]), "worse"],
+  ["a rise from 80% to 100%", row(100, [lost(100)]), row(100, [lost(80)]), "worse"],
+  ["a scenario that passed", row(20, [lost(1)]), row(20, []), "absent"],
+  ["another scenario", row(20, [lost(4)], "quiet"), row(20, [lost(4)]), "absent"],
+  [
+    "more keys in as many seeds",
+    row(20, [lost(10, { sizeCounts: [10, 10, 10] })]),
+    row(20, [lost(10)]),
+    "worse",
+  ],
+  [
+    "a baseline without sizes",
+    row(20, [lost(10, { sizeCounts: [10, 10] })]),
+    row(20, [lost(10, { sizeCounts: undefined })]),
+    "known",
+  ],
+  ["a new fingerprint once", row(20, [lost(9), lost(1, stale)]), row(20, [lost(10)]), "known"],
+  ["a new fingerprint often", row(20, [lost(5), lost(5, stale)]), row(20, [lost(10)]), "known,absent"],
+  ["a new fingerprint in the only seed", row(1, [lost(1, stale)]), row(1, [lost(1)]), "absent"],
+])("judges %s", (_, now, before, verdict) => {
+  expect(verdicts([now], [before])).toBe(verdict);
+});
+
+test("small rises in many scenarios add up", () => {
+  const rows = (count: number): DocumentRow[] =>
+    Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
+  expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
+});
+
+test("a replayed seed shows that the base has a failure, but does not excuse its rate", () => {
+  const experiment = { ...emptyExperiment(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
+  const judged = [1, 30].flatMap((count) => judgeFailures(report(row(200, [lost(count)])), null, experiment));
+  expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);
+});
+
+test("more seeds are requested only while the result is unclear", () => {
+  const judged = [4, 7, 20].flatMap((count) =>
+    judgeFailures(report(row(20, [lost(count)])), report(row(20, [lost(4)])), emptyExperiment()),
+  );
+  expect(judged.map(({ needsRuns }) => needsRuns)).toEqual([false, true, false]);
+});
+
+test("a bound that both sides miss in every run is new if it is missed by much more", () => {
+  const counts = {
+    measuredCount: 20,
+    beyondCount: 20,
+    whole: 100,
+    valueCount: 0,
+    lessCount: 0,
+    atMostCount: 0,
+    bars: [],
+  };
+  const available = (part: number): DocumentRow[] => [
+    row(20, [], "outage", {
+      gates: [{ ...counts, bound: "availability >= 90%", part, worst: { seed: 1, value: part / 100 } }],
+    }),
+  ];
+  expect([84, 40].map((part) => verdicts(available(part), available(85)))).toEqual(["known", "worse"]);
+});
+
+function race(names: string[], damage: Violation["damage"] = "lost data", listsRoutes = true): DocumentRow[] {
+  const extent = names
+    .map((route, at) => extentOf(at + 1, { ...example, route, damage }, []))
+    .reduce(mergeExtents);
+  const table = names.map((request) => ({ request, held: 0, warned: 0, failed: 1, untested: 0 }));
+  const races = { pairs: 3, orders: 3, ordersExpected: 3, pairsInAll: 3, ordersInAll: 3, table };
+  return [
+    row(
+      3,
+      [lost(names.length, { name: "no-races", shape: ["lost-update: a.n"], ...(listsRoutes && extent) })],
+      "races",
+      { races },
+    ),
+  ];
+}
+
+test.each([true, false])("a race is known only on its routes; the baseline lists them: %s", (listsRoutes) => {
+  const before = race(["POST /a", "POST /b"], "lost data", listsRoutes);
+  expect(verdicts(race(["POST /b"]), before)).toBe("known");
+  expect(compareWith(report(...race(["POST /a", "POST /c"])), report(...before)).news).toMatchObject([
+    { comparison: "newly affects POST /c (seed 2)" },
+  ]);
+});
+
+test("a race with more severe damage is new", () => {
+  const [mild, severe] = [race(["POST /a"], "wrong response"), race(["POST /a"], "exposed data")];
+  expect([verdicts(severe, mild), verdicts(mild, severe)]).toEqual(["worse", "known"]);
+});
+
+test("sizes are counted by powers of two", () => {
+  const extents = [1, 3, 4].map((length) =>
+    extentOf(
+      1,
+      example,
+      Array.from({ length }, () => example),
+    ),
+  );
+  expect(extents.reduce(mergeExtents)).toEqual({ sizeCounts: [3, 2, 1] });
+});
+
+test("the summary shows a dropped guarantee and scenario, and calls neither a repair", () => {
+  const now = report({ ...row(20, [lost(4)]), mustHold: ["no-races"] });
+  const summary = markdownSummary(
+    now,
+    compareWith(now, report(row(20, [lost(4)]), row(20, [lost(4)], "storm"))),
+  );
+  expect(summary).toMatch(/^## cache-sim: nothing unexpected, 1 guarantee dropped/);
+  expect(summary.match(/^(###|- abd).*/gm)).toEqual([
+    "### Dropped guarantees",
+    "- abd: linearizable",
+    "### Lost coverage",
+    "- abd: no longer runs storm",
+  ]);
+});
