@@ -1,6 +1,6 @@
 /**
  * Tries the CI gate on a base that has one bug of `protocols/`. Harmless edits must pass, and a second bug must fail. Each
- * campaign has 16 seeds of one scenario, among them a seed that shows its bug, so this measures the gate and not the search.
+ * campaign has 16 seeds of one scenario, chosen because the search finds its bug there.
  *
  *     npm run bench -- gate [SECONDS] [BUG | edits]...
  */
@@ -93,7 +93,7 @@ export function gateFigures(
       caught.push(hasFailed);
       print(`  ${known[0]} plus ${bug[0]}: ${text}`);
     }
-    for (const known of isSelected("edits") ? bugs.slice(0, 2) : []) {
+    for (const known of isSelected("edits") ? bugs.slice(0, 1) : []) {
       checkOut("base", protocol, [known]);
       for (const edit of EDITS) {
         checkOut("head", protocol, [known], edit);

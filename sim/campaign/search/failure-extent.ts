@@ -9,13 +9,17 @@ export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "i
   readonly seed: number;
 }
 
-/** Reports of earlier versions have neither field. */
+/** Reports of earlier versions have none of these fields. */
 export interface FailureExtent {
   /** For trials: one entry for each route and kind of damage, sorted. */
   readonly routes?: readonly AffectedRoute[] | undefined;
   /** For other runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
   readonly sizeCounts?: readonly number[] | undefined;
+  /** For those runs too: the lowest failing seeds, in order. */
+  readonly seeds?: readonly number[] | undefined;
 }
+
+const SEEDS_KEPT = 200;
 
 /** @param violations all violations of the example's run */
 export function extentOf(seed: number, example: Violation, violations: readonly Violation[]): FailureExtent {
@@ -27,7 +31,7 @@ export function extentOf(seed: number, example: Violation, violations: readonly 
       ],
     };
   const size = violations.filter(({ invariant }) => invariant === example.invariant).length;
-  return { sizeCounts: Array.from({ length: 32 - Math.clz32(size) }, () => 1) };
+  return { sizeCounts: Array.from({ length: 32 - Math.clz32(size) }, () => 1), seeds: [seed] };
 }
 
 export function mergeExtents(a: FailureExtent, b: FailureExtent): FailureExtent {
@@ -38,9 +42,11 @@ export function mergeExtents(a: FailureExtent, b: FailureExtent): FailureExtent 
   }
   const [ones, others] = [a.sizeCounts ?? [], b.sizeCounts ?? []];
   const length = Math.max(ones.length, others.length);
-  return length === 0
-    ? {}
-    : { sizeCounts: Array.from({ length }, (_, at) => (ones[at] ?? 0) + (others[at] ?? 0)) };
+  if (length === 0) return {};
+  return {
+    sizeCounts: Array.from({ length }, (_, at) => (ones[at] ?? 0) + (others[at] ?? 0)),
+    seeds: [...(a.seeds ?? []), ...(b.seeds ?? [])].sort((x, y) => x - y).slice(0, SEEDS_KEPT),
+  };
 }
 
 /** The names of all affected routes, sorted. */

@@ -199,7 +199,7 @@ function idleFindings(rows: readonly CampaignRow[]): Finding[] {
 function findingIn(
   { scenario, policy, system, strategy, releases, tally }: CampaignRow,
   kind: Finding["kind"],
-  { name, shape, seedCount, seed, routes, sizeCounts }: ProblemKind<unknown>,
+  { name, shape, seedCount, seed, routes, sizeCounts, seeds }: ProblemKind<unknown>,
   summary: string,
 ): Finding {
   return {
@@ -216,6 +216,7 @@ function findingIn(
     seed,
     ...(routes && { routes }),
     ...(sizeCounts && { sizeCounts }),
+    ...(seeds && { seeds }),
     summary,
     violation: null,
     divergence: null,

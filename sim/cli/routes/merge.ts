@@ -17,7 +17,7 @@ is an installed and built checkout of the commit before the change. merge runs
 the same seeds there, with the cache-sim installed in DIR, and adds seeds
 on both sides while the result is unclear. A failure is known only if the base
 fails in the same scenario or route, about as often and about as badly (Fisher's
-exact test). Run merge in the folder where the campaign ran.`,
+and McNemar's exact tests). Run merge in the folder where the campaign ran.`,
   outro: `EXAMPLES
   cache-sim run --shard 1/2 --output json=one.json
   cache-sim run --shard 2/2 --output json=two.json

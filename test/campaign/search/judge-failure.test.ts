@@ -93,6 +93,14 @@ test.each([
   expect(verdicts([now], [before])).toBe(verdict);
 });
 
+test("the same rise is new if it only adds failing seeds, and known if other seeds fail", () => {
+  const failing = (first: number, length: number): DocumentRow[] => [
+    row(20, [lost(length, { seeds: Array.from({ length }, (_, at) => first + at) })]),
+  ];
+  expect([1, 7].map((first) => verdicts(failing(first, 13), failing(1, 6)))).toEqual(["worse", "known"]);
+  expect(verdicts(failing(1, 13), [row(20, [lost(6)])])).toBe("known");
+});
+
 test("small rises in many scenarios add up", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
@@ -167,7 +175,7 @@ test("sizes are counted by powers of two", () => {
       Array.from({ length }, () => example),
     ),
   );
-  expect(extents.reduce(mergeExtents)).toEqual({ sizeCounts: [3, 2, 1] });
+  expect(extents.reduce(mergeExtents).sizeCounts).toEqual([3, 2, 1]);
 });
 
 test("the summary shows a dropped guarantee and scenario, and calls neither a repair", () => {

@@ -49,7 +49,7 @@ export function renderComparison(comparison: BaselineComparison, page: Page): st
 export function testNote({ news, known }: BaselineComparison): string[] {
   return [...news, ...known].some(({ comparison }) => comparison?.includes("(p = "))
     ? [
-        "The p-values are from Fisher's exact test (one-sided). A small value means that the rise is unlikely to be chance.",
+        "Unless noted, p-values are from Fisher's exact test (one-sided). A small value means that the rise is unlikely to be chance.",
       ]
     : [];
 }

@@ -116,6 +116,7 @@ const violations = z.array(
       .array(violation.pick({ suspect: true, damage: true, impact: true }).extend({ route: text, seed }))
       .optional()
       .describe("Every route on which trials found the failure, with its lowest seed."),
+    seeds: z.array(seed).optional().describe("The lowest failing seeds, at most 200."),
     sizeCounts: z
       .array(count)
       .optional()

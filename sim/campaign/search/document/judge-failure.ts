@@ -9,7 +9,7 @@ import { findingIdentity } from "../finding-groups.ts";
 import type { Finding } from "../findings.ts";
 import { SEVERITIES, severityOf } from "../severity.ts";
 import { countErrors } from "../tally.ts";
-import { fisherTest, oddsRatio, type Rate } from "./fisher-test.ts";
+import { fisherTest, mcNemarTest, oddsRatio, type Rate } from "./exact-tests.ts";
 import type { JobSamples, Sample, SamplePair } from "./samples.ts";
 
 export interface Judgement {
@@ -34,6 +34,8 @@ const LEVEL = 0.01;
 const NEW_FINGERPRINT_LEVEL = 0.05;
 /** A smaller rise counts as "about the same", however significant: any change of timing moves rates a little. */
 const RATIO_MIN = 1.5;
+/** The same for seeds that fail on only one side. A second bug adds failing seeds, and takes hardly any away. */
+const MATCHED_RATIO_MIN = 4;
 /** With fewer runs the test could notice nothing, so it cannot excuse a new fingerprint. */
 const RUNS_MIN = 10;
 /** Any rise is followed up to the first number of runs, and a rise of `RATIO_MIN` up to the second. */
@@ -64,6 +66,41 @@ function judgeRates(
   samples: JobSamples,
   { scenarios, hasFingerprint }: JudgeContext,
 ): Judgement {
+  const { overall, own, matched, tests } = rateTests(failure, samples, scenarios);
+  const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
+  const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
+  const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
+  // Stopping at the first significant result would give chance a try in every round.
+  const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
+  if (!isInPlaces(placesOf(samples.baseFailures), failure))
+    return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
+  if (rise !== undefined && rise.p < level) return { verdict: "worse", reason: rise.text, needsRuns: isOpen };
+  if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL))
+    return { verdict: "absent", reason: own.text, needsRuns: isOpen };
+  const isInDoubt =
+    runs < RUNS_USUAL
+      ? runs < samples.now.tally.seedCount || tests.some(({ ratio }) => ratio > 1)
+      : overall.ratio >= RATIO_MIN || matched.length > 0 || (rise?.p ?? 1) < 0.1;
+  const reason = samples.before.failures.some((other) => isAlike(failure, other))
+    ? overall.text
+    : `${overall.text}; the base has failed here in a run outside this sample`;
+  const needsRuns = isOpen && isInDoubt;
+  return {
+    verdict: "known",
+    reason: needsRuns ? `${reason}; too few runs to rule out a rise` : reason,
+    needsRuns,
+  };
+}
+
+interface RateTests {
+  readonly tests: readonly RateTest[];
+  /** Among them, the tests of all failures in the place, of the failure's own fingerprint, and of matched seeds. */
+  readonly overall: RateTest;
+  readonly own: RateTest;
+  readonly matched: readonly RateTest[];
+}
+
+function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly JobSamples[]): RateTests {
   const alike = ({ failures }: Sample): Finding[] => failures.filter((other) => isAlike(failure, other));
   const test = (
     what: string,
@@ -90,8 +127,10 @@ function judgeRates(
   const [now, before] = [alike(samples.now), alike(samples.before)];
   const hasSizes = [...now, ...before].every(({ sizeCounts, seedCount }) => sizeCounts?.[0] === seedCount);
   const length = hasSizes ? Math.max(0, ...now.map(({ sizeCounts = [] }) => sizeCounts.length - 1)) : 0;
+  const matched = testMatchedSeeds(failure, samples.matched);
   const tests = [
     overall,
+    ...matched,
     ...Array.from({ length }, (_, at) =>
       test(`has ${2 ** (at + 1)} or more violations`, ({ sizeCounts }) => sizeCounts?.[at + 1] ?? 0),
     ),
@@ -102,26 +141,7 @@ function judgeRates(
       scenarios.flatMap(({ balanced }) => balanced),
     ),
   ];
-  const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
-  const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
-  const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
-  // Stopping at the first significant result would give chance a try in every round.
-  const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
-  if (!isInPlaces(placesOf(samples.baseFailures), failure))
-    return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
-  if (rise !== undefined && rise.p < level) return { verdict: "worse", reason: rise.text, needsRuns: isOpen };
-  const own = fingerprintTest(failure);
-  if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL))
-    return { verdict: "absent", reason: own.text, needsRuns: isOpen };
-  const isInDoubt =
-    runs < RUNS_USUAL
-      ? runs < samples.now.tally.seedCount || tests.some(({ ratio }) => ratio > 1)
-      : overall.ratio >= RATIO_MIN || (rise?.p ?? 1) < 0.1;
-  const reason =
-    before.length > 0
-      ? overall.text
-      : `${overall.text}; the base has failed here in a run outside this sample`;
-  return { verdict: "known", reason, needsRuns: isOpen && isInDoubt };
+  return { tests, overall, own: fingerprintTest(failure), matched };
 }
 
 function isAlike(failure: Finding, other: Finding): boolean {
@@ -139,6 +159,37 @@ function testRates(what: string, now: Rate, before: Rate): RateTest {
   const p = fisherTest(now, before);
   const text = `${what} in ${now.count} of ${now.runs} runs, against ${before.count} of ${before.runs} on the base (p = ${Number(p.toPrecision(2))})`;
   return { ratio: oddsRatio(now, before), p, text };
+}
+
+/** Finds a rare second bug beside a frequent one, if the edit leaves most runs as they were. Empty unless the seeds suggest one. */
+function testMatchedSeeds(failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
+  let [onlyNow, onlyBefore] = [0, 0];
+  for (const pair of pairs) {
+    const sides = [pair.now, pair.before].map(({ failures }) =>
+      failures.filter((other) => isAlike(failure, other)),
+    );
+    // A list that is cut off or missing says nothing about later seeds.
+    const last = Math.min(
+      ...sides
+        .flat()
+        .map(({ seeds = [], seedCount }) => (seeds.length < seedCount ? (seeds.at(-1) ?? -1) : Infinity)),
+    );
+    const [now = [], before = []] = sides.map((side) =>
+      side.flatMap(({ seeds = [] }) => seeds.filter((seed) => seed <= last)),
+    );
+    onlyNow += now.filter((seed) => !before.includes(seed)).length;
+    onlyBefore += before.filter((seed) => !now.includes(seed)).length;
+  }
+  const ratio = onlyNow / onlyBefore;
+  if (onlyNow === 0 || ratio < MATCHED_RATIO_MIN) return [];
+  const p = mcNemarTest(onlyNow, onlyBefore);
+  return [
+    {
+      ratio,
+      p,
+      text: `${onlyNow} seeds fail only with the change, and ${onlyBefore} only on the base (p = ${Number(p.toPrecision(2))}, McNemar's exact test)`,
+    },
+  ];
 }
 
 /** Both sides may miss a bound in every run, so the distance from its limit is compared too. */

@@ -1,5 +1,6 @@
 /** Collects the runs of a change and of its base, for each scenario and subject. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
+import { countSeeds } from "../../../engine/registry/job.ts";
 import { type Finding, rowFindings } from "../findings.ts";
 import { emptyTally, type JobTally, mergeTallies } from "../tally.ts";
 import { type CampaignDocument, type DocumentRow, expectationIn } from "./document.ts";
@@ -39,6 +40,8 @@ export interface JobSamples extends SamplePair {
   readonly baseFailures: readonly Finding[];
   /** Equally many runs of both sides that were not selected for their results, so that scenarios can be added up. */
   readonly balanced: readonly SamplePair[];
+  /** The parts of the samples in which both sides ran exactly the same seeds. */
+  readonly matched: readonly SamplePair[];
 }
 
 /** @returns the samples by `jobName` */
@@ -47,7 +50,7 @@ export function samplesOf(
   baseline: CampaignDocument | null,
   experiment: Experiment,
 ): Map<string, JobSamples> {
-  const { isStrict } = document.campaign;
+  const { isStrict, seeds } = document.campaign;
   const byJob = (rows: readonly DocumentRow[]): ((row: DocumentRow) => DocumentRow[]) => {
     const groups = groupBy(rows, jobName);
     return (row) => groups.get(jobName(row)) ?? [];
@@ -59,6 +62,19 @@ export function samplesOf(
   ];
   const [addedNow, addedBefore] = [byJob(experiment.added.now), byJob(experiment.added.before)];
   const wasStrict = baseline?.campaign.isStrict ?? isStrict;
+  const hasSameSeeds =
+    wasStrict === isStrict &&
+    baseline?.campaign.seeds.first === seeds.first &&
+    baseline.campaign.seeds.last === seeds.last;
+  /** Each round of an experiment has a different number of seeds. */
+  const match = (now: DocumentRow, candidates: readonly DocumentRow[]): SamplePair[] => {
+    const before = candidates.find(
+      ({ isComplete, tally }) => isComplete && tally.seedCount === now.tally.seedCount,
+    );
+    return before && now.isComplete
+      ? [{ now: sampleOf([now], isStrict), before: sampleOf([before], isStrict) }]
+      : [];
+  };
   return new Map(
     document.rows.map((row) => {
       const ofReports = { now: sampleOf([row], isStrict), before: sampleOf(stored(row), wasStrict) };
@@ -74,6 +90,12 @@ export function samplesOf(
         baseFailures: [before, ofReports.before, sampleOf(replayed(row), isStrict)].flatMap(
           ({ failures }) => failures,
         ),
+        matched: [
+          ...(row.tally.seedCount === countSeeds(seeds)
+            ? match(row, [...repeated(row), ...(hasSameSeeds ? stored(row) : [])])
+            : []),
+          ...addedNow(row).flatMap((round) => match(round, addedBefore(row))),
+        ],
         balanced: [ofReports, added].filter(
           (pair) => pair.now.tally.seedCount === pair.before.tally.seedCount,
         ),

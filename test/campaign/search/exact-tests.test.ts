@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fisherTest } from "../../../sim/campaign/search/document/fisher-test.ts";
+import { fisherTest, mcNemarTest } from "../../../sim/campaign/search/document/exact-tests.ts";
 
 function choose(n: number, k: number): bigint {
   let product = 1n;
@@ -20,6 +20,11 @@ const p = (a: number, n: number, b: number, m: number): number =>
 test("gives the p-values of the tea tasting experiment", () => {
   expect(p(4, 4, 0, 4)).toBeCloseTo(1 / 70, 12);
   expect(p(3, 4, 1, 4)).toBeCloseTo(17 / 70, 12);
+});
+
+test("McNemar's test gives the probabilities of coin tosses", () => {
+  expect(mcNemarTest(7, 0)).toBeCloseTo(1 / 128, 12);
+  expect(mcNemarTest(8, 2)).toBeCloseTo((45 + 10 + 1) / 1024, 12);
 });
 
 test("agrees with exact counting on all small tables, and on a long campaign", () => {

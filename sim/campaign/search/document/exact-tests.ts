@@ -24,6 +24,18 @@ export function fisherTest(now: Rate, before: Rate): number {
   return Math.min(1, sum);
 }
 
+/**
+ * The p-value of McNemar's exact test, one-sided, from the numbers of seeds that fail on only one side. An edit that merely
+ * changes what seeds do makes each of them a coin toss.
+ */
+export function mcNemarTest(onlyNow: number, onlyBefore: number): number {
+  const total = onlyNow + onlyBefore;
+  let sum = 0;
+  for (let count = onlyNow; count <= total; count++)
+    sum += Math.exp(logChoose(total, count) - total * Math.LN2);
+  return Math.min(1, sum);
+}
+
 /** Unlike a ratio of rates, this is also large for a rise from 80% to 100%. */
 export function oddsRatio(now: Rate, before: Rate): number {
   const [up, down] = [now.count * (before.runs - before.count), before.count * (now.runs - now.count)];
