@@ -101,6 +101,13 @@ test("the same rise is new if it only adds failing seeds, and known if other see
   expect(verdicts(failing(1, 13), [row(20, [lost(6)])])).toBe("known");
 });
 
+test("an experiment that ends during a likely rise does not pass", () => {
+  const experiment = { ...emptyExperiment(), repeated: [row(30, [lost(5)])] };
+  expect(judgeFailures(report(row(37, [lost(15)])), null, experiment)).toMatchObject([
+    { verdict: "worse", needsRuns: true },
+  ]);
+});
+
 test("small rises in many scenarios add up", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));

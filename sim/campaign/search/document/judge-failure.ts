@@ -30,6 +30,8 @@ export interface JudgeContext {
 
 /** The significance level, which the failing scenarios of a subject share (Bonferroni). */
 const LEVEL = 0.01;
+/** An experiment that runs out of time must not pass a likely rise, so its level is this many times higher. */
+const UNFINISHED_FACTOR = 5;
 /** The level for a fingerprint that the base has never shown. */
 const NEW_FINGERPRINT_LEVEL = 0.05;
 /** A smaller rise counts as "about the same", however significant: any change of timing moves rates a little. */
@@ -75,6 +77,15 @@ function judgeRates(
   if (!isInPlaces(placesOf(samples.baseFailures), failure))
     return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
   if (rise !== undefined && rise.p < level) return { verdict: "worse", reason: rise.text, needsRuns: isOpen };
+  const likely = [overall, ...matched].find(
+    ({ ratio, p }) => ratio >= RATIO_MIN && p < UNFINISHED_FACTOR * level,
+  );
+  if (likely !== undefined && samples.isExperiment && isOpen)
+    return {
+      verdict: "worse",
+      reason: `${likely.text}; a larger --time-budget would confirm or clear this`,
+      needsRuns: true,
+    };
   if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL))
     return { verdict: "absent", reason: own.text, needsRuns: isOpen };
   const isInDoubt =

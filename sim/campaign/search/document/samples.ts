@@ -40,6 +40,8 @@ export interface JobSamples extends SamplePair {
   readonly baseFailures: readonly Finding[];
   /** Equally many runs of both sides that were not selected for their results, so that scenarios can be added up. */
   readonly balanced: readonly SamplePair[];
+  /** Whether the base commit ran, so that a larger budget would give more runs. */
+  readonly isExperiment: boolean;
   /** The parts of the samples in which both sides ran exactly the same seeds. */
   readonly matched: readonly SamplePair[];
 }
@@ -90,6 +92,7 @@ export function samplesOf(
         baseFailures: [before, ofReports.before, sampleOf(replayed(row), isStrict)].flatMap(
           ({ failures }) => failures,
         ),
+        isExperiment: repeated(row).length > 0,
         matched: [
           ...(row.tally.seedCount === countSeeds(seeds)
             ? match(row, [...repeated(row), ...(hasSameSeeds ? stored(row) : [])])
