@@ -108,6 +108,13 @@ test("an experiment that ends during a likely rise does not pass", () => {
   ]);
 });
 
+test("a few runs that the change has altered are not enough, even if fewer of them fail", () => {
+  const altered = report(row(16, [lost(2)], "outage", { eventCount: 1 }));
+  expect(judgeFailures(altered, report(row(16, [lost(3)])), emptyExperiment())).toMatchObject([
+    { needsRuns: true },
+  ]);
+});
+
 test("small rises in many scenarios add up", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));

@@ -40,7 +40,7 @@ const RATIO_MIN = 1.5;
 const MATCHED_RATIO_MIN = 4;
 /** With fewer runs the test could notice nothing, so it cannot excuse a new fingerprint. */
 const RUNS_MIN = 10;
-/** Any rise is followed up to the first number of runs, and a rise of `RATIO_MIN` up to the second. */
+/** A change that alters the runs gets the first number of them, and one that suggests a rise up to the second. */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
 
 export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): Judgement {
@@ -90,7 +90,7 @@ function judgeRates(
     return { verdict: "absent", reason: own.text, needsRuns: isOpen };
   const isInDoubt =
     runs < RUNS_USUAL
-      ? runs < samples.now.tally.seedCount || tests.some(({ ratio }) => ratio > 1)
+      ? !haveSameRuns(samples) || tests.some(({ ratio }) => ratio > 1)
       : overall.ratio >= RATIO_MIN || matched.length > 0 || (rise?.p ?? 1) < 0.1;
   const reason = samples.before.failures.some((other) => isAlike(failure, other))
     ? overall.text
@@ -101,6 +101,13 @@ function judgeRates(
     reason: needsRuns ? `${reason}; too few runs to rule out a rise` : reason,
     needsRuns,
   };
+}
+
+/** Equal sums of events and of virtual time show that the change has not affected these runs. */
+function haveSameRuns({ now, before }: SamplePair): boolean {
+  return (["seedCount", "eventCount", "virtualUs"] as const).every(
+    (sum) => now.tally[sum] === before.tally[sum],
+  );
 }
 
 interface RateTests {
