@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { readPlan } from "../engine/plan/load/load-file.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
+import type { Job } from "../engine/registry/job.ts";
 import { type Registry, invariantsOf, planOf, systemOf } from "../engine/registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
@@ -46,9 +47,10 @@ export interface Replayable {
 /** The plan that a scenario, a subject and a seed stand for. */
 export async function drawFromFile(
   word: string,
-  { policy, seed, strategy, invariant, under, release }: SeedFlags,
+  flags: SeedFlags,
   process: CliContext["process"],
 ): Promise<Replayable> {
+  const { policy, seed, under } = flags;
   const cwd = process.cwd();
   const trials = trialScenarioCalled(word, cwd);
   if (trials !== undefined && policy !== undefined && seed !== undefined)
@@ -68,6 +70,18 @@ export async function drawFromFile(
     const missing = policy === undefined ? "--policy NAME" : "--seed NUMBER";
     throw new UsageError(`a scenario is run with one policy and one seed: add ${missing}`);
   }
+  const { job, registry } = await loadJob(file, { ...flags, policy }, process);
+  printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
+  return { plan: planOf(registry, job, seed), registry };
+}
+
+/** The scenario of a file under one subject. */
+export async function loadJob(
+  file: string,
+  { policy, strategy, invariant, under, release }: SeedFlags & { readonly policy: string },
+  process: Pick<CliContext["process"], "cwd" | "stderr">,
+): Promise<{ readonly job: Job & { readonly file: string }; readonly registry: Registry }> {
+  const cwd = process.cwd();
   const problems = subjectProblems("--policy", policy);
   if (problems.length > 0) throw new UsageError(problems);
   const read = under === undefined ? scenarioIn(file, policy) : scenarioUnder(file, under);
@@ -87,8 +101,7 @@ export async function drawFromFile(
   });
   const job = { scenario, policy: path, invariantFiles, file };
   if (under === undefined && !isStudy(file)) requireNames([job], registry);
-  printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
-  return { plan: planOf(registry, job, seed), registry };
+  return { job, registry };
 }
 
 async function drawPair(name: TrialScenario, subject: string, seed: number): Promise<Replayable> {

@@ -61,9 +61,10 @@ async function work(task: Task): Promise<unknown> {
     case "kept": {
       const { plan, slot } = task;
       const own = await withFilesOfPlan(registry, plan);
-      // The time limit begins here, when the files of the plan have been loaded.
-      control.show(slot, { seed: plan.seed, doneCount: 0, violatingCount: 0 });
       return runKept(plan, own, {
+        // The time limit begins anew with each run, and after the files of the plan have been loaded.
+        onRun: (doneCount) =>
+          control.show(slot, { seed: plan.seed + doneCount, doneCount, violatingCount: 0 }),
         isAborted(nowUs) {
           control.showShare(slot, nowUs / (plan.phases.endMs * 1000));
           return false;

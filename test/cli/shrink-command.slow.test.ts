@@ -21,9 +21,8 @@ describe("cache-sim shrink", () => {
     const file = /^written to (\S+)$/m.exec(stdout)?.[1] ?? "";
     const replayed = await cli(["replay", file, "--strict", "--log", "none"], { cwd });
     expect(replayed.code).toBe(1);
-    const again = await cli(["shrink", file, "--out", "again.plan.json"], { cwd });
+    await cli(["shrink", file, "--out", "again.plan.json"], { cwd });
     expect(readFileSync(join(cwd, "again.plan.json"), "utf8")).toBe(readFileSync(join(cwd, file), "utf8"));
-    expect(again.stdout).toMatch(/ 0 kept/);
   });
 
   test.runIf(isFull)("shows its progress through a pipe, and so does explain", async () => {

@@ -95,6 +95,21 @@ describe("a race and a partial failure", () => {
   });
 });
 
+test("a finding in two routes is not repaired while either has the bug, or is rejected", async () => {
+  const system = ["--system", "./two-routes.sim.mjs", "--variant", "none", "--workers", "1"];
+  const { stdout } = await cli(["run", "races", ...system, "--reports", "routes", "--json"], { cwd });
+  const [finding] = published<{ findings: { id: string }[] }>("run", stdout).findings;
+  const plan = textOf(`routes/findings/${finding?.id}.plan.json`);
+  const files = ["likes", "views", "likes-only", "views-only"].map((repair) => after(repair, plan));
+  const { findings } = await verify(...files, "--reports", "nowhere");
+  expect(findings.map(({ verdict }) => verdict)).toEqual([
+    "still-fails",
+    "still-fails",
+    "not-tested",
+    "not-tested",
+  ]);
+});
+
 describe("a plan with an aimed fault", () => {
   const plan = textOf("charged-twice.plan.json");
   const few = ["--runs", "8"];

@@ -24,6 +24,7 @@ import type { ReleasePaths } from "../../engine/contract/release.ts";
 import { isBlocked, mergeTested, type Tested } from "../../engine/contract/tested.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
+import { decisiveRun } from "../../engine/regressions/run-kept.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
 import { findSubject, type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
@@ -153,6 +154,7 @@ export async function checkScenario(
   const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
 
   const untested: (Untested | null)[] = [];
+  const untestedFiles = new Set<string>();
   const store = failingPlans === "never" ? null : testStore(folder);
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
   let evidence: RunEvidence | undefined;
@@ -163,12 +165,11 @@ export async function checkScenario(
   async function failureOf(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
     let outcome: Outcome;
+    let judged: Plan;
     try {
-      outcome = await run(plan, {
-        ...runOptions,
-        warns: true,
-        required: isStrict ? plan.invariants : undefined,
-      });
+      const required = isStrict ? plan.invariants : undefined;
+      const decisive = await decisiveRun(plan, (each) => run(each, { ...runOptions, warns: true, required }));
+      [judged, outcome] = [decisive.plan, decisive.outcome];
       if (keptFile === undefined)
         outcome = await withCompanionRuns(
           outcome,
@@ -186,11 +187,13 @@ export async function checkScenario(
     evidence = mergeEvidence(evidence, outcome.evidence);
     tested = mergeTested(tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
+    if (keptFile !== undefined && gapsIn(outcome).isUntested) untestedFiles.add(keptFile);
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
     // A run may be too large to record.
-    const replayed = file === null && !isOfServices ? null : await replay(plan, runOptions).catch(() => null);
+    const replayed =
+      file === null && !isOfServices ? null : await replay(judged, runOptions).catch(() => null);
     const stories = replayed !== null && isOfServices ? storiesOf(replayed) : undefined;
     if (file === null) return failureText(outcome, unexpected, null, null, stories);
     const page = pageAddress(file, replayed, registry, isStrict);
@@ -201,7 +204,7 @@ export async function checkScenario(
     const plan = withInvariantNames(valueOf(readPlan(file, namesOf(registry))), added.names);
     const failure = await failureOf(plan, () => file, file);
     if (failure !== null) return failure;
-    if (failingPlans === "until-passed") store?.remove(file);
+    if (failingPlans === "until-passed" && !untestedFiles.has(file)) store?.remove(file);
   }
   const seeds =
     (job.trials && system?.trials?.suspects(registry, job, (why) => untested.push(why))) ??
@@ -231,9 +234,10 @@ export async function checkScenario(
 }
 
 /** A regression that tests nothing fails. The plan of a seed only warns, since its failure may not have needed its faults. */
-function gapFailure({ plan, record }: Outcome, file: string): string | null {
-  const gaps = gapsIn(record);
-  if (gaps.isUntested && plan.regression !== undefined) return outputText(`${file} ${untestedText(gaps)}`);
+function gapFailure(outcome: Outcome, file: string): string | null {
+  const gaps = gapsIn(outcome);
+  if (gaps.isUntested && outcome.plan.regression !== undefined)
+    return outputText(`${file} ${untestedText(gaps)}`);
   // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
   if (gaps.phrases.length > 0) console.warn(outputText(`${file}: ${gaps.phrases.join("; ")}`));
   return null;

@@ -36,7 +36,24 @@ const PATIENCE_MS = 60_000;
 
 interface Subject extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
   /** Null for a warning. */
-  readonly failure: { readonly id: string; readonly finding: Finding } | null;
+  readonly failure: {
+    readonly id: string;
+    readonly finding: Finding;
+    readonly findings: readonly Finding[];
+  } | null;
+}
+
+/** The names of the requests in all trials that showed a finding. */
+function affectedRequests(findings: readonly Finding[], plans: FindingPlans): string[] {
+  const names = findings.flatMap(({ scenario, policy, routes = [] }) =>
+    routes.flatMap(({ seed }) => {
+      const { operations = [], trials } = plans.planOf({ scenario, policy, seed }) ?? {};
+      return operations.flatMap(({ id, f }) =>
+        trials?.pairs.some(({ requests }) => requests.includes(id)) ? f : [],
+      );
+    }),
+  );
+  return [...new Set(names)].sort();
 }
 
 /**
@@ -55,7 +72,7 @@ export async function diagnoseFindings(
     findSubject(plans.registry.systems, policy)?.system.machines !== undefined;
   const failures = groupFindings(documentFindings(document).filter(({ isExpected }) => !isExpected))
     .filter(({ finding }) => finding.kind === "violation" && isOfServices(finding))
-    .map(({ id, finding }): Subject => ({ ...finding, failure: { id, finding } }));
+    .map((group): Subject => ({ ...group.finding, failure: group }));
   const warnings = shownWarnings(document)
     .filter(({ name }) => name !== SERVER_NONDETERMINISM)
     .map((each): Subject => ({ ...each, failure: null }));
@@ -152,7 +169,8 @@ export async function diagnoseFindings(
         expected: "passes",
         invariant: name,
         shape: [...(shape ?? [name])],
-        ...(result && "worked" in result && { worked: result.worked }),
+        ...(result && "retest" in result && result.retest),
+        ...(plan.trials && { routes: affectedRequests(failure.findings, plans) }),
       };
       const path = store.keep(file, { ...(result ? result.plan : plan), regression });
       const page = result ? result.page : null;

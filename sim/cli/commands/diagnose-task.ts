@@ -4,9 +4,10 @@ import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { workedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
+import { retestFields } from "../../engine/regressions/regressions.ts";
 import { shrink } from "../../engine/shrink/shrink.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
@@ -30,8 +31,8 @@ export interface Diagnosed {
   readonly plan: Plan;
   readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "example" | "plan" | "page">;
   readonly page: string | null;
-  /** The kinds of operations that succeed in its run. */
-  readonly worked?: string[];
+  /** What succeeds in its run. */
+  readonly retest?: Pick<PlanRegression, "worked" | "operations">;
 }
 
 /** Null if the run does not show it again. */
@@ -64,10 +65,10 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
     summary: violation.summary,
     shrunk: plan === task.plan ? null : counts,
   };
-  const worked = workedIn(replayed.outcome.record);
-  if (pageCommand === null) return { plan, story, worked, page: null };
+  const retest = { worked: workedIn(replayed.outcome.record), ...retestFields(plan, violation) };
+  if (pageCommand === null) return { plan, story, retest, page: null };
   const { htmlPage } = await import("../../campaign/report/html/index.ts");
   const writer = { code: packageVersion(), node: process.version };
   const whyExpected = reasonOf(registry, plan, isStrict);
-  return { plan, story, worked, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
+  return { plan, story, retest, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
 }

@@ -187,6 +187,7 @@ export async function runCorpus(
   if (entries.length === 0) return [];
   const ready = entries.filter((entry) => "plan" in entry);
   const failing = entries.filter((entry) => "summary" in entry);
+  const untested: string[] = [];
   let fixedCount = 0;
   for (const [loaded, ran] of await replayAll(context, ready, "corpus plan", options)) {
     const { file } = loaded;
@@ -195,6 +196,10 @@ export async function runCorpus(
     // It would still fail the strict campaign that added it.
     const isStrictOnly = STRICT_NAME.test(file) && "broken" in ran && ran.broken.length > 0;
     if (failure !== null || isStrictOnly) continue;
+    if ("gaps" in ran && ran.gaps.isUntested) {
+      untested.push(`${basename(file)}: not tested, so it is kept: ${ran.gaps.phrases.join("; ")}`);
+      continue;
+    }
     try {
       store.remove(file);
       fixedCount++;
@@ -213,6 +218,7 @@ export async function runCorpus(
       style.bad(visible(`${basename(failure.file)}: ${failure.summary}`)),
       `  ${style.command(keptPlanCommand(failure))}`,
     ]),
+    ...untested.map((line) => style.notable(visible(line))),
     failing.length === 0 ? style.good(summary) : style.bad(summary),
     "",
   ]);

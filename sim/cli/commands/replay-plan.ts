@@ -26,6 +26,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
+import { decisiveRun, hasOtherRuns } from "../../engine/regressions/run-kept.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { requireEnd } from "../../campaign/search/require-end.ts";
@@ -88,10 +89,11 @@ export async function replayPlan(
   if (flags.diff) return compareTraces(context, source, other ?? source, page);
   if (flags.step) requireTerminal(context.process);
   const written = looksLikeTrace(source) ? loadedOrThrow(readTrace(source, knownNames)) : null;
-  const { plan, registry } =
+  const { plan: saved, registry } =
     written === null
       ? await loadReplayable(source, flags, context.process)
       : await recordedPlan(written.plan, source, flags, context.process.cwd());
+  let plan = saved;
   requireMachine(flags, plan.cluster.machines);
   const interrupt = catchInterrupt(context.process, context.takeOver);
   const watch = watchReplay(plan, (line) => printLines(stderr, debugging === null ? [line] : []));
@@ -117,6 +119,15 @@ export async function replayPlan(
       if (watchdog === undefined)
         await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
       else watchdog.begin(renderPlan(plan, page));
+      if (written === null && hasOtherRuns(saved)) {
+        const { plan: decisive, variation } = await decisiveRun(saved, (each) => run(each, options));
+        if (decisive !== saved) {
+          plan = decisive;
+          const which =
+            variation > 0 ? `its variation ${variation}` : "a run with time for its operations to finish";
+          printLines(notes, [`The plan as saved does not show its failure, so this is ${which}.`, ""]);
+        }
+      }
       if (flags.twice) {
         // First, since some defects show only in the first run of a process.
         twice = await recordTwice(plan, options);
@@ -157,9 +168,7 @@ export async function replayPlan(
   else
     printLines(stdout, views ?? renderReplay(shown, plainDigest, whyExpected, flags.log, page, flags.full));
   const gaps =
-    plan.regression === undefined || shown.outcome.violations.length > 0
-      ? null
-      : gapsIn(shown.outcome.record);
+    plan.regression === undefined || shown.outcome.violations.length > 0 ? null : gapsIn(shown.outcome);
   if (gaps !== null && gaps.phrases.length > 0) {
     const text = gaps.isUntested
       ? `${source} ${untestedText(gaps)}`

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
@@ -16,6 +16,9 @@ import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
+import { without } from "../../engine/kernel/collections.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import { retestFields } from "../../engine/regressions/regressions.ts";
 import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
 import { formerShapeOf } from "../../engine/shrink/signature.ts";
@@ -23,9 +26,9 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
-import { loadReplayable } from "../load-replayable.ts";
+import { loadJob, loadReplayable } from "../load-replayable.ts";
 import type { VerifyFlags } from "../routes/verify.ts";
-import { newRegressionFile } from "../scenario-files.ts";
+import { newRegressionFile, scenarioCalled, scenarioFile } from "../scenario-files.ts";
 import { createStatusLine } from "../status-line.ts";
 import { unknownName, UsageError } from "../usage-error.ts";
 import { tryWrite } from "../write-problem.ts";
@@ -35,6 +38,7 @@ interface Saved {
   readonly id: string;
   readonly file: string;
   readonly plan: Plan;
+  readonly original: VerifyTask["original"];
 }
 
 const EXIT_CODES = { repaired: EXIT.ok, "still-fails": EXIT.violation, "not-tested": EXIT.unknown };
@@ -51,8 +55,10 @@ async function verifyFindings(
   const files = filesOf(words, all, flags);
   const regressionFile = flags.save === undefined ? null : newRegressionFile(flags.save, flags.force);
   const wanted: Saved[] = [];
-  for (const file of files)
-    wanted.push({ id: idOf(file), file, plan: (await loadReplayable(file, {}, process)).plan });
+  for (const file of files) {
+    const { plan } = await loadReplayable(file, {}, process);
+    wanted.push({ id: idOf(file), file, plan, original: await originalJob(plan, file, flags, process) });
+  }
   if (regressionFile !== null && wanted[0]?.plan.regression === undefined)
     throw new UsageError(
       `${files[0]} does not record which invariant it violated: save it with cache-sim shrink --save while it fails`,
@@ -70,12 +76,12 @@ async function verifyFindings(
   const problems: string[] = [];
   try {
     for (const saved of wanted) {
-      const { id, plan } = saved;
+      const { id, plan, original } = saved;
       status.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
       const others = known.filter(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );
-      const task = { kind: "verify", plan, others, runsMax: flags.runs } as const;
+      const task = { kind: "verify", plan, others, original, runsMax: flags.runs } as const;
       const verified = await perform(pool, task, flags.timeBudget, interrupt.signal);
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
@@ -92,6 +98,28 @@ async function verifyFindings(
   printLines(stderr, problems);
   const isUnsaved = problems.length > 0 && result.verdict === "repaired";
   return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
+}
+
+/** A plan has only the name of its scenario. A file of that name beside the plan or in the current folder counts too. */
+async function originalJob(
+  { scenario, policy, trials }: Plan,
+  planFile: string,
+  flags: VerifyFlags,
+  process: CliContext["process"],
+): Promise<VerifyTask["original"]> {
+  if (trials !== undefined) return "trials have no scenario file";
+  const cwd = process.cwd();
+  const load = async (file: string): Promise<Job> => (await loadJob(file, { policy }, process)).job;
+  if (flags.scenario !== undefined) return load(scenarioFile(flags.scenario, cwd));
+  const nearby = [dirname(planFile), "."].flatMap((folder) =>
+    ["yaml", "yml"].map((end) => join(folder, `${scenario}.${end}`)),
+  );
+  const file = nearby.find((each) => existsSync(each)) ?? scenarioCalled(scenario, cwd);
+  if (file === undefined) return `no scenario is called "${scenario}"; name its file with --scenario`;
+  return load(file).catch((error: unknown) => {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  });
 }
 
 const idOf = (file: string): string => basename(file).replace(/(?:\.plan)?\.json$/i, "");
@@ -211,10 +239,11 @@ async function written(
 
 function regressionOf({ regression }: Plan, verification: Verification): PlanRegression | undefined {
   if (verification.verdict !== "still-fails") return regression && { ...regression, expected: "passes" };
-  const { violation, shape } = verification;
+  const { plan, violation, shape } = verification;
   const { invariant } = violation;
-  if (invariant === regression?.invariant) return { ...regression, shape: [...shape] };
-  return { story: plainStory(violation), expected: "passes", invariant, shape: [...shape] };
+  const failure = { shape: [...shape], ...retestFields(plan, violation) };
+  if (invariant === regression?.invariant) return { ...without(regression, "operations"), ...failure };
+  return { story: plainStory(violation), expected: "passes", invariant, ...failure };
 }
 
 export default toAction(verifyFindings);

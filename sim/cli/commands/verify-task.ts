@@ -3,7 +3,12 @@ import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.t
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
-import { type Verification, VerificationRuns } from "../../engine/regressions/verification.ts";
+import { withFilesOf } from "../../engine/registry/with-files.ts";
+import {
+  type Verification,
+  VerificationRuns,
+  type VerifyOptions,
+} from "../../engine/regressions/verification.ts";
 import { verifyPlan } from "../../engine/regressions/verify-plan.ts";
 import { diagnose } from "./diagnose-task.ts";
 
@@ -13,6 +18,7 @@ export interface VerifyTask {
   /** The other findings of its subject, by id. */
   readonly others: readonly (readonly [string, Plan])[];
   readonly runsMax: number;
+  readonly original: VerifyOptions["original"];
 }
 
 export interface Verified {
@@ -21,12 +27,17 @@ export interface Verified {
   readonly story: FindingStory | null;
 }
 
-export async function verify({ plan, others, runsMax }: VerifyTask, registry: Registry): Promise<Verified> {
+export async function verify(
+  { plan, others, runsMax, original }: VerifyTask,
+  given: Registry,
+): Promise<Verified> {
+  const registry = typeof original === "string" ? given : await withFilesOf(given, original);
   const runs = new VerificationRuns(plan, {
     registry,
     isFailure: (violation, of) => reasonOf(registry, of, false)(violation) === null,
     others: new Map(others),
     runsMax,
+    original,
   });
   const conclusion = await (plan.trials === undefined
     ? verifyPlan(runs)

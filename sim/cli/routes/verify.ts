@@ -10,15 +10,17 @@ every finding that cache-sim run saved in reports/findings/.
 
 A fix often changes the calls that the saved plan targets, so replaying that
 plan is not enough. For a race or a partial failure, verify also searches all
-request pairs and faults of the affected operations again. For any other plan,
-it tries up to --runs variations, the most similar first: faults at other steps
-or times, longer faults, and other schedules.
+request pairs and faults of the affected operations again, and looks for the
+same cause on every other route. For any other plan, it tries --runs
+variations: faults at other steps or times, longer faults, and other schedules.
+It then runs at least as many seeds of the scenario that found the failure.
 
   repaired      nothing failed; the output says what was tried
   STILL FAILS   a run failed, in the same way or another; its plan is saved in
                 reports/verify/
-  NOT TESTED    the service rejected the requests, no fault hit anything, a run
-                could not finish, or time ran out
+  NOT TESTED    the service rejected the requests, a fault or an operation of
+                the failure did not happen, a run could not finish, or time ran
+                out
 
 --save keeps one finding in scenarios/regressions/, where cache-sim run replays
 it: the plan that still fails, or one whose faults hit the repaired code.`,
@@ -37,7 +39,8 @@ EXIT CODES
   flags: {
     save,
     force: toggle("Overwrite an existing regression"),
-    runs: withDefault("40", parsed(parseRuns, "N", "Maximum variations of a plan to run")),
+    runs: withDefault("40", parsed(parseRuns, "N", "Variations of a plan, and seeds of its scenario")),
+    scenario: text("FILE", "Scenario to search, if not the one that the plan names"),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
     reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),
     json,

@@ -65,6 +65,8 @@ export const planOperationSchema = z.strictObject({
   atMs: millis,
   /** With this, a `term` fault decides when the operation is sent and to which machine, and `atMs` is ignored. */
   during: duringSchema.optional(),
+  /** The operation is not sent until `delayMs` after another one has ended. Ignored if the plan lacks that one, or either has `during`. */
+  after: z.strictObject({ operation: z.string().min(1).max(128), delayMs: millis }).optional(),
   /** Think time: the minimum delay after the end of the client's previous operation. */
   afterMs: millis.optional(),
   /** How long the system may take for this operation. Default: the plan's `deadlineMs`. */
@@ -299,6 +301,12 @@ export const planSchema = z.strictObject({
       shape: z.array(z.string()).min(1),
       /** The kinds of operations that succeeded in the failing run. A repair that refuses them proves nothing. */
       worked: z.array(z.string()).optional(),
+      /** The ids of the counterexample's operations that succeeded. A later run tests nothing unless they complete. */
+      operations: z.array(z.string()).optional(),
+      /** For trials: the requests in which the finding occurred. A repair that rejects one of them proves nothing. */
+      routes: z.array(z.string()).optional(),
+      /** How many variations of the plan are tried if it does not violate the invariant itself. Default: 0. */
+      variations: z.int().min(0).max(10_000).optional(),
     })
     .optional(),
 });

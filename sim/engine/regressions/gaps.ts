@@ -1,20 +1,23 @@
 /** A kept plan outlives the code that it was found with. This says what it aims at and no longer meets. */
 import { untestedIn } from "../check/untested.ts";
-import type { RunRecord } from "../contract/invariant.ts";
+import type { Plan } from "../contract/plan.ts";
+import type { Outcome } from "../run/outcome.ts";
 import { runsPrograms } from "../contract/program-steps.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { stepOf } from "../world/faults/when.ts";
+import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];
-  /** None of its faults happened, or its trials were refused. A pass then proves nothing. */
+  /** A fault or an operation that the failure needs is missing, or its trials were refused. A pass then proves nothing. */
   readonly isUntested: boolean;
 }
 
-const FAULTS_SHOWN_MAX = 3;
+const SHOWN_MAX = 3;
 
-export function gapsIn(record: RunRecord): Gaps {
-  const { plan, pairs, missedFaults = [] } = record;
+export function gapsIn(outcome: Outcome): Gaps {
+  const { plan, record } = outcome;
+  const { pairs, missedFaults = [] } = record;
   if (pairs !== undefined) {
     const untested = pairs.filter(({ isUntested }) => isUntested === true);
     const gone = new Set(pairs.flatMap(({ goneCall }) => goneCall ?? []));
@@ -30,17 +33,50 @@ export function gapsIn(record: RunRecord): Gaps {
     ];
     return { phrases, isUntested };
   }
-  const hiddenCount = missedFaults.length - FAULTS_SHOWN_MAX;
+  const unchecked = [
+    ...firstOf(unfinishedOperations(plan, record), "did not complete"),
+    ...waiverIn(outcome),
+  ];
   // The repair of a crash may be to refuse the request, so this alone is no failure.
   const refusal = runsPrograms(plan) ? untestedIn(record) : null;
   return {
     phrases: [
-      ...missedFaults.slice(0, FAULTS_SHOWN_MAX).map(missedText),
-      ...(hiddenCount > 0 ? [`${hiddenCount} more did not happen`] : []),
+      ...firstOf(missedFaults.map(missedText), "did not happen"),
+      ...unchecked,
       ...(refusal?.reason === "only-4xx" || refusal?.reason === "never-listened" ? [refusal.summary] : []),
     ],
-    isUntested: missedFaults.length > 0 && missedFaults.length === plan.faults.length,
+    isUntested:
+      unchecked.length > 0 ||
+      (missedFaults.length > 0 && (needsAllFaults(plan) || missedFaults.length === plan.faults.length)),
   };
+}
+
+/** A drawn plan has faults that never happen, even in its failing run. Shrinking removes these, and all invariants but one. */
+function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan): boolean {
+  if (operations.length > SMALL.operationCount && invariants.length > 1) return false;
+  // Earlier versions kept faults that wait in vain if shrinking stopped before it reached the choices.
+  return (
+    otherChoices === "mildest" ||
+    faults.length <= SMALL.faultCount ||
+    faults.every(({ when }) => when === undefined)
+  );
+}
+
+/** The invariant that the failure of a saved plan has violated, if the plan shows that. */
+export function savedInvariantOf({ regression, invariants }: Plan): string | undefined {
+  return regression?.invariant ?? (invariants.length === 1 ? invariants[0] : undefined);
+}
+
+function waiverIn({ plan, evidence }: Outcome): string[] {
+  const own = evidence?.guarantees.find(({ name }) => name === savedInvariantOf(plan));
+  if (own === undefined) return [];
+  if (own.blindSpot !== undefined && (own.checked === 0 || own.isUndecided)) return [own.blindSpot];
+  return own.checked === 0 && own.waived > 0 ? [`${own.name} was waived for the whole run`] : [];
+}
+
+function firstOf(phrases: readonly string[], what: string): string[] {
+  const hiddenCount = phrases.length - SHOWN_MAX;
+  return [...phrases.slice(0, SHOWN_MAX), ...(hiddenCount > 0 ? [`${hiddenCount} more ${what}`] : [])];
 }
 
 /** A phrase that follows the name of the plan. */
@@ -50,6 +86,7 @@ export function untestedText({ phrases }: Gaps): string {
 
 function missedText(fault: Fault): string {
   if (fault.kind === "aimed") return `the fault ${fault.effect} never met its step "${fault.target}"`;
+  if (fault.kind === "term") return `the term ${fault.id} never began`;
   if (fault.when === undefined) return `the fault ${fault.kind} would have exceeded the fault budget`;
   const step = stepOf(fault.when);
   return `the fault ${fault.kind} never met its step "${step?.machine} ${step?.verb} ${step?.names.join(" or ")}"`;

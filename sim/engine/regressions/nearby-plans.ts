@@ -1,6 +1,7 @@
-/** Plans near a failing one: a fault at another step, at another time, or for longer, and other schedules. */
+/** Plans near a failing one: a fault at another step, at another time, or for longer. */
 import type { Plan } from "../contract/plan.ts";
-import type { StepKind } from "../contract/program-steps.ts";
+import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
+import { cut } from "../shrink/earlier-times.ts";
 import { isFair } from "../shrink/fair.ts";
 import type { AimedFault } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
@@ -10,8 +11,8 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 const LATER_STEPS_MS = 5000;
 /** Longer than the usual timeouts, and than three retries. */
 const LONG_MS = 12_000;
+const WAITS_MS = [30, 300, 1000];
 const SHIFTS_MS = [1, -1, 10, -10, 100, -100];
-const SCHEDULE_COUNT = 4;
 
 /** A run follows the steps of programs only for an aimed fault. This one hits none. */
 const PROBE: AimedFault = {
@@ -87,7 +88,12 @@ export function longer(plan: Plan, index: number): Plan[] {
 export function shifted(plan: Plan, index: number): Plan[] {
   const fault = plan.faults[index] as Fault;
   const { when, startMs } = fault;
-  if (fault.kind === "aimed") return [];
+  if (fault.kind === "term") return [];
+  if (fault.kind === "aimed") {
+    // Slower code reaches the step later, so the fault waits longer, and everything after it moves. Programs use `atSteps`.
+    const waiting = runsPrograms(plan) ? [] : WAITS_MS.map((ms) => cut(plan, fault.endMs, -ms));
+    return waiting.filter((each) => isFair(plan, each));
+  }
   const moved: Fault[] =
     when === undefined
       ? SHIFTS_MS.filter((ms) => startMs + ms >= 0).map((ms) => timed(fault, startMs + ms))
@@ -95,15 +101,6 @@ export function shifted(plan: Plan, index: number): Plan[] {
           .filter(Boolean)
           .map((number) => ({ ...fault, when: { ...when, number } }));
   return moved.flatMap((each) => replaced(plan, index, each));
-}
-
-/** Other seeds draw the delays of messages, and the random numbers of programs. */
-export function otherSchedules(given: Plan): Plan[] {
-  const { choices: _, otherChoices: __, ...plan } = given;
-  return Array.from({ length: SCHEDULE_COUNT }, (_each, at) => ({
-    ...plan,
-    seed: (plan.seed + at + 1) % 2 ** 30,
-  }));
 }
 
 function lengthOf(fault: Fault): number {

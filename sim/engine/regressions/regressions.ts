@@ -3,12 +3,14 @@ import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
+import { runsPrograms } from "../contract/program-steps.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
 import { formerShapeOf, isSameFingerprint } from "../shrink/signature.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
 import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
+import { plannedIdOf } from "./unfinished-operations.ts";
 
 /** A plan with an expected result. */
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
@@ -26,12 +28,32 @@ export function readRegression(file: string, registry: Registry): Loaded<Regress
 
 /** Adds an expected result to a shrunk plan. */
 export function toRegression(
-  { plan, fingerprint }: Pick<Shrunk, "plan" | "fingerprint">,
+  { plan, fingerprint, violation }: Pick<Shrunk, "plan" | "fingerprint"> & Partial<Pick<Shrunk, "violation">>,
   expected: PlanRegression["expected"],
   story: string,
 ): RegressionPlan {
   const { invariant, shape } = fingerprint;
-  return { ...plan, regression: { story, expected, invariant, shape: [...shape] } };
+  return {
+    ...plan,
+    regression: { story, expected, invariant, shape: [...shape], ...retestFields(plan, violation) },
+  };
+}
+
+const VARIATIONS = 100;
+
+/** What later runs need to tell a fix from a miss. Programs get no variations, because each of their runs takes about a second. */
+export function retestFields(
+  plan: Plan,
+  violation?: Violation,
+): Pick<PlanRegression, "operations" | "variations"> {
+  if (plan.trials !== undefined) return {};
+  const planned = new Set(plan.operations.map(({ id }) => id));
+  const succeeded = violation?.operations.filter(({ result }) => result === "ok") ?? [];
+  const operations = [...new Set(succeeded.map(plannedIdOf))].filter((id) => planned.has(id));
+  return {
+    ...(operations.length > 0 && { operations }),
+    ...(!runsPrograms(plan) && { variations: plan.regression?.variations ?? VARIATIONS }),
+  };
 }
 
 /** The result of replaying a regression. */
@@ -62,7 +84,7 @@ export async function replayRegression(
  */
 export function judgeRegression(
   plan: RegressionPlan,
-  { broken: all, choices, gaps }: KeptRun,
+  { broken: all, choices, gaps, variation = 0 }: KeptRun,
 ): RegressionResult {
   const { invariant, shape, expected } = plan.regression;
   const broken = all.filter(({ violation }) => violation.invariant === invariant);
@@ -83,7 +105,9 @@ export function judgeRegression(
     };
   return {
     isAsExpected: expected === "fails" ? same !== undefined : violation === null,
-    summary: summaryOf(expected, invariant, violation, same !== undefined),
+    summary:
+      summaryOf(expected, invariant, violation, same !== undefined) +
+      (variation > 0 ? ` (variation ${variation})` : ""),
     violation,
     ...(gaps.phrases.length > 0 && { gaps: gaps.phrases }),
     ...choices,

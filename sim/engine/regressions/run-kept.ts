@@ -1,28 +1,91 @@
 /** Runs a kept plan. Workers load this file without the code that reads plans. */
 import type { HandSetChoices } from "../kernel/choices.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { Plan } from "../contract/plan.ts";
+import type { Plan, PlanRegression } from "../contract/plan.ts";
+import type { Outcome } from "../run/outcome.ts";
 import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
+import { withTimeToFinish } from "../shrink/time-to-finish.ts";
 import { type Fingerprint, fingerprintOf } from "../shrink/signature.ts";
+import { matching } from "../shrink/trial.ts";
 import { type Registry, optionsFor } from "../registry/registry.ts";
 import { type Gaps, gapsIn } from "./gaps.ts";
+import { variationOf } from "./variations.ts";
 
 /** What a run of a kept plan has broken. It is plain data, so a worker thread can return it. */
 export interface KeptRun {
   readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
   readonly choices: HandSetChoices;
   readonly gaps: Gaps;
+  /** The number of the variation that was judged in place of the plan, or 0. */
+  readonly variation?: number;
 }
 
+/** @param options `onRun` is called before each run, with the number of runs so far */
 export async function runKept(
   plan: Plan,
   registry: Registry,
-  options: Pick<RunOptions, "isAborted"> = {},
+  {
+    onRun,
+    ...options
+  }: Pick<RunOptions, "isAborted"> & { readonly onRun?: (doneCount: number) => void } = {},
 ): Promise<KeptRun> {
-  const { record, violations, choices } = await run(plan, { ...optionsFor(registry, plan), ...options });
-  const broken = violations.map((violation) => {
-    return { violation, fingerprint: fingerprintOf(plan.policy, violation, record.history) };
+  const { outcome, variation } = await decisiveRun(plan, (each, number) => {
+    onRun?.(number);
+    return run(each, { ...optionsFor(registry, each), ...options });
   });
-  return { broken, choices, gaps: gapsIn(record) };
+  const broken = outcome.violations.map((violation) => {
+    return { violation, fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history) };
+  });
+  // A variation moves choices on purpose, so those that it did not apply say nothing about the code.
+  const choices = variation > 0 ? { ...outcome.choices, notApplied: [] } : outcome.choices;
+  return { broken, choices, gaps: gapsIn(outcome), variation };
+}
+
+/** How much a run says about a regression. */
+const RANK = { untested: 0, passed: 1, failedOtherwise: 2, failed: 3 };
+
+/** Whether `decisiveRun` may run other plans than this one. */
+export function hasOtherRuns(plan: Plan): boolean {
+  const { regression, trials } = plan;
+  if (regression === undefined || trials !== undefined) return false;
+  return regression.variations !== undefined || withTimeToFinish(plan) !== plan;
+}
+
+/**
+ * Runs a regression, again with more time if that was too short, and then its variations. Returns the first run that fails, or else the
+ * first that tests it.
+ */
+export async function decisiveRun(
+  plan: Plan,
+  runPlan: (plan: Plan, variation: number) => Promise<Outcome>,
+): Promise<{ readonly plan: Plan; readonly outcome: Outcome; readonly variation: number }> {
+  let best = { plan, outcome: await runPlan(plan, 0), variation: 0 };
+  const { regression } = plan;
+  if (regression === undefined || !hasOtherRuns(plan)) return best;
+  let bestRank = rankOf(best.outcome, regression);
+  const longer = withTimeToFinish(plan);
+  const first = bestRank === RANK.untested && longer !== plan ? 0 : 1;
+  for (
+    let variation = first;
+    variation <= (regression.variations ?? 0) && bestRank < RANK.failed;
+    variation++
+  ) {
+    const varied = variation === 0 ? longer : variationOf(longer, variation);
+    const outcome = await runPlan(varied, variation);
+    // A variation may end the guarantee, for example through an eviction. Its violation is then no failure.
+    if (regression.expected === "passes" && outcome.violations.some(({ endedBy }) => endedBy !== undefined))
+      continue;
+    const rank = rankOf(outcome, regression);
+    if (rank > bestRank || variation === 0) [best, bestRank] = [{ plan: varied, outcome, variation }, rank];
+  }
+  return best;
+}
+
+function rankOf(outcome: Outcome, { invariant, shape, expected }: PlanRegression): number {
+  if (!outcome.violations.some((each) => each.invariant === invariant))
+    return gapsIn(outcome).isUntested ? RANK.untested : RANK.passed;
+  const isWanted =
+    expected === "passes" || matching(outcome, { invariant, shape, policy: outcome.plan.policy }) !== null;
+  return isWanted ? RANK.failed : RANK.failedOtherwise;
 }

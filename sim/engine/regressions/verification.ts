@@ -1,11 +1,13 @@
 /** Says whether a change has repaired a finding. A repair changes the calls that the saved plan aimed at, so its plan alone cannot. */
 import { type Violation, warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
+import type { Job } from "../registry/job.ts";
 import { optionsFor, type Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { fingerprintOf } from "../shrink/signature.ts";
+import { savedInvariantOf } from "./gaps.ts";
 
 export interface VerifyOptions {
   readonly registry: Registry;
@@ -15,6 +17,8 @@ export interface VerifyOptions {
   readonly others: ReadonlyMap<string, Plan>;
   /** For a plan without trials. */
   readonly runsMax: number;
+  /** The scenario in which the failure was found, or the reason why it cannot be searched. */
+  readonly original: Job | string;
 }
 
 export type Verification = {
@@ -54,7 +58,7 @@ export class VerificationRuns {
   /** Those of the finding's own invariant come first. It fails even if the machine file only warns of it. */
   failuresIn({ plan, violations, record }: Outcome): Violation[] {
     const isOwn = ({ invariant, endedBy }: Violation): boolean =>
-      invariant === this.saved.regression?.invariant && endedBy === undefined;
+      invariant === savedInvariantOf(this.saved) && endedBy === undefined;
     const warnings = warningsOf(record);
     for (const warning of warnings) if (!isOwn(warning)) this.notes.add(`Warning: ${warning.summary}`);
     return [

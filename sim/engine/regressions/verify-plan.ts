@@ -1,25 +1,19 @@
-/** Verifies a finding that has operations and faults at certain times: its plan, then the plans near it. */
+/** Verifies a finding that has operations and faults at certain times: its plan, the plans near it, and then its scenario. */
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
-import type { Operation } from "../contract/history.ts";
+import { type Operation, REFUSED } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import type { Outcome } from "../run/outcome.ts";
-import { gapsIn } from "./gaps.ts";
-import {
-  atSteps,
-  longer,
-  otherSchedules,
-  overlapping,
-  probing,
-  shifted,
-  withoutProbe,
-} from "./nearby-plans.ts";
-import type { Conclusion, VerificationRuns } from "./verification.ts";
-
-/** A plan within these bounds has been shrunk, so its failure needed each part. */
-const SMALL = { faultCount: 3, operationCount: 12 };
+import { checkPlan } from "../plan/load/load-plan-check.ts";
+import { namesOf, planOf } from "../registry/registry.ts";
+import { withTimeToFinish } from "../shrink/time-to-finish.ts";
+import { gapsIn, savedInvariantOf } from "./gaps.ts";
+import { atSteps, longer, overlapping, probing, shifted, withoutProbe } from "./nearby-plans.ts";
+import { decisiveOperations, plannedIdOf, SMALL } from "./unfinished-operations.ts";
+import { variationOf } from "./variations.ts";
+import type { Conclusion, VerificationRuns, VerifyOptions } from "./verification.ts";
 
 const KINDS = {
   steps: "with a fault at another step",
@@ -40,24 +34,29 @@ export function verifyPlan(runs: VerificationRuns): Promise<Conclusion> {
 
 class NearbySearch {
   private readonly runs: VerificationRuns;
-  private runCount = 0;
   private failure: Conclusion | null = null;
-  /** The first plan whose faults have happened. */
+  /** The first plan whose faults have happened and whose decisive operations have completed. */
   private hitting: Plan | null = null;
   private readonly worked = new Set<string>();
+  private readonly succeededIds = new Set<string>();
 
   constructor(runs: VerificationRuns) {
     this.runs = runs;
   }
 
   async run(): Promise<Conclusion> {
-    const { saved, tried, notes } = this.runs;
-    const first = await this.attempt(saved, true);
+    const { saved, tried, notes, options } = this.runs;
+    let first = await this.attempt(saved, true);
     tried.push("the saved plan");
+    const longerPlan = withTimeToFinish(first.plan);
+    if (this.failure === null && longerPlan !== first.plan && gapsIn(first).isUntested) {
+      first = await this.attempt(longerPlan, true);
+      tried.push("the saved plan, with time for its operations to finish");
+    }
     if (this.failure !== null) return this.failure;
-    const gaps = gapsIn(first.record);
+    const gaps = gapsIn(first);
     // With the times at which it ran, which those of its steps refer to.
-    let { plan } = first;
+    let plan = longerPlan;
     const lists: Attempts[] = [];
     let calm = first;
     if (runsPrograms(plan)) {
@@ -82,55 +81,98 @@ class NearbySearch {
       );
     }
     for (const index of plan.faults.keys()) lists.push({ kind: "shifted", plans: shifted(plan, index) });
-    lists.push({ kind: "schedules", plans: otherSchedules(plan) });
-    await this.attemptInTurn(lists);
+    await this.attemptInTurn(lists, plan);
+    if (!runsPrograms(plan) && this.failure === null && this.neverSucceeded().length > 0) {
+      calm = await this.attempt({ ...plan, faults: [] }, false);
+      tried.push("its operations without faults");
+    }
+    if (this.failure === null) await this.searchScenario(options.original);
     if (this.failure !== null) return this.failure;
 
     const refusal = this.refusalIn(calm);
     if (refusal !== null) return { verdict: "not-tested", reason: refusal };
     if (this.hitting === null)
-      return { verdict: "not-tested", reason: `no run had all of its faults: ${gaps.phrases.join("; ")}` };
+      return {
+        verdict: "not-tested",
+        reason: `no run had all of its faults and operations: ${gaps.phrases.join("; ")}`,
+      };
     for (const phrase of gaps.phrases) notes.add(`In the saved plan, ${phrase}`);
     return { verdict: "repaired", plan: this.hitting };
   }
 
-  /** Takes one of each list in turn, so that the bound leaves out the farthest of each. */
-  private async attemptInTurn(lists: readonly Attempts[]): Promise<void> {
-    const { options, tried } = this.runs;
-    const all = lists
+  /** Takes one of each list in turn, so that the bound leaves out the farthest of each. Variations of `base` use the remaining runs. */
+  private async attemptInTurn(lists: readonly Attempts[], base: Plan): Promise<void> {
+    const { options, tried, notes } = this.runs;
+    const known = namesOf(options.registry);
+    const problemCount = checkPlan(base, known).length;
+    const ordered = lists
       .flatMap(({ kind, plans }) => plans.map((plan, round) => ({ kind, plan, round })))
       .sort((a, b) => a.round - b.round);
-    const done = new Set<string>();
-    let count = 0;
-    for (const { plan } of all) {
-      if (this.failure !== null || this.runCount >= options.runsMax) break;
+    const waiting = [...new Map(ordered.map((each) => [JSON.stringify(each.plan.faults), each])).values()];
+    const counts = { steps: 0, overlaps: 0, longer: 0, shifted: 0, schedules: 0 };
+    const variationEvery = runsPrograms(base) ? 4 : 2;
+    // `verify` must not accept what the regression would reject.
+    const { variations = 0 } = base.regression ?? {};
+    for (
+      let count = 1;
+      this.failure === null && (count <= options.runsMax || counts.schedules < variations);
+    ) {
+      const next = count % variationEvery === 0 || count > options.runsMax ? undefined : waiting.shift();
+      // A moved crash may overlap another crash of its machine.
+      if (next !== undefined && checkPlan(next.plan, known).length > problemCount) continue;
+      counts[next?.kind ?? "schedules"]++;
       count++;
-      const identity = JSON.stringify([plan.seed, plan.faults]);
-      if (!done.has(identity)) await this.attempt(plan, true);
-      done.add(identity);
+      await this.attempt(next?.plan ?? variationOf(base, counts.schedules), true);
     }
-    for (const [name, text] of Object.entries(KINDS)) {
-      const [some, total] = [all.slice(0, count), all].map(
-        (list) => list.filter(({ kind }) => kind === name).length,
-      ) as [number, number];
-      if (some > 0) tried.push(`${some < total ? `${some} of ` : ""}${counted(total, "plan")} ${text}`);
+    for (const kind of Object.keys(KINDS) as Attempts["kind"][]) {
+      const some = counts[kind];
+      const total = some + waiting.filter((each) => each.kind === kind).length;
+      if (some > 0)
+        tried.push(`${some < total ? `${some} of ` : ""}${counted(total, "plan")} ${KINDS[kind]}`);
     }
-    if (this.failure === null && count < all.length)
-      this.runs.notes.add(
-        `${counted(all.length - count, "plan")} not tried (those least like the original): the limit is ${counted(options.runsMax, "run")}; raise it with --runs`,
+    if (this.failure === null && waiting.length > 0)
+      notes.add(
+        `${counted(waiting.length, "plan")} not tried (those least like the original): the limit is ${counted(options.runsMax, "run")}; raise it with --runs`,
       );
+  }
+
+  /** A fix may cover only the shrunk case. The search begins with the seed that found the failure. */
+  private async searchScenario(job: VerifyOptions["original"]): Promise<void> {
+    const { saved, options, tried, notes } = this.runs;
+    if (typeof job === "string") return void notes.add(`The original scenario was not searched: ${job}`);
+    const own = savedInvariantOf(saved);
+    const invariants = own === undefined ? saved.invariants : [own];
+    // A search from seed 1 that needed N seeds suggests a rate of 1 in N. Then 3 N seeds show the bug with a probability of 95%.
+    const seedsMax = options.runsMax * (runsPrograms(saved) ? 1 : 10);
+    const seedCount = Math.min(seedsMax, Math.max(options.runsMax, 3 * saved.seed));
+    let count = 0;
+    while (this.failure === null && count < seedCount) {
+      const drawn = planOf(options.registry, job, saved.seed + count++);
+      const plan = { ...drawn, invariants };
+      const outcome = await this.runs.run(plan);
+      const violation = this.runs
+        .failuresIn(outcome)
+        .find((each) => invariants.includes(each.invariant) && !this.isOfOtherFinding(each));
+      if (violation !== undefined) this.failure = this.runs.failed(plan, violation, outcome);
+    }
+    tried.push(`${counted(count, "seed")} of the scenario ${job.scenario.name}, from seed ${saved.seed}`);
+  }
+
+  /** The ids of the decisive operations that have failed in every run so far. */
+  private neverSucceeded(): string[] {
+    return decisiveOperations(this.runs.saved).flatMap(({ id, during }) =>
+      during || this.succeededIds.has(id) ? [] : id,
+    );
   }
 
   /** @param hasFaults false if it lacks some of the finding's on purpose */
   private async attempt(plan: Plan, hasFaults: boolean): Promise<Outcome> {
     const outcome = await this.runs.run(plan);
     const { record } = outcome;
-    this.runCount++;
     for (const kind of workedIn(record)) this.worked.add(kind);
-    const { length: missedCount } = record.missedFaults ?? [];
-    const hasHit =
-      missedCount === 0 || (plan.faults.length > SMALL.faultCount && missedCount < plan.faults.length);
-    if (hasFaults && hasHit) this.hitting ??= plan;
+    for (const each of record.history)
+      if (each.result === "ok" || each.error === REFUSED) this.succeededIds.add(plannedIdOf(each));
+    if (hasFaults && !gapsIn(outcome).isUntested) this.hitting ??= plan;
     const violation = this.runs.failuresIn(outcome).find((each) => !this.isOfOtherFinding(each));
     if (violation !== undefined)
       this.failure ??= this.runs.failed(hasFaults ? plan : withoutProbe(plan), violation, outcome);
@@ -139,7 +181,7 @@ class NearbySearch {
 
   private isOfOtherFinding({ invariant }: Violation): boolean {
     const { saved, options, notes } = this.runs;
-    if (invariant === saved.regression?.invariant) return false;
+    if (invariant === savedInvariantOf(saved)) return false;
     const [id] = [...options.others].find(([, { regression }]) => regression?.invariant === invariant) ?? [];
     if (id !== undefined) notes.add(`Runs also break ${invariant}, which is the finding ${id}`);
     return id !== undefined;
@@ -149,7 +191,11 @@ class NearbySearch {
   private refusalIn({ record }: Outcome): string | null {
     const { plan, history } = record;
     const { operations, faults, regression } = this.runs.saved;
-    if (!runsPrograms(plan)) return this.worked.size === 0 ? (untestedIn(record)?.summary ?? null) : null;
+    if (!runsPrograms(plan)) {
+      const ids = this.neverSucceeded();
+      if (ids.length > 0) return `${ids.join(", ")} succeeded in no run, not even without faults`;
+      return this.worked.size === 0 && operations.length > 0 ? (untestedIn(record)?.summary ?? null) : null;
+    }
     const needsAll = faults.length > 0 && operations.length <= SMALL.operationCount;
     const needed = (needsAll ? undefined : regression?.worked) ?? operations.map(({ f }) => f);
     const refused = new Set(needed.filter((kind) => !this.worked.has(kind)));

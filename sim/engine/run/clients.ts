@@ -5,6 +5,7 @@ import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { OperationAnswer, Workload } from "../contract/workload.ts";
 import type { Sent } from "../contract/host.ts";
 import { drawTraffic } from "../plan/draw/draw-traffic.ts";
+import { createAnchors } from "./anchors.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 import type { OriginRecord } from "../contract/application.ts";
@@ -87,6 +88,7 @@ export function createClients(
   };
   let paused: (() => void)[] = [];
   let busyCount = 0;
+  const anchors = createAnchors(plan);
 
   /** @param machine default: the client's own machine, or the next one that is up */
   function insist(
@@ -155,11 +157,15 @@ export function createClients(
     function callOrWait(planned: PlanOperation): void {
       const retryUs = kernel.nowUs + POLL_US;
       if (retryUs >= waitsUntilUs || chooseMachine(planned.client) !== null) {
-        perform(client, planned, scheduleNext);
+        perform(client, planned, anchors === null ? scheduleNext : () => endAnchored(planned));
         return;
       }
       pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
       kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
+    }
+    function endAnchored({ id }: PlanOperation): void {
+      anchors?.end(id, kernel.nowUs);
+      scheduleNext();
     }
     function scheduleNext(): void {
       const isBeforeFinalReads = (): boolean => (next?.atMs ?? Infinity) < plan.phases.settleMs;
@@ -170,10 +176,17 @@ export function createClients(
         if (planned !== undefined) paused.push(resume);
         return;
       }
+      const anchoredUs = anchors === null ? 0 : anchors.earliestUs(planned, resume);
+      if (anchoredUs === null) {
+        busyCount--;
+        return;
+      }
       next = take();
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      upcoming[client] = scheduleAt(Math.max(dueUs(planned), earliestUs), planned, () => callOrWait(planned));
+      upcoming[client] = scheduleAt(Math.max(dueUs(planned), earliestUs, anchoredUs), planned, () =>
+        callOrWait(planned),
+      );
     }
     function resume(): void {
       busyCount++;

@@ -79,13 +79,15 @@ export interface AttemptOptions {
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
 
-/** @param first a run that fails in the way that all others have to */
-export function createAttempts(first: Outcome, options: AttemptOptions): Attempts {
+/**
+ * @param first a run that fails in the way that all others have to
+ * @param earlier attempts whose result to go on with
+ */
+export function createAttempts(first: Outcome, options: AttemptOptions, earlier?: Attempts): Attempts {
   const { registry, fingerprint, candidatesMax, runner, firstRunsMs, isOver, onKept } = options;
   const known = namesOf(registry);
   const eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
   const limitMs = limitMsAfter(firstRunsMs);
-  const seen = new Set([planText(first.plan)]);
   const counts = {
     tried: 0,
     kept: 0,
@@ -97,8 +99,9 @@ export function createAttempts(first: Outcome, options: AttemptOptions): Attempt
     invalid: 0,
     unfair: 0,
   };
-  let plan = first.plan;
-  let violation = matching(first, fingerprint) as Violation;
+  let { plan } = earlier ?? first;
+  let violation = earlier?.violation ?? (matching(first, fingerprint) as Violation);
+  const seen = new Set([planText(plan)]);
   let toRun = whole;
 
   const attempts: Attempts = {

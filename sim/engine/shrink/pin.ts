@@ -27,7 +27,8 @@ export async function pinTargets(attempts: Attempts, { record: { hits } }: Outco
  */
 export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
   const beganUs = new Map(record.history.map(({ id, callUs }) => [id, callUs]));
-  const operations = attempts.plan.operations.map(({ afterMs, ...operation }) => {
+  const operations = attempts.plan.operations.map((planned) => {
+    const { afterMs, after: _, ...operation } = planned;
     const callUs = beganUs.get(operation.id);
     if (callUs !== undefined && operation.during === undefined)
       return { ...operation, atMs: wholeMicros(callUs / 1000) };

@@ -1,6 +1,6 @@
 import type { Plan } from "../contract/plan.ts";
 
-/** The size of a plan. Shrinking never increases any of these numbers. */
+/** The size of a plan. Shrinking never increases these numbers, except that operations get time to finish. */
 export interface PlanSize {
   readonly operations: number;
   readonly faults: number;

@@ -6,7 +6,14 @@ import type { RunOptions } from "../run/run-options.ts";
 import type { Plan } from "../contract/plan.ts";
 import { type Fingerprint, fingerprintOf } from "./signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
-import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from "./attempts.ts";
+import { anchorToEvents } from "./anchor.ts";
+import {
+  type AttemptCounts,
+  type AttemptOptions,
+  type Attempts,
+  AttemptsOver,
+  createAttempts,
+} from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices, withAppliedChoices } from "./milder-choices.ts";
@@ -88,6 +95,7 @@ export type Shrinking =
   | { readonly kind: "unfinished"; readonly error: Error };
 
 const CANDIDATES_MAX = 5000;
+const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };
 
 /**
  * Shrinks a failing plan. It runs the first plan and the result twice, to check that they are deterministic.
@@ -119,7 +127,7 @@ export async function shrink(
   const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
   const reportProgress = ({ plan: current, counts }: Attempts): void =>
     options.onProgress?.({ plan: current, counts: { ...counts }, elapsedMs: elapsed() });
-  const attempts = createAttempts(outcome, {
+  const limits: AttemptOptions = {
     registry,
     fingerprint,
     candidatesMax,
@@ -130,7 +138,8 @@ export async function shrink(
       return timeMsMax !== undefined && elapsed() > timeMsMax ? "time" : null;
     },
     onKept: reportProgress,
-  });
+  };
+  const attempts = createAttempts(outcome, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
     // The plan of a race has only what its two requests need.
@@ -145,21 +154,26 @@ export async function shrink(
     ended = error.reason;
   }
 
+  // Anchoring takes a few runs, whatever the search has used up.
+  const result = createAttempts(outcome, { ...limits, ...UNLIMITED }, attempts);
+  if (plan.trials === undefined && ended !== "interrupted")
+    await anchorToEvents(result, registry, ended !== "time");
+
   // Rerun the result with call decoding on: its violation gets printed, and decoding identifies secrets to hide.
   const { checksDeterminism } = options;
   const last =
-    checksDeterminism === false && attempts.plan.choices === undefined
+    checksDeterminism === false && result.plan.choices === undefined
       ? null
-      : await runChecked(attempts.plan, { registry, checksDeterminism }, { warns: true });
+      : await runChecked(result.plan, { registry, checksDeterminism }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
-  const proof = last === null ? attempts.violation : matching(last.outcome, fingerprint);
+  const proof = last === null ? result.violation : matching(last.outcome, fingerprint);
   if (proof === null) {
-    const summary = `the shrunk plan had failed with "${attempts.violation.summary}", and no longer does`;
+    const summary = `the shrunk plan had failed with "${result.violation.summary}", and no longer does`;
     return { kind: "nondeterministic", mismatch: { summary, divergence: null } };
   }
   return {
     kind: "shrunk",
-    plan: last === null ? attempts.plan : withAppliedChoices(last.outcome),
+    plan: last === null ? result.plan : withAppliedChoices(last.outcome),
     fingerprint,
     violation: proof,
     original,

@@ -1,6 +1,6 @@
-/** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now. */
+/** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now, then the other routes. */
 import { counted } from "../../engine/check/wording.ts";
-import { warningsOf } from "../../engine/contract/invariant.ts";
+import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
   isTrialCheck,
@@ -12,6 +12,7 @@ import {
   type TrialPair,
   type TrialScenario,
 } from "../../campaign/trials/trials.ts";
+import { isCauseText, isCoveredBy, splitCause } from "../../campaign/trials/trial-cause.ts";
 import type { TrialCatalog } from "./trial-catalog.ts";
 import { pairPlan, searchPlan, trialPlan } from "./trial-plan.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
@@ -54,7 +55,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   const { saved } = runs;
   const outcome = await runs.run(saved);
   const { pairs = [] } = outcome.record;
-  const gaps = gapsIn(outcome.record);
+  const gaps = gapsIn(outcome);
   const own = scenarioOfTrials(saved);
   const orderCount = pairs.reduce((sum, pair) => sum + pair.orderCount, 0);
   const cannotOverlap = own === RACES && orderCount === 0 && !gaps.isUntested;
@@ -107,18 +108,28 @@ function seedsOf({ saved, options, notes }: VerificationRuns, catalog: TrialCata
       ) ?? [];
     if (id === undefined) return index + 1;
     notes.add(
-      `Not tried, since they belong to the finding ${id}: ${TRIAL_SCENARIOS[catalog.scenario].subject} of ${kinds.join(" + ")}`,
+      `Left to the finding ${id}: ${TRIAL_SCENARIOS[catalog.scenario].subject} of ${kinds.join(" + ")}`,
     );
     return [];
   });
 }
 
-function thorough(catalog: TrialCatalog): TrialCatalog {
-  const pairs = catalog.pairs.map((each) => ({ ...each, pair: { ...each.pair, isThorough: true } }));
+function thorough(catalog: TrialCatalog, seeds: readonly number[]): TrialCatalog {
+  const pairs = catalog.pairs.map((each, index) =>
+    seeds.includes(index + 1) ? { ...each, pair: { ...each.pair, isThorough: true } } : each,
+  );
   return { ...catalog, pairs };
 }
 
-/** As in a campaign, one run nominates a suspect among many pairs, and its own plan confirms it. */
+/** Whether a violation damages one of the finding's places, by the same rule. */
+function sharesCause({ regression }: Plan, { cause = "" }: Violation): boolean {
+  return splitCause(cause).some((part) => isCoveredBy(regression?.shape ?? [], part));
+}
+
+/**
+ * As in a campaign, one run nominates a suspect among many pairs, and its own plan confirms it. Any failure of the finding's operations
+ * counts. The other pairs of its scenario come last, and count only if they fail with the finding's cause.
+ */
 async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
   const { saved, options, notes, tried } = runs;
   const system = systemOf(options.registry, saved);
@@ -128,25 +139,39 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
     notes.add(`No search for ${title}: ${typeof found === "string" ? found : found.failure}`);
     return { end: null, plan: null };
   }
-  const catalog = scenario === RACES ? thorough(found) : found;
+  const ownSeeds = seedsOf(runs, found);
+  const catalog = scenario === RACES ? thorough(found, ownSeeds) : found;
+  const hasCause = scenario === scenarioOfTrials(saved) && saved.regression?.shape.some(isCauseText) === true;
+  const otherSeeds = hasCause
+    ? found.pairs.map((_, index) => index + 1).filter((seed) => !ownSeeds.includes(seed))
+    : [];
   for (const note of catalog.notes) if (note.includes("ignored by the machine file")) notes.add(note);
   const subject = { system, policy: saved.policy };
-  const waiting = seedsOf(runs, catalog);
-  const count = waiting.length;
+  const waiting = [...ownSeeds, ...otherSeeds];
+  const count = ownSeeds.length;
   const tested: TrialPair[] = [];
   let orderCount = 0;
   let end: Conclusion | null = null;
 
   const judge = async (seed: number, result: PairResult): Promise<Conclusion | null> => {
+    if (!ownSeeds.includes(seed)) return confirm(seed, result, (each) => sharesCause(saved, each));
     orderCount += result.orderCount;
     if (result.isUntested !== true)
       tested.push(...catalog.pairs.slice(seed - 1, seed).map(({ pair }) => pair));
     if (result.warning !== undefined) notes.add(`Warning: ${result.warning}`);
     if (result.isAccepted === true) notes.add(`The machine file accepts other ${title} of these operations`);
+    return confirm(seed, result, () => true);
+  };
+
+  const confirm = async (
+    seed: number,
+    result: PairResult,
+    counts: (violation: Violation) => boolean,
+  ): Promise<Conclusion | null> => {
     if (!result.isSuspect) return null;
     const plan = pairPlan(subject, catalog, seed, result.suspectTrial);
     const outcome = await runs.run(plan);
-    const [violation] = gapsIn(outcome.record).isUntested ? [] : runs.failuresIn(outcome);
+    const [violation] = gapsIn(outcome).isUntested ? [] : runs.failuresIn(outcome).filter(counts);
     return violation === undefined ? null : runs.failed(plan, violation, outcome);
   };
 
@@ -162,6 +187,16 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
     tried.push(
       `${title}: ${counted(orderCount, UNITS[scenario].trial)}, ${UNITS[scenario].within} ${share} ${UNITS[scenario].scope}${end !== null && tested.length < count ? "; stopped at the first failure" : ""}`,
     );
+  const otherCount = otherSeeds.length - waiting.length;
+  if (otherCount > 0)
+    tried.push(`the same cause on other routes: ${counted(otherCount, UNITS[scenario].pair)}`);
+  const { routes = [] } = saved.regression ?? {};
+  const rejected = hasCause ? routes.filter((name) => catalog.requests?.worked.includes(name) === false) : [];
+  if (rejected.length > 0)
+    end ??= {
+      verdict: "not-tested",
+      reason: `the finding also occurred in ${rejected.join(", ")}, which no longer succeeds`,
+    };
   const plan = trialPlan(subject, catalog, saved.seed, { setup: catalog.setup, pairs: tested });
   return { end, plan: tested.length === 0 ? null : plan };
 }

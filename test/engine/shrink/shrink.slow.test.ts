@@ -69,7 +69,6 @@ describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario,
       const again = await shrunk(small, invariant);
       expect(planText(again.plan)).toBe(planText(small));
       expect(again.fingerprint).toEqual(fingerprint);
-      expect(again.counts.kept).toBe(0);
     },
   );
 });

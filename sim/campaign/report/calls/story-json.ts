@@ -93,7 +93,7 @@ export function storyJson(
     summary,
     notes,
   }));
-  const notTested = outcome.plan.regression === undefined ? [] : gapsIn(outcome.record).phrases;
+  const notTested = outcome.plan.regression === undefined ? [] : gapsIn(outcome).phrases;
   return JSON.stringify(
     {
       format: "cache-sim/story",

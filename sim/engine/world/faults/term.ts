@@ -8,7 +8,7 @@ import { countRangeBetween, duration, share } from "../quantities/quantity.ts";
 import type { Range } from "../quantities/quantity-text.ts";
 import { type FaultKind, faultWindow, type FieldProblem, machineName, millis } from "./fault-kind.ts";
 
-const MESSAGES_MAX = 1000;
+export const MESSAGES_MAX = 1000;
 const termId = z.string().min(1).max(64);
 
 const faultSchema = z.strictObject({

@@ -1,0 +1,67 @@
+/** Finds the operations of a saved counterexample that a later run has not completed. */
+import { type Operation, REFUSED } from "../contract/history.ts";
+import type { RunRecord } from "../contract/invariant.ts";
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { groupBy } from "../kernel/collections.ts";
+
+/** A plan within these bounds has been shrunk or written by hand, so its failure needed each part. */
+export const SMALL = { faultCount: 3, operationCount: 12 };
+
+/** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */
+export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
+
+/** The last operation of each kind. */
+function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
+  // In a drawn plan, most terms end before they have sent all of their operations.
+  const sent = operations.filter(
+    ({ during }) => during === undefined || operations.length <= SMALL.operationCount,
+  );
+  return [...new Map(sent.sort((a, b) => a.atMs - b.atMs).map((each) => [each.f, each])).values()];
+}
+
+/**
+ * The operations that succeeded in the counterexample. An older regression names only their kinds, and a plain plan not even those.
+ * The last operation of each kind then stands for them.
+ */
+export function decisiveOperations({ operations, regression }: Plan): readonly PlanOperation[] {
+  if (regression === undefined) return lastOfEachKind(operations);
+  const { operations: ids, shape } = regression;
+  if (ids !== undefined) return operations.filter(({ id }) => ids.includes(id));
+  return lastOfEachKind(operations).filter(({ f }) => {
+    const results = shape.filter((part) => part.startsWith(`${f} `));
+    return results.length > 0 && results.every((part) => part.startsWith(`${f} ok`));
+  });
+}
+
+/** One phrase for each operation that the failure may need, and that has not completed. */
+export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
+  const decisive = new Set(decisiveOperations(plan));
+  const isKnown = plan.regression?.operations !== undefined;
+  const isSmall = plan.operations.length <= SMALL.operationCount;
+  const attemptsById = groupBy(record.history, plannedIdOf);
+  return plan.operations.flatMap((operation) => {
+    const isDecisive = decisive.has(operation);
+    if (isKnown && !isDecisive) return [];
+    const last = attemptsById.get(operation.id)?.at(-1);
+    const name = `the operation ${operation.id} (${operation.f})`;
+    if (last === undefined) return isKnown || isSmall ? `${name} was never sent` : [];
+    if (last.returnUs === Infinity) return `${name} had not returned when the plan ended`;
+    if (last.result === "ok" || !isDecisive) return [];
+    if (plan.regression === undefined && last.error === REFUSED) return [];
+    // A correct system may reject what the buggy one served during a fault. But a crash ends an operation before the system decides.
+    const isInterrupted = last.error === "crashed" || last.machine === "none";
+    const hadSucceeded = isKnown || (isSmall && plan.regression !== undefined);
+    const isExcused = overlapsFault(last, plan, record) && !(hadSucceeded && isInterrupted);
+    return isExcused ? [] : `${name} ended with ${JSON.stringify(last.error ?? last.result)}`;
+  });
+}
+
+function overlapsFault({ callUs, returnUs }: Operation, plan: Plan, record: RunRecord): boolean {
+  const { hits = [], missedFaults = [] } = record;
+  const overlaps = (startUs: number, endUs: number): boolean => startUs <= returnUs && callUs <= endUs;
+  return plan.faults.some((fault, index) =>
+    fault.kind === "aimed"
+      ? hits.some((hit) => hit.fault === index && overlaps(hit.atUs, hit.atUs + fault.lastsMs * 1000))
+      : !missedFaults.includes(fault) && overlaps(fault.startMs * 1000, fault.endMs * 1000),
+  );
+}

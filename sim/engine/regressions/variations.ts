@@ -1,0 +1,126 @@
+/**
+ * Variations of a saved plan. An edit that leaves a bug in still changes when timers fire and which random numbers are drawn. A
+ * variation keeps the operations and faults in their order, and changes their pace and the random choices.
+ */
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { without } from "../kernel/collections.ts";
+import { createDraw, type Draw } from "../kernel/draw.ts";
+import { momentsOf } from "../shrink/earlier-times.ts";
+import { isFair } from "../shrink/fair.ts";
+import type { Fault } from "../world/faults/index.ts";
+import { MESSAGES_MAX, type TermFault } from "../world/faults/term.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
+
+/** How far the pace of a variation may be from that of the plan. Most changes are small. */
+const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
+/** With a spread of 1, a pause may also grow by this much. Scaling alone would hardly change a pause of 1 ms. */
+const PAUSE_MS = 60;
+
+/** @param number counts from 1. The same number always gives the same variation */
+export function variationOf(plan: Plan, number: number): Plan {
+  const draw = createDraw(number);
+  const spread = SPREADS[(number - 1) % SPREADS.length] as number;
+  const canMove = spread > 0 && plan.traffic === undefined && plan.overBudget === undefined;
+  const moved = canMove ? atOtherPace(plan, spread, draw) : plan;
+  const timed = isFair(plan, moved) ? moved : plan;
+  const seed = (plan.seed + number) % 2 ** 30;
+  const turn = number % 5;
+  if ((turn === 1 || turn === 3) && plan.choices !== undefined) return withChoicesMoved(timed, draw);
+  if (turn <= 1 && timed !== plan) return timed;
+  if (turn === 2 && plan.otherChoices === "mildest") return withOtherRandomNumbers({ ...timed, seed });
+  return { ...without(timed, "otherChoices"), seed };
+}
+
+/** The identity of a choice ends with an ordinal, which shifts when the code sends one more message or draws one more number. */
+function withChoicesMoved(plan: Plan, draw: Draw): Plan {
+  const common = draw.pick("offsets", [
+    [1],
+    [0, 1],
+    [0, 1, 2],
+    [0, 1, 2, 3, 4, 5],
+    [-1, 0],
+    null,
+    null,
+    null,
+  ]);
+  const choices = Object.entries(plan.choices ?? {}).flatMap(([identity, quantile]) => {
+    const place = identity.replace(/\d+$/, "");
+    const ordinal = Number(identity.slice(place.length));
+    // The later a choice is, the more can have been added before it.
+    const offsets = common ?? [Math.floor(draw.uniform(place) * (2 + ordinal / 2))];
+    return offsets.map((offset) => [`${place}${Math.max(0, ordinal + offset)}`, quantile] as const);
+  });
+  return { ...plan, choices: Object.fromEntries(choices) };
+}
+
+/** The machines draw their random numbers from the seed, and the network behaves as before. */
+function withOtherRandomNumbers(plan: Plan): Plan {
+  const choices = Object.entries(plan.choices ?? {}).filter(([identity]) => !identity.startsWith("random/"));
+  return {
+    ...plan,
+    choices: Object.fromEntries(choices),
+    rules: [...new Set([...(plan.rules ?? []), "seeded-randomness" as const])],
+  };
+}
+
+/** Other code may need more messages, or more time, to get as far in a term. */
+function variedTerm(term: TermFault, draw: Draw): TermFault {
+  const { messages } = term;
+  const lingerMs = term.lingerMs + draw.pick("linger", [0, 0, 1, 10]);
+  if (messages === undefined || draw.uniform("keeps messages") < 0.3) return { ...term, lingerMs };
+  return {
+    ...term,
+    lingerMs,
+    messages: Math.min(MESSAGES_MAX, draw.int("messages", messages >> 1, 3 * messages + 2)),
+  };
+}
+
+/** Changes the pause between each two moments of the plan. The time to recover never gets shorter. */
+function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
+  const { healMs, settleMs, endMs } = plan.phases;
+  const pace = (1 + spread) ** (draw.uniform("keeps pace") < 0.25 ? 0 : draw.between("pace", -0.5, 1));
+  // A slower start delays everything alike.
+  const delayMs = draw.pick("delay", [0, draw.between("delay by", 0, PAUSE_MS / 2)]);
+  const pauseShare = draw.pick("pauses", [0, 0.3, 1]);
+  function changed(lengthMs: number, own: Draw): number {
+    const extraMs = own.uniform("grows") < pauseShare ? own.between("by", 0, spread * PAUSE_MS) : 0;
+    return wholeMicros(lengthMs * pace + extraMs);
+  }
+  const moments = [...new Set([...momentsOf(plan), settleMs, endMs])].sort((a, b) => a - b);
+  const times = new Map([[0, 0]]);
+  const move = (ms: number): number => times.get(ms) as number;
+  for (const [index, ms] of moments.slice(1).entries()) {
+    const beforeMs = moments[index] as number;
+    const pauseMs = Math.max(changed(ms - beforeMs, draw.at(index)), ms > healMs ? ms - beforeMs : 0.001);
+    times.set(ms, wholeMicros(move(beforeMs) + pauseMs + (index === 0 ? delayMs : 0)));
+  }
+  function moveOperation(operation: PlanOperation): PlanOperation {
+    const moved = { ...without(operation, "after"), atMs: move(operation.atMs) };
+    // A term skips an operation whose stage ends during its think time.
+    return moved.during !== undefined && draw.uniform(moved.id) < 0.3 ? without(moved, "afterMs") : moved;
+  }
+  function moveFault(fault: Fault, index: number): Fault {
+    const moved = { ...fault, startMs: move(fault.startMs), endMs: move(fault.endMs) };
+    const own = draw.at(`fault ${index}`);
+    // With other timeouts, a retry may get through where the plan lost only one message.
+    if (moved.kind === "aimed" && moved.effect === "lose" && own.uniform("persists") < 0.3) {
+      const untilMs = Math.min(
+        moved.endMs,
+        wholeMicros(moved.startMs + own.between("for", 0, plan.deadlineMs)),
+      );
+      return { ...moved, persists: true, endMs: moved.persists ? moved.endMs : untilMs };
+    }
+    if (moved.kind === "aimed") return { ...moved, lastsMs: changed(moved.lastsMs, own) };
+    if (moved.kind === "term") return variedTerm(moved, own);
+    if (moved.kind === "partition" && moved.periodMs !== undefined)
+      return { ...moved, periodMs: wholeMicros(moved.periodMs * Math.max(1, pace)) };
+    return moved;
+  }
+  return {
+    ...plan,
+    operations: plan.operations.map(moveOperation),
+    ...(plan.changes && { changes: plan.changes.map((each) => ({ ...each, atMs: move(each.atMs) })) }),
+    faults: plan.faults.map(moveFault),
+    phases: { healMs: move(healMs), settleMs: move(settleMs), endMs: move(endMs) },
+  };
+}

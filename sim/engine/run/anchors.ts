@@ -1,0 +1,30 @@
+/** Holds back the operations that have the field `after`. */
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { memoized } from "../kernel/collections.ts";
+
+interface Anchors {
+  /** Returns null if the operation has to wait, and then calls `resume` when the awaited operation ends. */
+  earliestUs(operation: PlanOperation, resume: () => void): number | null;
+  end(id: string, nowUs: number): void;
+}
+
+/** Null if no operation waits for another. */
+export function createAnchors({ operations }: Plan): Anchors | null {
+  if (operations.every(({ after }) => after === undefined)) return null;
+  const ids = new Set(operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
+  const endedUs = new Map<string, number>();
+  const waiting = new Map<string, (() => void)[]>();
+  return {
+    earliestUs({ after }, resume) {
+      if (after === undefined || !ids.has(after.operation)) return 0;
+      const atUs = endedUs.get(after.operation);
+      if (atUs !== undefined) return atUs + Math.round(after.delayMs * 1000);
+      memoized(waiting, after.operation, () => []).push(resume);
+      return null;
+    },
+    end(id, nowUs) {
+      endedUs.set(id, nowUs);
+      for (const resume of waiting.get(id) ?? []) resume();
+    },
+  };
+}
