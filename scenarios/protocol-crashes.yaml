@@ -11,7 +11,7 @@ tags: [machines, disks, protocol]
 story: >
   Nodes crash right after each kind of message, and restart at once. What was acknowledged must survive.
 
-weight: 55
+weight: 35
 
 cluster: { machines: 3, replication: 3, durability: journal }
 

@@ -10,7 +10,7 @@ tags: [network, machines, protocol]
 story: >
   Leaders are cut off, paused and crashed with writes under way, and so are their successors. No result may be stale.
 
-weight: 60
+weight: 35
 
 cluster: { machines: 3, replication: 3, durability: journal }
 

@@ -21,8 +21,8 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 
 workload:
   clients: 3
-  operations: 22
-  keys: 8
+  operations: 12
+  keys: 12
   think: 0ms..120ms
   mix: { get: 9, set: 9, delete: 1 }
 
@@ -31,11 +31,10 @@ faults:
   - { kind: partition, shape: isolate-one, period: 60ms..120ms, at: 300ms, lasts: 500ms }
   - { kind: aimed, target: rare, persists: true, effect: lose, at: 300ms, lasts: 3s }
   - { kind: aimed, target: result, effect: power-cut, share: 30%, each: 20ms..50ms, at: 900ms, lasts: 250ms }
-  # The leader is cut off, and returns just as its successor is cut off. The first election loses messages.
-  - { kind: partition, shape: isolate-one, among: leader, at: 1200ms, lasts: 900ms }
-  - { kind: partition, shape: isolate-one, among: leader, at: 2100ms, lasts: 900ms }
+  # The failovers take as long as the protocol needs. They leave further replicas behind, however late the first leader is elected.
+  - { kind: term, count: 7, at: 1200ms, sequences: [lagging-follower, unheard-leader] }
   - { kind: aimed, target: unusual, effect: lose, share: 20%..50%, at: 1300ms, lasts: 700ms }
 
 swarm: false
-# The calm end of the safety phase lets a restarted node recover before the quorum phase needs it.
-phases: { safety: 5500ms, quorum: 100ms, settle: 1200ms, audit: 1200ms }
+detours: { share: 0% }
+phases: { safety: 5m, quorum: 100ms, settle: 1200ms, audit: 1200ms }

@@ -10,7 +10,7 @@ tags: [network, protocol]
 story: >
   Single kinds of messages are late, lost or repeated while operations overlap. Every interleaving must be right.
 
-weight: 25
+weight: 20
 
 cluster: { machines: 3, replication: 3, durability: journal }
 

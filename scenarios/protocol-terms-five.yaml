@@ -10,7 +10,7 @@ tags: [network, machines, protocol]
 story: >
   Five replicas elect leader after leader, each with another majority. Acknowledged writes must survive.
 
-weight: 15
+weight: 40
 
 cluster: { machines: 5, replication: 5, durability: journal }
 
@@ -22,13 +22,21 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 workload:
   clients: 1
   operations: 1
-  keys: 14
+  keys: 20
   think: 0ms..2s
   mix: { set: 15, delete: 1 }
 
 faults:
-  - { kind: term, count: 5..7, messages: 0..90 }
+  - kind: term
+    count: 8..10
+    messages: 0..90
+    sequences:
+      - random
+      - diverging-logs
+      - competing-leaders
+      - competing-leaders
+      - forgotten-election
 
 swarm: false
 detours: { share: 0% }
-phases: { safety: 27s, quorum: 100ms, settle: 1200ms, audit: 1200ms }
+phases: { safety: 5m, quorum: 100ms, settle: 200ms, audit: 1200ms }

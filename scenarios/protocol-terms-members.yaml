@@ -35,4 +35,4 @@ faults:
 
 swarm: false
 detours: { share: 0% }
-phases: { safety: 27s, quorum: 100ms, settle: 1200ms, audit: 1200ms }
+phases: { safety: 5m, quorum: 100ms, settle: 1200ms, audit: 1200ms }

@@ -11,7 +11,7 @@ tags: [network, machines, protocol]
 story: >
   Leader after leader is interrupted within a few messages of its election. Acknowledged writes must survive.
 
-weight: 110
+weight: 220
 
 cluster: { machines: 3, replication: 3, durability: journal }
 
@@ -23,13 +23,27 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 workload:
   clients: 1
   operations: 1
-  keys: 14
+  keys: 28
   think: 0ms..2s
   mix: { set: 15, delete: 1 }
 
 faults:
-  - { kind: term, count: 5..7 }
+  - kind: term
+    count: 14..16
+    sequences:
+      - random
+      - random
+      - diverging-logs
+      - diverging-logs
+      - unsynced-writes
+      - restarted-voters
+      - forgotten-election
+      - rival-candidates
+      - slow-voters
+      - unheard-leader
+      - lagging-follower
+      - retried-write
 
 swarm: false
 detours: { share: 0% }
-phases: { safety: 27s, quorum: 100ms, settle: 1200ms, audit: 1200ms }
+phases: { safety: 5m, quorum: 100ms, settle: 200ms, audit: 1200ms }

@@ -2,7 +2,7 @@
  * Searches for each bug of `protocols/` with the command that an author would use, until the first finding or a limit of CPU time.
  * It then shrinks and explains the finding, and keeps the text in `reports/protocols/`. It needs Linux.
  *
- *     npm run bench -- protocols [SECONDS] [curp | vr | curp:BUG | vr:correct]...
+ *     npm run bench -- protocols [SECONDS] [curp | vr | raft | curp:BUG | vr:correct]...
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -51,8 +51,13 @@ export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPU
 /** What a step of a transaction appends. */
 export const elementOf = (input: TransactionInput, step: number): string => `${input.value}/${step}`;
 
-export function drawRedisOperation(f: "pipeline" | "transaction", { draw, client, number }: Turn): Asked {
+export function drawRedisOperation(f: "pipeline" | "transaction", { draw, client, number, scope }: Turn): Asked {
   const unique = `${client}:${number}`.replaceAll(/\s/g, "_");
+  if (f === "transaction" && scope !== undefined) {
+    const lists = scope === "writes-one" ? [draw.pick("list", LISTS)] : LISTS;
+    const steps = lists.map((list) => [scope === "reads-all" ? "r" : "append", list]);
+    return { f, input: { value: unique, as: "multi", steps } };
+  }
   const draws = Array.from({ length: draw.int("commands", 2, f === "pipeline" ? 8 : 4) }, (_, at) =>
     draw.at(at),
   );

@@ -40,6 +40,8 @@ export interface LoadingOperation extends PlanOperation {
 
 /** One client's turn in a round: when it acts, and what the operation may depend on. */
 export interface Turn {
+  /** What the operation should do if it has several parts, as a transaction has. By default, that is drawn too. */
+  readonly scope?: "writes-all" | "writes-one" | "reads-all" | undefined;
   /** The name of the operation, such as `c1#7`, unique in the run. */
   readonly id: string;
   readonly client: string;

@@ -1,4 +1,7 @@
-import { expect, test } from "vitest";
+import { assert, expect, test } from "vitest";
+import { noReadindex } from "../../../scenarios/bugs/no-readindex.ts";
+import { explain } from "../../../sim/campaign/explain/explain.ts";
+import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import { cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
@@ -104,4 +107,43 @@ test("the variations of the guided strategy are valid plans", () => {
     );
     expect(checkPlan(plan, known)).toEqual([]);
   }
+});
+
+/** The new leader of the second term gets a write, and the leader that it deposed then gets a read. */
+function readAtDeposedLeader(fields: Partial<TermFault> = {}): Plan {
+  const plan = threeTerms("multi-paxos", { messages: 100, ...fields });
+  const call = { client: "c1", atMs: 0, key: "k1" };
+  const during = { term: "t2", stage: "elected" } as const;
+  return {
+    ...plan,
+    operations: [
+      ...plan.operations,
+      { ...call, id: "write", f: "set", input: { value: "new" }, during: { ...during, at: "leader" } },
+      { ...call, id: "read", f: "get", during: { ...during, at: "deposed" } },
+    ],
+  };
+}
+
+test("a stale read right after a response is found, shrunk and explained", async () => {
+  const registry = { systems: [noReadindex.planted], invariants };
+  const shrunk = await shrink(readAtDeposedLeader(), { registry, candidatesMax: 30 });
+  assert(shrunk.kind === "shrunk");
+  expect(shrunk.plan.faults.filter(isTerm).map(({ id }) => id)).toEqual(["t1", "t2"]);
+  const explained = await explain(shrunk.plan, { registry, runs: 1 });
+  expect(explained?.violation.invariant).toBe("linearizable");
+  expect(JSON.stringify(explained?.story)).toMatch(/after (n\d) became leader, \1 was cut off/);
+});
+
+test("a term ends at the given response, and spares the leader", async () => {
+  const plan = readAtDeposedLeader({ responses: 2, crashes: ["n1", "n2", "n3"], spares: ["leader"] });
+  const { record, statistics } = await runPlan(plan);
+  expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([{ id: "write", result: "ok" }]);
+  expect(statistics.crashCount).toBe(6);
+});
+
+test("the shipped scenario has time for elections that take six seconds", async () => {
+  const plan = preparePlan(scenario, choice);
+  const { record } = await runPlan({ ...plan, timing: { retryMs: 2000, retryMsMax: 2000 }, deadlineMs: 10_000 });
+  expect(record.missedFaults).toBeUndefined();
+  expect(storiesOf(record.plan).at(-1)).toMatch(/; n\d became leader/);
 });

@@ -261,6 +261,7 @@ function termText({
   heals,
   delays,
   messages,
+ responses, syncing, separatesLeaders, spares = [],
   interruptsElection,
   slowDisks = [],
   crashes = [],
@@ -270,9 +271,13 @@ function termText({
     cut === undefined
       ? "no partition"
       : `${TERM_CUTS[cut]}${heals === true ? " until the election" : ""}${delays === true ? " (messages delayed)" : ""}`,
+    ...(separatesLeaders === true ? ["the old and the new leader stay apart"] : []),
     ...(slowDisks.length > 0 ? [`slow disk on ${names(slowDisks)}`] : []),
     ...(messages === undefined ? [] : [`ends at most ${counted(messages, "message")} after ${origin}`]),
+    ...(responses === undefined ? [] : [`ends at most ${counted(responses, "response")} after ${origin}`]),
+    ...(syncing === undefined ? [] : [`ends during a sync on ${counted(syncing, "machine")}`]),
     ...(crashes.length > 0 ? [`then a power cut of ${names(crashes)}`] : []),
+    ...(crashes.length > 0 && spares.length > 0 ? [`spared roles: ${spares.join(", ")}`] : []),
   ].join("; ");
 }
 

@@ -1,6 +1,5 @@
 /** Tracks the leaders of a run, and derives from them the roles and the partition of each term. */
 import { membersAtFirst } from "../../contract/members.ts";
-import { leaderAmong } from "../../contract/system-node.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
 import type { During, TermFault } from "../../world/faults/term.ts";
 import type { Simulation } from "../simulation.ts";
@@ -12,33 +11,48 @@ interface Cut {
   readonly text: string;
 }
 
+export function cutLink(a: string, b: string): Cut {
+  return {
+    matches: (from, to) => (from === a && to === b) || (from === b && to === a),
+    text: `the link between ${a} and ${b} was cut`,
+  };
+}
+
 export class Leaders {
   private readonly simulation: Simulation;
   private latest: string | undefined;
   private deposed: string | undefined;
-  private highestTerm = -1;
+  /** The latest term that each machine has led. */
+  private readonly terms = new Map<string, number>();
 
   constructor(simulation: Simulation) {
     this.simulation = simulation;
   }
 
-  /** Returns whether a machine claims a higher term than any before, and if so notes it as the leader. */
+  get isKnown(): boolean {
+return this.latest !== undefined;
+}
+
+  /** Returns whether a machine has begun to lead, and if so notes it. In a faulty protocol, its term may not be the highest so far. */
   findNew({ key }: TermFault): boolean {
     const { kernel, nodes } = this.simulation;
-    return kernel.inspect(() => {
-      const machine = leaderAmong(nodes, key);
-      if (machine === undefined) return false;
-      const term = nodes.get(machine)?.termLed?.(key) ?? -1;
-      if (term <= this.highestTerm) return false;
-      this.highestTerm = term;
-      this.appoint(machine);
-      return true;
+    const elected: { machine: string; term: number }[] = [];
+    kernel.inspect(() => {
+      for (const [machine, node] of nodes) {
+        const term = node.termLed?.(key) ?? null;
+        if (term !== null && term !== this.terms.get(machine)) elected.push({ machine, term });
+      }
     });
+    for (const { machine, term } of elected.sort((a, b) => a.term - b.term)) {
+      this.terms.set(machine, term);
+      this.appoint(machine);
+    }
+    return elected.length > 0;
   }
 
   /** If no machine has ever claimed to lead, the peer takes the leader's role: it coordinates the next operations. */
   rotateIfLeaderless(fault: TermFault): void {
-    if (this.highestTerm < 0) this.appoint(this.roles(fault).peer);
+    if (this.terms.size === 0) this.appoint(this.roles(fault).peer);
   }
 
   roles(fault: TermFault): Roles {
@@ -52,11 +66,7 @@ export class Leaders {
   cut(fault: TermFault): Cut | null {
     if (this.latest === undefined || fault.cut === undefined) return null;
     const { leader, peer } = this.roles(fault);
-    if (fault.cut === "link")
-      return {
-        matches: (from, to) => (from === leader && to === peer) || (from === peer && to === leader),
-        text: `the link between ${leader} and ${peer} was cut`,
-      };
+    if (fault.cut === "link") return cutLink(leader, peer);
     const followers = this.followers(fault).toReversed();
     const size = fault.cut === "leader" ? 1 : Math.max(1, minorityOf(followers.length + 1));
     const side = (

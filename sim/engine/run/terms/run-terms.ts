@@ -6,35 +6,39 @@ import { type During, isTerm, type TermFault } from "../../world/faults/term.ts"
 import { mayCrash } from "../aim/crash-permit.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import { Leaders } from "./leaders.ts";
+import { cutLink, Leaders } from "./leaders.ts";
+import { Patience } from "./patience.ts";
 import { Stage } from "./stage.ts";
 
 /** Between two terms, all links are cut for this long, so that the messages in flight are lost. */
 const INTERRUPTION_MS = 20;
 const SLOW_DISK_FACTOR = 50;
+/** A machine may collect its writes for a moment before it syncs them. */
+const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
-/** Some partitions cause no election. A term stops waiting after this multiple of the longest failover so far. */
-const PATIENCE = 3;
 
 /** What each term passes on to the next. */
 interface Progress {
+  readonly remaining: TermFault[];
   readonly leaders: Leaders;
-  longestFailoverMs: number | null;
+  readonly patience: Patience;
+  /** Tells the current term that an operation has succeeded. */
+  onSuccess?: () => void;
   /** When the last term ended, such as "3 messages after n2 became leader". */
   moment: string;
 }
 
 /** @returns a function that says whether all terms have ended */
 export function runTerms(simulation: Simulation): () => boolean {
-  const terms = simulation.plan.faults.filter(isTerm);
   const progress: Progress = {
+    remaining: simulation.plan.faults.filter(isTerm),
     leaders: new Leaders(simulation),
-    longestFailoverMs: null,
+    patience: new Patience(),
     moment: "at first",
   };
   let hasEnded = false;
   function next(): void {
-    const fault = terms.shift();
+    const fault = progress.remaining.shift();
     if (fault === undefined) hasEnded = true;
     else new Term(simulation, fault, progress, next).schedule();
   }
@@ -61,7 +65,7 @@ class Term {
     this.actual = { ...fault };
     const cause = backgroundCause(`fault/term/${fault.id}`);
     const stage = (): Stage => new Stage(simulation, cause);
-    this.stages = { whole: stage(), election: stage(), interruption: stage() };
+    this.stages = { whole: new Stage(simulation, cause, () => progress.onSuccess?.()), election: stage(), interruption: stage() };
   }
 
   schedule(): void {
@@ -94,23 +98,19 @@ class Term {
     switchFault(simulation, actual, "start");
     if (cut !== null)
       world.network.impose(fault, { matches: cut.matches, isBlocked: !delays, isClogged: delays });
-    for (const machine of slowDisks) world.disk(machine).impose(fault, { delayFactor: SLOW_DISK_FACTOR });
+    for (const machine of slowDisks) world.disk(machine).impose(this.progress, { delayFactor: fault.slowFactor ?? SLOW_DISK_FACTOR });
     for (const session of this.sessions("start")) stages.whole.send(session, leaders.roles(fault));
     stages.whole.after(fault.endMs - this.nowMs, () => this.interrupt());
-    if (fault.interruptsElection === true) this.countMessages();
+    if (fault.interruptsElection === true) this.startCounting();
     this.awaitElection(cut !== null);
   }
 
-  private awaitElection(isFailover: boolean): void {
+  private awaitElection(isPartitioned: boolean): void {
     const { fault, progress } = this;
     const { election } = this.stages;
     const check = (): boolean => {
       if (!progress.leaders.findNew(fault)) return false;
-      if (isFailover)
-        progress.longestFailoverMs = Math.max(
-          progress.longestFailoverMs ?? 0,
-          this.nowMs - this.actual.startMs,
-        );
+      progress.patience.noteElection(this.nowMs - this.actual.startMs);
       this.lead("elected");
       return true;
     };
@@ -129,13 +129,15 @@ class Term {
     };
     for (const operation of this.sessions("electing").flat()) probe(operation, 1);
 
-    const patienceMs = this.simulation.plan.deadlineMs + PATIENCE * (progress.longestFailoverMs ?? Infinity);
+    const isFailover = isPartitioned && (fault.cut === "leader" || fault.cut === "minority");
+    const patienceMs = this.simulation.plan.deadlineMs + progress.patience.limitMs(isFailover || !progress.leaders.isKnown);
+    if (isFailover) progress.patience.noteFailoverAttempt();
     election.after(Math.min(fault.waitMs, patienceMs), () => this.lead("stalled"));
   }
 
   /** @param outcome `available` if the peer serves clients without an election, `stalled` if nothing has happened in time */
   private lead(outcome: "elected" | "available" | "stalled"): void {
-    const { fault, simulation } = this;
+    const { fault } = this;
     const { whole, election } = this.stages;
     const { leaders } = this.progress;
     election.close();
@@ -144,8 +146,7 @@ class Term {
     const event =
       outcome === "elected" ? `${roles.leader} became leader` : `operations began at ${roles.leader}`;
     const heals = fault.heals === true || outcome === "stalled";
-    if (heals) simulation.world.network.lift(fault);
-    this.note(heals ? `${event}, and all links worked` : event);
+    this.note(heals ? `${event}, and ${this.heal()}` : event);
 
     const sessions = this.sessions("elected");
     // A deposed leader that is still cut off may be unable to respond, so the term does not wait for it.
@@ -164,15 +165,38 @@ class Term {
     whole.after(fault.waitMs, () => this.interrupt());
     if (fault.interruptsElection === true) return;
     this.countedFrom = event;
-    this.countMessages();
+    this.startCounting();
   }
 
-  private countMessages(): void {
+  /** @returns the state of the network, in words */
+  private heal(): string {
+    const { fault } = this;
+    const { network } = this.simulation.world;
+    network.lift(fault);
+    if (fault.separatesLeaders !== true) return "all links worked";
+    const { leader, deposed } = this.progress.leaders.roles(fault);
+    const { matches, text } = cutLink(leader, deposed);
+    network.impose(fault, { matches, isBlocked: true });
+    return `only ${text}`;
+  }
+
+  private startCounting(): void {
     const { whole } = this.stages;
+    let responseCount = 0;
+    this.progress.onSuccess = () => {
+      if (++responseCount === this.fault.responses) whole.after(0, () => this.interrupt());
+    };
     if (this.fault.messages === 0) whole.after(0, () => this.interrupt());
     whole.onMessage("receives", () => {
       if (++this.messageCount === this.fault.messages) this.interrupt();
+      else if (this.fault.syncing !== undefined) whole.after(SYNC_START_MS, () => this.interruptIfSyncing());
     });
+  }
+
+  private interruptIfSyncing(): void {
+    const { order, syncing = Infinity } = this.fault;
+    const busy = order.filter((machine) => this.simulation.world.disk(machine).isSyncing);
+    if (busy.length >= syncing) this.interrupt();
   }
 
   private interrupt(): void {
@@ -182,21 +206,37 @@ class Term {
     stages.election.close();
     const moment = `${messageCount} message${messageCount === 1 ? "" : "s"} after ${this.countedFrom}`;
     this.progress.moment = moment;
-    const untilUs = Math.round(Math.min(fault.endMs, this.nowMs + INTERRUPTION_MS) * 1000);
+    // The next term must begin before the syncs end.
+    const pauseMs = fault.syncing === undefined ? INTERRUPTION_MS : SYNC_START_MS;
+    const untilUs = Math.round(Math.min(fault.endMs, this.nowMs + pauseMs) * 1000);
     actual.endMs = untilUs / 1000;
     // At the end of its time the run may end too, and no machine must be left down.
     const victims = actual.endMs < fault.endMs ? this.chooseVictims(untilUs) : [];
     world.network.impose(this, { matches: () => true, isBlocked: true });
     if (victims.length > 0) this.note(`${moment}, ${victims.join(" and ")} lost power`);
     for (const machine of victims) world.crash(machine, { keepsDisk: true });
-    for (const machine of fault.slowDisks ?? []) world.disk(machine).lift(fault);
+    this.liftSlowDisks(victims);
     stages.interruption.after(actual.endMs - this.nowMs, () => {
       world.network.lift(this);
       world.network.lift(fault);
       for (const machine of victims) world.restart(machine);
       switchFault(simulation, actual, "stop");
-      this.onEnd();
+      // A machine that starts without a disk must recover from its peers. Another partition would only leave no quorum.
+      const hasStarted = victims.length > 0 || fault === simulation.plan.faults.find(isTerm);
+      if (hasStarted && !simulation.budget.isDurable) stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);
+      else this.onEnd();
     });
+  }
+
+  /** A disk that is slow in the next term too stays slow, so that a sync can last from one term into the next. */
+  private liftSlowDisks(victims: readonly string[]): void {
+    const { simulation, fault, actual, progress } = this;
+    const [next] = progress.remaining;
+    const followsAtOnce = next !== undefined && simulation.budget.isDurable && next.startMs <= actual.endMs && actual.endMs < next.endMs;
+    for (const machine of fault.slowDisks ?? []) {
+      const staysSlow = followsAtOnce && next.slowDisks?.includes(machine) === true && !victims.includes(machine);
+      if (!staysSlow) simulation.world.disk(machine).lift(progress);
+    }
   }
 
   private chooseVictims(untilUs: number): string[] {
@@ -204,8 +244,10 @@ class Term {
     const { budget, guarantees, plan, system } = simulation;
     const mayLoseData = guarantees?.supports?.diskLoss !== false && plan.changes === undefined;
     if (!budget.isDurable && !mayLoseData) return [];
+const roles = this.progress.leaders.roles(this.fault);
+const spared = (this.fault.spares ?? []).map((role) => roles[role]);
     return (this.fault.crashes ?? []).filter(
-      (machine) =>
+      (machine) => !spared.includes(machine) &&
         system.machines?.services.includes(machine) !== false && mayCrash(simulation, [machine], untilUs),
     );
   }

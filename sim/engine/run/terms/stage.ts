@@ -6,14 +6,20 @@ import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
 
+/** The checkers treat a call at the very time of a response as concurrent with it, which would excuse a stale read. */
+const TURNAROUND_MS = 0.001;
+
 /** What one part of a term waits for: times, messages and responses. Each callback is an event of its own, and none runs after `close`. */
 export class Stage {
   private readonly simulation: Simulation;
   private readonly cause: Cause;
   private readonly waits: object[] = [];
+  private readonly onSuccess: (() => void) | undefined;
   private isOpen = true;
 
-  constructor(simulation: Simulation, cause: Cause) {
+  /** @param onSuccess is called for each operation that succeeds, even after `close` */
+  constructor(simulation: Simulation, cause: Cause, onSuccess?: () => void) {
+this.onSuccess = onSuccess;
     this.simulation = simulation;
     this.cause = cause;
   }
@@ -52,12 +58,12 @@ export class Stage {
     if (operation?.during === undefined) return;
     const machine = roles[operation.during.at];
     const call = (): void =>
-      this.simulation.clients.sendInTerm(operation, machine, ({ result }) =>
-        this.after(0, () => {
+      this.simulation.clients.sendInTerm(operation, machine, ({ result }) => {
+if (result === "ok") this.onSuccess?.();
+        this.after(TURNAROUND_MS, () => {
           this.send(rest, roles, onResponse);
           onResponse?.(operation, result === "ok");
-        }),
-      );
+});});
     if (operation.afterMs === undefined) call();
     else this.after(operation.afterMs, call);
   }

@@ -221,6 +221,10 @@ export class SimulatedDisk {
     if (this.factor < factor) this.speedUp();
   }
 
+  get isSyncing(): boolean {
+    return this.works.some(({ isSync, dueUs }) => isSync && dueUs > this.kernel.nowUs);
+  }
+
   /** Cuts the power at some moment of the next sync, unless its owner cancels that before. */
   armPowerCut(owner: object, cut: () => void): void {
     this.powerCut = { owner, cut, event: null };

@@ -10,6 +10,7 @@ import { type FaultKind, faultWindow, type FieldProblem, machineName, millis } f
 
 export const MESSAGES_MAX = 1000;
 const termId = z.string().min(1).max(64);
+const role = z.enum(["leader", "deposed", "peer", "rival"]);
 
 const faultSchema = z.strictObject({
   kind: z.literal("term"),
@@ -29,17 +30,27 @@ const faultSchema = z.strictObject({
   delays: z.boolean().optional(),
   /** The partition heals at the election, instead of at the end of the term. */
   heals: z.boolean().optional(),
+  /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
+  separatesLeaders: z.boolean().optional(),
   slowDisks: z.array(machineName).optional(),
+  /** How many times longer the slow disks take. Default: 50. */
+  slowFactor: z.number().min(1).max(1000).optional(),
   /** The longest wait for the election, and then for the end of the term. */
   waitMs: millis,
   /** The term ends when this many protocol messages have arrived since the election. */
   messages: z.int().min(0).max(MESSAGES_MAX).optional(),
-  /** Messages are counted from the start of the term, so that it may end in the middle of the election. */
+  /** The term ends when this many operations have succeeded since the election. Those that began in earlier terms count too. */
+  responses: z.int().min(1).max(MESSAGES_MAX).optional(),
+  /** The term ends at the first message after which this many machines are waiting for their disks. */
+  syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
+  /** Messages and responses are counted from the start of the term, so that it may end in the middle of the election. */
   interruptsElection: z.boolean().optional(),
   /** The term ends at the latest this long after the operations that followed the election. */
   lingerMs: millis,
   /** The machines that lose power at the end of the term, as far as the fault budget allows. */
   crashes: z.array(machineName).optional(),
+  /** The machines in these roles keep their power, even if `crashes` names them. */
+  spares: z.array(role).optional(),
   /** What happened, in the report of a run. For information only. */
   story: z.string().optional(),
 });
@@ -52,14 +63,19 @@ export const duringSchema = z.strictObject({
   /** Sent at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
   stage: z.enum(["start", "electing", "elected"]),
   /** The machine to call: the latest leader, the leader before it, or one of two other members. */
-  at: z.enum(["leader", "deposed", "peer", "rival"]),
+  at: role,
 });
 
 export type During = z.infer<typeof duringSchema>;
 
 export const isTerm = (fault: { readonly kind: string }): fault is TermFault => fault.kind === "term";
 
-interface TermSpec {
+const SEQUENCE_NAMES = ["random", "diverging-logs", "unsynced-writes", "competing-leaders", "restarted-voters", "forgotten-election", "rival-candidates", "slow-voters", "unheard-leader", "lagging-follower", "retried-write", "abandoned-write"] as const;
+
+export type SequenceName = (typeof SEQUENCE_NAMES)[number];
+
+export interface TermSpec {
+  readonly sequences: readonly SequenceName[];
   readonly messages: Range;
   readonly crashes: number;
   readonly wait: number;
@@ -72,6 +88,9 @@ const CUTS = [
   "minority",
   "minority",
   "minority",
+  "leader",
+  "minority",
+  "link",
   "link",
   "followers",
   "bridge",
@@ -94,13 +113,14 @@ export const term = {
   summary:
     "A partition forces an election, and a few messages later the new leader is interrupted and machines may lose power. Terms run one after the other and bring their own operations, and two further leaders read everything back. Without a leader, messages are counted from the start of an operation.",
   specShape: {
+    sequences: z.array(z.enum(SEQUENCE_NAMES)).min(1).max(100).prefault(["random"]).describe("The sequences of two to four terms that a run takes, in a random order. Only `random` draws every term from `messages` and `crashes`; the others choose their own interruptions and power cuts."),
     messages: countRangeBetween(0, MESSAGES_MAX)
       .prefault("0..45")
       .describe(
         "How many messages arrive between the election and the end of the term. Small numbers are drawn more often.",
       ),
     crashes: share.prefault("40%").describe("The share of terms at whose end machines lose power."),
-    wait: duration.prefault("5s").describe("The longest wait for an election."),
+    wait: duration.prefault("15s").describe("The longest wait for an election."),
   },
   faultSchema,
   usualShare: { min: 1, max: 1 },

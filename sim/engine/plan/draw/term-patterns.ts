@@ -1,0 +1,236 @@
+/**
+ * The patterns of a term. Each combines faults with the operations that can reveal their damage, which independent draws seldom do.
+ * A pattern names only roles, so it suits any protocol.
+ */
+import type { Turn } from "../../contract/workload.ts";
+import type { Draw } from "../../kernel/draw.ts";
+import { type During, LINGER_MS, type SequenceName, type TermFault } from "../../world/faults/term.ts";
+
+export interface Call {
+  readonly at: During["at"];
+  readonly key: string;
+  /** Drawn from the scenario's mix. Any other call is a read. */
+  readonly isDrawn?: boolean;
+  readonly scope?: Turn["scope"];
+  readonly afterMs?: number;
+}
+
+/** The calls of one client, in order. */
+export type Session = readonly [During["stage"], ...Call[]];
+
+/** Hands out the keys in turn. */
+export interface Keys {
+  next(): string;
+  /** The last keys that were handed out, newest first. */
+  latest(count: number): string[];
+}
+
+interface Pattern {
+  readonly fault: TermFault;
+  readonly sessions: readonly Session[];
+  /** Where clients wait for a leader from the start of the term. By default, the seed decides. */
+  readonly waiting?: readonly During["at"][];
+}
+
+type DrawPattern = (drawn: TermFault, keys: Keys, draw: Draw) => Pattern;
+
+/** More messages than an operation should need. */
+const UNTIL_RESPONSE = 80;
+
+const write = (at: During["at"], keys: Keys): Call => ({ at, key: keys.next(), isDrawn: true });
+const writes = (count: number, keys: Keys): Call[] => Array.from({ length: count }, () => write("leader", keys));
+const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): Session[] =>
+  keys.map((key) => [stage, { at, key }]);
+
+/** Cuts off the leader, and ends when the operations of its successor have. */
+function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFault): TermFault {
+  return {
+    kind, startMs, endMs, id, key, order, waitMs,
+    cut: cut === "leader" ? cut : "minority",
+    lingerMs: 0,
+  };
+}
+
+/** The fault stays as it was drawn. Old and new leaders both get writes, and each is asked for what the other may have written. */
+const mixed: DrawPattern = (fault, keys, draw) => {
+  const sessions: Session[] = [];
+  const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
+  if (chance("old leader writes", 0.5)) sessions.push(["start", write("leader", keys)]);
+  if (chance("new leader reads", 0.75)) sessions.push(...reads("elected", "leader", keys.latest(3)));
+  if (chance("deposed leader writes", 0.5)) {
+    const call = write("deposed", keys);
+    sessions.push(["elected", call, { at: "leader", key: call.key }]);
+  }
+  if (chance("peer writes", 0.25)) sessions.push(["elected", write("peer", keys)]);
+  if (chance("new leader writes", 0.7)) {
+    const call = write("leader", keys);
+    sessions.push(["elected", call, { at: "deposed", key: call.key }]);
+  }
+  return { fault, sessions };
+};
+
+/** Both leaders get writes that they have little or no time to replicate, so the logs diverge. */
+const diverging: DrawPattern = (drawn, keys, draw) => ({
+  fault: { ...failover(drawn), ...(drawn.delays && { delays: true }), ...(draw.uniform("crashes") < 0.5 && drawn.crashes && { crashes: drawn.crashes }), lingerMs: drawn.lingerMs, messages: Math.min(drawn.messages ?? 0, draw.pick("most", [0, 0, 2, 4])) },
+  sessions: [
+    ...writes(draw.pick("old", [0, 1, 2, 3]), keys).map((call): Session => ["start", call]),
+    ["elected", write("leader", keys)],
+  ],
+});
+
+/** The new leader is interrupted at its first response, which may rest on what it has inherited. */
+const firstResponse: DrawPattern = (drawn, keys, draw) => ({
+  fault: { ...failover(drawn), responses: 1 },
+  sessions: draw.uniform("reads") < 0.5 ? reads("elected", "leader", keys.latest(3)) : [["elected", write("leader", keys)]],
+});
+
+/** The leader acknowledges several writes, and is interrupted before it can follow them up. */
+const acknowledged: DrawPattern = (drawn, keys, draw) => ({
+  fault: { ...failover(drawn), ...(draw.uniform("heals") < 0.6 && { heals: true }) },
+  sessions: [["elected", ...writes(draw.pick("count", [1, 3]), keys)]],
+});
+
+/** Like `acknowledged`, for a leader that has been in office for a while and may use a fast path. */
+const burst: DrawPattern = (drawn, keys, draw) => {
+const count = draw.pick("count", [2, 3]);
+  const { cut: _cut, ...fault } = failover(drawn);
+  return { fault: { ...fault, interruptsElection: true, responses: count }, sessions: [["start", ...writes(count, keys)]], waiting: [] };
+};
+
+/** Reads race with a write on slow disks, and the term ends at one of the responses. */
+const unsynced: DrawPattern = (drawn, keys, draw) => {
+  const { order } = drawn;
+  const call = write("leader", keys);
+  const read: Call = { at: "leader", key: call.key, afterMs: 1 };
+  const isRead = draw.uniform("read") < 0.5;
+  return {
+    fault: {
+      ...failover(drawn),
+      ...(draw.uniform("heals") < 0.4 && { heals: true }),
+      slowDisks: order.slice(draw.pick("fast disks", [0, 1])),
+      ...(isRead && { responses: draw.pick("responses", [1, 2]) }),
+    },
+    sessions: isRead ? [["elected", call], ["elected", read, read]] : [["elected", write("leader", keys), call]],
+  };
+};
+
+/** The deposed leader was idle, so it may not have noticed anything. It reaches the voters again, but not its successor. */
+const competing: DrawPattern = (drawn, keys, draw) => {
+  const [writer, reader] = draw.uniform("writer") < 0.7 ? (["deposed", "leader"] as const) : (["leader", "deposed"] as const);
+  const call = write(writer, keys);
+  return {
+    fault: { ...failover(drawn), heals: true, separatesLeaders: true, messages: UNTIL_RESPONSE },
+    sessions: [["elected", call, { at: reader, key: call.key }]],
+  };
+};
+
+/** Completes a write, and leaves the leader idle. */
+const calm: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), heals: true, lingerMs: LINGER_MS },
+  sessions: [["elected", write("leader", keys)]],
+});
+
+/** Like `calm`, without idle time. A protocol may behave differently when elections follow each other closely. */
+const hurried: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), heals: true, lingerMs: LINGER_MS / 10 },
+  sessions: [["elected", write("leader", keys)]],
+  waiting: ["peer"],
+});
+
+/** The new leader completes a write, of which the deposed leader learns nothing. */
+const replacing: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), lingerMs: LINGER_MS },
+  sessions: [["elected", write("leader", keys)]],
+});
+
+/** The deposed leader returns, and gets operations before anybody has told it of a later term. */
+const returning: DrawPattern = (drawn, keys) => ({
+  fault: failover(drawn),
+  sessions: [...reads("start", "deposed", keys.latest(1)), ["elected", write("leader", keys)]],
+});
+
+/** The first messages of the new leader are lost. */
+const unheard: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), messages: 0 },
+  sessions: [["elected", write("leader", keys)]],
+});
+
+/** The leader stays in office, and gets a write of which only a few messages arrive, or none. */
+const unfinished = (counts: readonly number[]): DrawPattern => (drawn, keys, draw) => ({
+  fault: { ...failover(drawn), cut: "followers", interruptsElection: true, messages: draw.pick("messages", counts), responses: 1 },
+  sessions: [["start", write("leader", keys)]],
+  waiting: [],
+});
+
+/** The new leader reads and overwrites the latest key, for which the client of its predecessor may still wait. */
+const overwriting: DrawPattern = (drawn, keys) => {
+  const [key = keys.next()] = keys.latest(1);
+  const read: Call = { at: "leader", key };
+  return { fault: failover(drawn), sessions: [["elected", read, { ...read, isDrawn: true }]], waiting: ["peer"] };
+};
+
+/** All links work, so that the retries of waiting clients arrive. */
+const retried: DrawPattern = (drawn) => {
+  const { cut: _cut, ...fault } = failover(drawn);
+  return { fault: { ...fault, lingerMs: LINGER_MS }, sessions: [], waiting: ["peer"] };
+};
+
+/** Two candidates are interrupted in their election, while they are waiting for their disks. */
+const campaigning: DrawPattern = (drawn) => ({
+  fault: { ...failover(drawn), slowDisks: drawn.order, slowFactor: 12, interruptsElection: true, syncing: 2 },
+  sessions: [],
+  waiting: ["peer", "rival"],
+});
+
+/** The old leader replicates a write to slow voters while a candidate that it cannot reach asks for their votes. */
+const overtaken: DrawPattern = (drawn, keys) => {
+  const call = write("leader", keys);
+  const read: Call = { at: "peer", key: call.key };
+  return {
+    fault: { ...failover(drawn), cut: "link", slowDisks: drawn.order, slowFactor: 40, lingerMs: LINGER_MS },
+    sessions: [["start", call, read], ["elected", { ...read, at: "leader" }]],
+    waiting: [],
+  };
+};
+
+/** Two candidates that cannot reach each other ask the same voter. */
+const rivals: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), cut: "bridge" },
+  sessions: [["elected", write("peer", keys)], ["elected", write("rival", keys)]],
+  waiting: ["peer", "rival"],
+});
+
+/** At the end of the term, all machines lose power except those in the spared roles. */
+const thenRestart = (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern => (drawn, keys, draw) => {
+  const { fault, ...rest } = pattern(drawn, keys, draw);
+  return { ...rest, fault: { ...fault, crashes: drawn.order, ...(spares.length > 0 && { spares }) } };
+};
+
+const scoped = (pattern: DrawPattern, scope: Call["scope"]): DrawPattern => (drawn, keys, draw) => {
+  const { sessions, ...rest } = pattern(drawn, keys, draw);
+  return { ...rest, sessions: sessions.map(([stage, ...calls]) => [stage, ...calls.map((call) => ({ ...call, scope }))]) };
+};
+
+/** In a sequence, each term prepares the state that the next one tests. */
+const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
+  random: [mixed, mixed, mixed, mixed],
+  "diverging-logs": [diverging, diverging, firstResponse, firstResponse],
+  "unsynced-writes": [calm, burst, thenRestart(unsynced), thenRestart(unsynced)],
+  "competing-leaders": [calm, competing],
+  "restarted-voters": [thenRestart(replacing, "leader", "deposed"), returning],
+  "forgotten-election": [thenRestart(unheard, "leader"), competing],
+  "rival-candidates": [thenRestart(acknowledged), rivals],
+  "slow-voters": [calm, hurried, campaigning, overtaken],
+  "unheard-leader": [calm, burst, unheard, unfinished([1, 2, 2, 3])],
+  "lagging-follower": [calm, unfinished([0, UNTIL_RESPONSE]), thenRestart(unfinished([UNTIL_RESPONSE]), "leader", "rival")],
+  "retried-write": [calm, unfinished([1, 2, 2]), overwriting, retried],
+  "abandoned-write": [scoped(calm, "reads-all"), scoped(unfinished([1, 2, 2, 3]), "writes-all"), scoped(thenRestart(replacing, "leader"), "writes-one")],
+};
+
+/** Takes the sequences in a random order, so that one run has many different ones. */
+export function drawPatterns(terms: readonly TermFault[], names: readonly SequenceName[], keys: Keys, draw: Draw): Pattern[] {
+  const patterns = names.map((name, index) => ({ name, rank: draw.at(index).uniform("rank") }))
+    .sort((a, b) => a.rank - b.rank)
+    .flatMap(({ name }) => SEQUENCES[name]);
+  return terms.map((term, index) => (patterns[index % patterns.length] as DrawPattern)(term, keys, draw.at(index)));
+}
