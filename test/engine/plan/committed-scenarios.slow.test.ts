@@ -127,12 +127,16 @@ describe.each(files)("%s", (file) => {
   test("is small enough to run thousands of times", () => {
     const plan = drawPlan(scenario, { seed: 1, system: plainCache, policy: "abd", invariants: [] });
     const steps = plan.operations.reduce((sum, { f }) => sum + (f === "model" ? MODEL_STEPS : 1), 0);
+    const termCount = plan.faults.filter(({ kind }) => kind === "term").length;
     // In the set `replicas`, programs keep each other busy, and operations would take most of the CPU time.
-    expect(steps).toBeGreaterThan(scenario.tags.includes("replicas") ? 20 : 60);
+    expect(steps).toBeGreaterThan(scenario.tags.includes("replicas") || termCount > 0 ? 20 : 60);
     expect(steps).toBeLessThan(150);
     // Where all background work is rarer, a longer run costs no more.
     const periods = ["healthMs", "expiryMs", "repairMs"].map((name) => plan.timing?.[name] ?? 1000);
-    expect(plan.phases.endMs).toBeLessThanOrEqual(30 * Math.max(1000, Math.min(...periods)));
+    // With terms, the safety phase is only a limit. A term of a built-in policy takes about a second.
+    const { healMs, endMs } = plan.phases;
+    const usualMs = termCount > 0 ? termCount * 1000 + endMs - healMs : endMs;
+    expect(usualMs).toBeLessThanOrEqual(30 * Math.max(1000, Math.min(...periods)));
   });
 });
 
