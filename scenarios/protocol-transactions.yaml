@@ -6,7 +6,7 @@
 #
 # What to look at: which records of the transaction each node had when the leader changed.
 name: protocol-transactions
-tags: [network, machines]
+tags: [network, machines, redis, features]
 story: >
   Leader after leader is interrupted in the middle of a transaction. Each transaction must take effect completely or not at all.
 

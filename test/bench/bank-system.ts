@@ -3,4 +3,6 @@ import { bugs } from "../../scenarios/bugs/index.ts";
 
 export { knownInvariants as invariants } from "../../sim/cache/index.ts";
 
-export const systems = bugs.filter(({ name }) => `?${name}` === new URL(import.meta.url).search).map(({ planted }) => planted);
+export const systems = bugs
+  .filter(({ name }) => `?${name}` === new URL(import.meta.url).search)
+  .map(({ planted }) => planted);

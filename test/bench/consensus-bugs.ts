@@ -21,13 +21,23 @@ function cpuSeconds(): number {
 async function search(bug: Bug, jobs: readonly Job[], firstSeed: number, seconds: number): Promise<string> {
   const started = cpuSeconds();
   const isExpected = expectedViolations({ systems: [bug.planted], invariants }, false);
-  const hunt = createHunt({ jobs, isStrict: false, isExpected, shard: { index: 1, count: 1 }, firstSeed, earlier: null });
+  const hunt = createHunt({
+    jobs,
+    isStrict: false,
+    isExpected,
+    shard: { index: 1, count: 1 },
+    firstSeed,
+    earlier: null,
+  });
   await hunt.round({
     workers: 0,
     systemsModule: new URL(`bank-system.js?${bug.name}`, import.meta.url),
     mustEnd: () => cpuSeconds() - started > seconds,
   });
-  const found = hunt.report().rows.flatMap((row) => rowFindings(row, isExpected)).filter((finding) => !finding.isExpected);
+  const found = hunt
+    .report()
+    .rows.flatMap((row) => rowFindings(row, isExpected))
+    .filter((finding) => !finding.isExpected);
   const text = found.map(({ name, scenario }) => `${name} in ${scenario}`).join(", ");
   return `${(cpuSeconds() - started).toFixed(1).padStart(6)} s  ${hunt.seedCount} runs  ${text || "missed"}`;
 }

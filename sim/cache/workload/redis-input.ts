@@ -51,7 +51,10 @@ export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPU
 /** What a step of a transaction appends. */
 export const elementOf = (input: TransactionInput, step: number): string => `${input.value}/${step}`;
 
-export function drawRedisOperation(f: "pipeline" | "transaction", { draw, client, number, scope }: Turn): Asked {
+export function drawRedisOperation(
+  f: "pipeline" | "transaction",
+  { draw, client, number, scope }: Turn,
+): Asked {
   const unique = `${client}:${number}`.replaceAll(/\s/g, "_");
   if (f === "transaction" && scope !== undefined) {
     const lists = scope === "writes-one" ? [draw.pick("list", LISTS)] : LISTS;

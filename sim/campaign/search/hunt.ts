@@ -41,7 +41,7 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
     return { weight, needsPolicy: isOfPolicyFile({ policy, system }), behaviour: row?.tally.behaviour };
   });
-  const schedule = createSchedule(claims, (count) => seeds.take(count));
+  const schedule = createSchedule(claims, (count) => seeds.take(count), true);
   const failures = new Set(earlier === null ? [] : documentFindings(earlier).flatMap(failureName));
 
   return {

@@ -84,7 +84,8 @@ const NOVELTY_MAX = 10;
 /** One run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
-export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Schedule {
+/** @param isEndless no time limit will keep a job from running, so light jobs can wait until their weight has earned them a whole run */
+export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
     ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy }, index): Share => ({
       needsPolicy,
@@ -119,7 +120,8 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
     // A hundred light jobs would all begin at once, and use up a policy's minute. Their first clocks spread them over the time of a run.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
-    return share.clock + ((share.openCount + 1) * (share.msPerSeed ?? MS_PER_SEED_FIRST)) / weightOf(share);
+    const guessedMs = Math.max(MS_PER_SEED_FIRST, isEndless ? (firstRunMs ?? 0) : 0);
+    return share.clock + ((share.openCount + 1) * (share.msPerSeed ?? guessedMs)) / weightOf(share);
   }
 
   return {

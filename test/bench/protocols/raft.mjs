@@ -12,25 +12,40 @@ export const bugs = {
     message: "appended",
     step: "The leader commits an entry of an earlier term by counting its replicas, as in figure 8 of the paper.",
   },
-  "vote-forgotten": { message: "voted", step: "A restarted node forgets its vote, and votes again in that term." },
+  "vote-forgotten": {
+    message: "voted",
+    step: "A restarted node forgets its vote, and votes again in that term.",
+  },
   "term-not-saved": { message: "appended", step: "A restarted node takes its term from its last entry." },
   "reads-before-no-op": {
     message: "result",
     step: "A new leader serves reads before it has committed an entry of its own term.",
   },
-  "reads-unconfirmed": { message: "result", step: "A leader serves reads without confirming that it still leads." },
+  "reads-unconfirmed": {
+    message: "result",
+    step: "A leader serves reads without confirming that it still leads.",
+  },
   "always-truncates": {
     message: "append",
     step: "A late append removes the entries after it, although they do not conflict.",
   },
-  "counts-stale-responses": { message: "appended", step: "A node counts votes and acknowledgements of earlier terms." },
-  "keeps-match-index": { message: "appended", step: "A leader keeps the match indexes from its previous term." },
+  "counts-stale-responses": {
+    message: "appended",
+    step: "A node counts votes and acknowledgements of earlier terms.",
+  },
+  "keeps-match-index": {
+    message: "appended",
+    step: "A leader keeps the match indexes from its previous term.",
+  },
   "votes-by-length": { message: "voted", step: "A voter compares logs by their length alone." },
   "commits-unmatched": {
     message: "append",
     step: "A follower advances its commit index over entries that it has not matched with the leader's.",
   },
-  "acknowledges-early": { message: "appended", step: "A follower acknowledges entries before they are on disk." },
+  "acknowledges-early": {
+    message: "appended",
+    step: "A follower acknowledges entries before they are on disk.",
+  },
 };
 
 const ENTRIES_PER_APPEND = 2;
@@ -73,8 +88,12 @@ function createNode(kit, bug, electionMs) {
 
   const send = (to, kind, body, key) => kit.messages.send(to, { kind, key, body: { term, ...body } });
   const termAt = (index) => log[index - 1]?.term ?? 0;
-  const respond = (command, record) => send(command.node, "result", { id: idOf(command), record }, command.key);
-  const client = createClient(kit, (command) => knownLeader && send(knownLeader, "request", { command }, command.key));
+  const respond = (command, record) =>
+    send(command.node, "result", { id: idOf(command), record }, command.key);
+  const client = createClient(
+    kit,
+    (command) => knownLeader && send(knownLeader, "request", { command }, command.key),
+  );
 
   /** Saves any changes, and continues unless the term has changed meanwhile. */
   function persist(next) {
@@ -100,7 +119,9 @@ function createNode(kit, bug, electionMs) {
       enterTerm(term + 1);
       votedFor = self;
       votes = new Set([self]);
-      persist(() => others.forEach((to) => send(to, "vote", { length: log.length, lastTerm: termAt(log.length) })));
+      persist(() =>
+        others.forEach((to) => send(to, "vote", { length: log.length, lastTerm: termAt(log.length) })),
+      );
     });
   }
 
@@ -180,7 +201,8 @@ function createNode(kit, bug, electionMs) {
       votes = null;
       knownLeader = from;
       resetElectionTimer();
-      if (termAt(after) !== afterTerm) return send(from, "appended", { round, retryAfter: Math.min(commitIndex, after - 1) });
+      if (termAt(after) !== afterTerm)
+        return send(from, "appended", { round, retryAfter: Math.min(commitIndex, after - 1) });
       const isNew = entries.some((entry, offset) => termAt(after + offset + 1) !== entry.term);
       if (isNew || bug === "always-truncates") log = [...log.slice(0, after), ...entries];
       const length = after + entries.length;

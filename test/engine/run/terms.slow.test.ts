@@ -137,13 +137,19 @@ test("a stale read right after a response is found, shrunk and explained", async
 test("a term ends at the given response, and spares the leader", async () => {
   const plan = readAtDeposedLeader({ responses: 2, crashes: ["n1", "n2", "n3"], spares: ["leader"] });
   const { record, statistics } = await runPlan(plan);
-  expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([{ id: "write", result: "ok" }]);
+  expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([
+    { id: "write", result: "ok" },
+  ]);
   expect(statistics.crashCount).toBe(6);
 });
 
 test("the shipped scenario has time for elections that take six seconds", async () => {
   const plan = preparePlan(scenario, choice);
-  const { record } = await runPlan({ ...plan, timing: { retryMs: 2000, retryMsMax: 2000 }, deadlineMs: 10_000 });
+  const { record } = await runPlan({
+    ...plan,
+    timing: { retryMs: 2000, retryMsMax: 2000 },
+    deadlineMs: 10_000,
+  });
   expect(record.missedFaults).toBeUndefined();
   expect(storiesOf(record.plan).at(-1)).toMatch(/; n\d became leader/);
 });

@@ -31,18 +31,26 @@ export function drawTerms(
   );
   const afterMs = draw.pick("probe", PROBE_DELAYS_MS);
   const readBacks = Array.from({ length: READ_BACK_TERMS }, (_, index) => readBackTerm(last, draw.at(index)));
-  const sequences = specs.flatMap((spec) => spec.kind === "term" ? (spec as typeof spec & TermSpec).sequences : []);
+  const sequences = specs.flatMap((spec) =>
+    spec.kind === "term" ? (spec as typeof spec & TermSpec).sequences : [],
+  );
   const patterns = drawPatterns(drawn, sequences, keys, draw.at("patterns"));
-  const terms = [...patterns.map(({ fault }) => fault), ...readBacks].map((fault, index) => ({ ...fault, id: `t${index + 1}`, key }));
+  const terms = [...patterns.map(({ fault }) => fault), ...readBacks].map((fault, index) => ({
+    ...fault,
+    id: `t${index + 1}`,
+    key,
+  }));
 
   const operations = terms.flatMap(({ id }, index) => {
     const waiting = patterns[index]?.waiting;
-const candidates = waiting ?? (["peer"] as const);
+    const candidates = waiting ?? (["peer"] as const);
     const probes = candidates.map((at): Session => [
       "electing",
       { at, key, afterMs: waiting === undefined ? afterMs : 0 },
     ]);
-    const sessions: readonly Session[] = patterns[index]?.sessions ?? [["elected", ...keys.latest(Infinity).map((each): Call => ({ at: "leader", key: each }))]];
+    const sessions: readonly Session[] = patterns[index]?.sessions ?? [
+      ["elected", ...keys.latest(Infinity).map((each): Call => ({ at: "leader", key: each }))],
+    ];
     return [...probes, ...sessions].flatMap((session, place) =>
       operationsOf(id, `${id}c${place + 1}`, session),
     );
@@ -66,7 +74,7 @@ const candidates = waiting ?? (["peer"] as const);
         rounds: [],
         recorded: undefined,
         words: workload,
-scope,
+        scope,
       };
       const { f, input } =
         isDrawn || api.audit === null

@@ -38,14 +38,21 @@ type DrawPattern = (drawn: TermFault, keys: Keys, draw: Draw) => Pattern;
 const UNTIL_RESPONSE = 80;
 
 const write = (at: During["at"], keys: Keys): Call => ({ at, key: keys.next(), isDrawn: true });
-const writes = (count: number, keys: Keys): Call[] => Array.from({ length: count }, () => write("leader", keys));
+const writes = (count: number, keys: Keys): Call[] =>
+  Array.from({ length: count }, () => write("leader", keys));
 const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): Session[] =>
   keys.map((key) => [stage, { at, key }]);
 
 /** Cuts off the leader, and ends when the operations of its successor have. */
 function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFault): TermFault {
   return {
-    kind, startMs, endMs, id, key, order, waitMs,
+    kind,
+    startMs,
+    endMs,
+    id,
+    key,
+    order,
+    waitMs,
     cut: cut === "leader" ? cut : "minority",
     lingerMs: 0,
   };
@@ -71,7 +78,13 @@ const mixed: DrawPattern = (fault, keys, draw) => {
 
 /** Both leaders get writes that they have little or no time to replicate, so the logs diverge. */
 const diverging: DrawPattern = (drawn, keys, draw) => ({
-  fault: { ...failover(drawn), ...(drawn.delays && { delays: true }), ...(draw.uniform("crashes") < 0.5 && drawn.crashes && { crashes: drawn.crashes }), lingerMs: drawn.lingerMs, messages: Math.min(drawn.messages ?? 0, draw.pick("most", [0, 0, 2, 4])) },
+  fault: {
+    ...failover(drawn),
+    ...(drawn.delays && { delays: true }),
+    ...(draw.uniform("crashes") < 0.5 && drawn.crashes && { crashes: drawn.crashes }),
+    lingerMs: drawn.lingerMs,
+    messages: Math.min(drawn.messages ?? 0, draw.pick("most", [0, 0, 2, 4])),
+  },
   sessions: [
     ...writes(draw.pick("old", [0, 1, 2, 3]), keys).map((call): Session => ["start", call]),
     ["elected", write("leader", keys)],
@@ -81,7 +94,10 @@ const diverging: DrawPattern = (drawn, keys, draw) => ({
 /** The new leader is interrupted at its first response, which may rest on what it has inherited. */
 const firstResponse: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), responses: 1 },
-  sessions: draw.uniform("reads") < 0.5 ? reads("elected", "leader", keys.latest(3)) : [["elected", write("leader", keys)]],
+  sessions:
+    draw.uniform("reads") < 0.5
+      ? reads("elected", "leader", keys.latest(3))
+      : [["elected", write("leader", keys)]],
 });
 
 /** The leader acknowledges several writes, and is interrupted before it can follow them up. */
@@ -92,9 +108,13 @@ const acknowledged: DrawPattern = (drawn, keys, draw) => ({
 
 /** Like `acknowledged`, for a leader that has been in office for a while and may use a fast path. */
 const burst: DrawPattern = (drawn, keys, draw) => {
-const count = draw.pick("count", [2, 3]);
+  const count = draw.pick("count", [2, 3]);
   const { cut: _cut, ...fault } = failover(drawn);
-  return { fault: { ...fault, interruptsElection: true, responses: count }, sessions: [["start", ...writes(count, keys)]], waiting: [] };
+  return {
+    fault: { ...fault, interruptsElection: true, responses: count },
+    sessions: [["start", ...writes(count, keys)]],
+    waiting: [],
+  };
 };
 
 /** Reads race with a write on slow disks, and the term ends at one of the responses. */
@@ -110,13 +130,19 @@ const unsynced: DrawPattern = (drawn, keys, draw) => {
       slowDisks: order.slice(draw.pick("fast disks", [0, 1])),
       ...(isRead && { responses: draw.pick("responses", [1, 2]) }),
     },
-    sessions: isRead ? [["elected", call], ["elected", read, read]] : [["elected", write("leader", keys), call]],
+    sessions: isRead
+      ? [
+          ["elected", call],
+          ["elected", read, read],
+        ]
+      : [["elected", write("leader", keys), call]],
   };
 };
 
 /** The deposed leader was idle, so it may not have noticed anything. It reaches the voters again, but not its successor. */
 const competing: DrawPattern = (drawn, keys, draw) => {
-  const [writer, reader] = draw.uniform("writer") < 0.7 ? (["deposed", "leader"] as const) : (["leader", "deposed"] as const);
+  const [writer, reader] =
+    draw.uniform("writer") < 0.7 ? (["deposed", "leader"] as const) : (["leader", "deposed"] as const);
   const call = write(writer, keys);
   return {
     fault: { ...failover(drawn), heals: true, separatesLeaders: true, messages: UNTIL_RESPONSE },
@@ -156,17 +182,29 @@ const unheard: DrawPattern = (drawn, keys) => ({
 });
 
 /** The leader stays in office, and gets a write of which only a few messages arrive, or none. */
-const unfinished = (counts: readonly number[]): DrawPattern => (drawn, keys, draw) => ({
-  fault: { ...failover(drawn), cut: "followers", interruptsElection: true, messages: draw.pick("messages", counts), responses: 1 },
-  sessions: [["start", write("leader", keys)]],
-  waiting: [],
-});
+const unfinished =
+  (counts: readonly number[]): DrawPattern =>
+  (drawn, keys, draw) => ({
+    fault: {
+      ...failover(drawn),
+      cut: "followers",
+      interruptsElection: true,
+      messages: draw.pick("messages", counts),
+      responses: 1,
+    },
+    sessions: [["start", write("leader", keys)]],
+    waiting: [],
+  });
 
 /** The new leader reads and overwrites the latest key, for which the client of its predecessor may still wait. */
 const overwriting: DrawPattern = (drawn, keys) => {
   const [key = keys.next()] = keys.latest(1);
   const read: Call = { at: "leader", key };
-  return { fault: failover(drawn), sessions: [["elected", read, { ...read, isDrawn: true }]], waiting: ["peer"] };
+  return {
+    fault: failover(drawn),
+    sessions: [["elected", read, { ...read, isDrawn: true }]],
+    waiting: ["peer"],
+  };
 };
 
 /** All links work, so that the retries of waiting clients arrive. */
@@ -188,7 +226,10 @@ const overtaken: DrawPattern = (drawn, keys) => {
   const read: Call = { at: "peer", key: call.key };
   return {
     fault: { ...failover(drawn), cut: "link", slowDisks: drawn.order, slowFactor: 40, lingerMs: LINGER_MS },
-    sessions: [["start", call, read], ["elected", { ...read, at: "leader" }]],
+    sessions: [
+      ["start", call, read],
+      ["elected", { ...read, at: "leader" }],
+    ],
     waiting: [],
   };
 };
@@ -196,20 +237,30 @@ const overtaken: DrawPattern = (drawn, keys) => {
 /** Two candidates that cannot reach each other ask the same voter. */
 const rivals: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), cut: "bridge" },
-  sessions: [["elected", write("peer", keys)], ["elected", write("rival", keys)]],
+  sessions: [
+    ["elected", write("peer", keys)],
+    ["elected", write("rival", keys)],
+  ],
   waiting: ["peer", "rival"],
 });
 
 /** At the end of the term, all machines lose power except those in the spared roles. */
-const thenRestart = (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern => (drawn, keys, draw) => {
-  const { fault, ...rest } = pattern(drawn, keys, draw);
-  return { ...rest, fault: { ...fault, crashes: drawn.order, ...(spares.length > 0 && { spares }) } };
-};
+const thenRestart =
+  (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern =>
+  (drawn, keys, draw) => {
+    const { fault, ...rest } = pattern(drawn, keys, draw);
+    return { ...rest, fault: { ...fault, crashes: drawn.order, ...(spares.length > 0 && { spares }) } };
+  };
 
-const scoped = (pattern: DrawPattern, scope: Call["scope"]): DrawPattern => (drawn, keys, draw) => {
-  const { sessions, ...rest } = pattern(drawn, keys, draw);
-  return { ...rest, sessions: sessions.map(([stage, ...calls]) => [stage, ...calls.map((call) => ({ ...call, scope }))]) };
-};
+const scoped =
+  (pattern: DrawPattern, scope: Call["scope"]): DrawPattern =>
+  (drawn, keys, draw) => {
+    const { sessions, ...rest } = pattern(drawn, keys, draw);
+    return {
+      ...rest,
+      sessions: sessions.map(([stage, ...calls]) => [stage, ...calls.map((call) => ({ ...call, scope }))]),
+    };
+  };
 
 /** In a sequence, each term prepares the state that the next one tests. */
 const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
@@ -222,15 +273,31 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
   "rival-candidates": [thenRestart(acknowledged), rivals],
   "slow-voters": [calm, hurried, campaigning, overtaken],
   "unheard-leader": [calm, burst, unheard, unfinished([1, 2, 2, 3])],
-  "lagging-follower": [calm, unfinished([0, UNTIL_RESPONSE]), thenRestart(unfinished([UNTIL_RESPONSE]), "leader", "rival")],
+  "lagging-follower": [
+    calm,
+    unfinished([0, UNTIL_RESPONSE]),
+    thenRestart(unfinished([UNTIL_RESPONSE]), "leader", "rival"),
+  ],
   "retried-write": [calm, unfinished([1, 2, 2]), overwriting, retried],
-  "abandoned-write": [scoped(calm, "reads-all"), scoped(unfinished([1, 2, 2, 3]), "writes-all"), scoped(thenRestart(replacing, "leader"), "writes-one")],
+  "abandoned-write": [
+    scoped(calm, "reads-all"),
+    scoped(unfinished([1, 2, 2, 3]), "writes-all"),
+    scoped(thenRestart(replacing, "leader"), "writes-one"),
+  ],
 };
 
 /** Takes the sequences in a random order, so that one run has many different ones. */
-export function drawPatterns(terms: readonly TermFault[], names: readonly SequenceName[], keys: Keys, draw: Draw): Pattern[] {
-  const patterns = names.map((name, index) => ({ name, rank: draw.at(index).uniform("rank") }))
+export function drawPatterns(
+  terms: readonly TermFault[],
+  names: readonly SequenceName[],
+  keys: Keys,
+  draw: Draw,
+): Pattern[] {
+  const patterns = names
+    .map((name, index) => ({ name, rank: draw.at(index).uniform("rank") }))
     .sort((a, b) => a.rank - b.rank)
     .flatMap(({ name }) => SEQUENCES[name]);
-  return terms.map((term, index) => (patterns[index % patterns.length] as DrawPattern)(term, keys, draw.at(index)));
+  return terms.map((term, index) =>
+    (patterns[index % patterns.length] as DrawPattern)(term, keys, draw.at(index)),
+  );
 }

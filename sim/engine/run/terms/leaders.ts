@@ -30,8 +30,8 @@ export class Leaders {
   }
 
   get isKnown(): boolean {
-return this.latest !== undefined;
-}
+    return this.latest !== undefined;
+  }
 
   /** Returns whether a machine has begun to lead, and if so notes it. In a faulty protocol, its term may not be the highest so far. */
   findNew({ key }: TermFault): boolean {

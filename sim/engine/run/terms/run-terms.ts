@@ -65,7 +65,11 @@ class Term {
     this.actual = { ...fault };
     const cause = backgroundCause(`fault/term/${fault.id}`);
     const stage = (): Stage => new Stage(simulation, cause);
-    this.stages = { whole: new Stage(simulation, cause, () => progress.onSuccess?.()), election: stage(), interruption: stage() };
+    this.stages = {
+      whole: new Stage(simulation, cause, () => progress.onSuccess?.()),
+      election: stage(),
+      interruption: stage(),
+    };
   }
 
   schedule(): void {
@@ -98,7 +102,8 @@ class Term {
     switchFault(simulation, actual, "start");
     if (cut !== null)
       world.network.impose(fault, { matches: cut.matches, isBlocked: !delays, isClogged: delays });
-    for (const machine of slowDisks) world.disk(machine).impose(this.progress, { delayFactor: fault.slowFactor ?? SLOW_DISK_FACTOR });
+    for (const machine of slowDisks)
+      world.disk(machine).impose(this.progress, { delayFactor: fault.slowFactor ?? SLOW_DISK_FACTOR });
     for (const session of this.sessions("start")) stages.whole.send(session, leaders.roles(fault));
     stages.whole.after(fault.endMs - this.nowMs, () => this.interrupt());
     if (fault.interruptsElection === true) this.startCounting();
@@ -130,7 +135,8 @@ class Term {
     for (const operation of this.sessions("electing").flat()) probe(operation, 1);
 
     const isFailover = isPartitioned && (fault.cut === "leader" || fault.cut === "minority");
-    const patienceMs = this.simulation.plan.deadlineMs + progress.patience.limitMs(isFailover || !progress.leaders.isKnown);
+    const patienceMs =
+      this.simulation.plan.deadlineMs + progress.patience.limitMs(isFailover || !progress.leaders.isKnown);
     if (isFailover) progress.patience.noteFailoverAttempt();
     election.after(Math.min(fault.waitMs, patienceMs), () => this.lead("stalled"));
   }
@@ -223,7 +229,8 @@ class Term {
       switchFault(simulation, actual, "stop");
       // A machine that starts without a disk must recover from its peers. Another partition would only leave no quorum.
       const hasStarted = victims.length > 0 || fault === simulation.plan.faults.find(isTerm);
-      if (hasStarted && !simulation.budget.isDurable) stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);
+      if (hasStarted && !simulation.budget.isDurable)
+        stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);
       else this.onEnd();
     });
   }
@@ -232,9 +239,14 @@ class Term {
   private liftSlowDisks(victims: readonly string[]): void {
     const { simulation, fault, actual, progress } = this;
     const [next] = progress.remaining;
-    const followsAtOnce = next !== undefined && simulation.budget.isDurable && next.startMs <= actual.endMs && actual.endMs < next.endMs;
+    const followsAtOnce =
+      next !== undefined &&
+      simulation.budget.isDurable &&
+      next.startMs <= actual.endMs &&
+      actual.endMs < next.endMs;
     for (const machine of fault.slowDisks ?? []) {
-      const staysSlow = followsAtOnce && next.slowDisks?.includes(machine) === true && !victims.includes(machine);
+      const staysSlow =
+        followsAtOnce && next.slowDisks?.includes(machine) === true && !victims.includes(machine);
       if (!staysSlow) simulation.world.disk(machine).lift(progress);
     }
   }
@@ -244,11 +256,13 @@ class Term {
     const { budget, guarantees, plan, system } = simulation;
     const mayLoseData = guarantees?.supports?.diskLoss !== false && plan.changes === undefined;
     if (!budget.isDurable && !mayLoseData) return [];
-const roles = this.progress.leaders.roles(this.fault);
-const spared = (this.fault.spares ?? []).map((role) => roles[role]);
+    const roles = this.progress.leaders.roles(this.fault);
+    const spared = new Set(this.fault.spares?.map((role) => roles[role]));
     return (this.fault.crashes ?? []).filter(
-      (machine) => !spared.includes(machine) &&
-        system.machines?.services.includes(machine) !== false && mayCrash(simulation, [machine], untilUs),
+      (machine) =>
+        !spared.has(machine) &&
+        system.machines?.services.includes(machine) !== false &&
+        mayCrash(simulation, [machine], untilUs),
     );
   }
 

@@ -19,7 +19,7 @@ export class Stage {
 
   /** @param onSuccess is called for each operation that succeeds, even after `close` */
   constructor(simulation: Simulation, cause: Cause, onSuccess?: () => void) {
-this.onSuccess = onSuccess;
+    this.onSuccess = onSuccess;
     this.simulation = simulation;
     this.cause = cause;
   }
@@ -59,11 +59,12 @@ this.onSuccess = onSuccess;
     const machine = roles[operation.during.at];
     const call = (): void =>
       this.simulation.clients.sendInTerm(operation, machine, ({ result }) => {
-if (result === "ok") this.onSuccess?.();
+        if (result === "ok") this.onSuccess?.();
         this.after(TURNAROUND_MS, () => {
           this.send(rest, roles, onResponse);
           onResponse?.(operation, result === "ok");
-});});
+        });
+      });
     if (operation.afterMs === undefined) call();
     else this.after(operation.afterMs, call);
   }

@@ -70,7 +70,20 @@ export type During = z.infer<typeof duringSchema>;
 
 export const isTerm = (fault: { readonly kind: string }): fault is TermFault => fault.kind === "term";
 
-const SEQUENCE_NAMES = ["random", "diverging-logs", "unsynced-writes", "competing-leaders", "restarted-voters", "forgotten-election", "rival-candidates", "slow-voters", "unheard-leader", "lagging-follower", "retried-write", "abandoned-write"] as const;
+const SEQUENCE_NAMES = [
+  "random",
+  "diverging-logs",
+  "unsynced-writes",
+  "competing-leaders",
+  "restarted-voters",
+  "forgotten-election",
+  "rival-candidates",
+  "slow-voters",
+  "unheard-leader",
+  "lagging-follower",
+  "retried-write",
+  "abandoned-write",
+] as const;
 
 export type SequenceName = (typeof SEQUENCE_NAMES)[number];
 
@@ -113,7 +126,14 @@ export const term = {
   summary:
     "A partition forces an election, and a few messages later the new leader is interrupted and machines may lose power. Terms run one after the other and bring their own operations, and two further leaders read everything back. Without a leader, messages are counted from the start of an operation.",
   specShape: {
-    sequences: z.array(z.enum(SEQUENCE_NAMES)).min(1).max(100).prefault(["random"]).describe("The sequences of two to four terms that a run takes, in a random order. Only `random` draws every term from `messages` and `crashes`; the others choose their own interruptions and power cuts."),
+    sequences: z
+      .array(z.enum(SEQUENCE_NAMES))
+      .min(1)
+      .max(100)
+      .prefault(["random"])
+      .describe(
+        "The sequences of two to four terms that a run takes, in a random order. Only `random` draws every term from `messages` and `crashes`; the others choose their own interruptions and power cuts.",
+      ),
     messages: countRangeBetween(0, MESSAGES_MAX)
       .prefault("0..45")
       .describe(
