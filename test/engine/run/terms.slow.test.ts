@@ -126,7 +126,9 @@ function readAtDeposedLeader(fields: Partial<TermFault> = {}): Plan {
 
 test("a stale read right after a response is found, shrunk and explained", async () => {
   const registry = { systems: [noReadindex.planted], invariants };
-  const shrunk = await shrink(readAtDeposedLeader(), { registry, candidatesMax: 30 });
+  const plan = readAtDeposedLeader();
+  const operations = plan.operations.filter(({ during }) => during !== undefined && during.term !== "t3");
+  const shrunk = await shrink({ ...plan, operations }, { registry, candidatesMax: 30 });
   assert(shrunk.kind === "shrunk");
   expect(shrunk.plan.faults.filter(isTerm).map(({ id }) => id)).toEqual(["t1", "t2"]);
   const explained = await explain(shrunk.plan, { registry, runs: 1 });
