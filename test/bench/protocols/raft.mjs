@@ -6,7 +6,7 @@
 // Limits: members are fixed, disks must survive, and the whole log is saved with each change.
 import { checkBugName, createClient, createGroup, idOf, recordOf } from "./group.mjs";
 
-/** Each bug breaks `linearizable`. `message` is the kind of message that its faulty step sends or handles. */
+/** Each bug breaks a safety rule of Raft. `message` is the kind of message that its faulty step sends or handles. */
 export const bugs = {
   "commits-earlier-term": {
     message: "appended",
