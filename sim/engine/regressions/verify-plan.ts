@@ -142,9 +142,7 @@ class NearbySearch {
     if (typeof job === "string") return void notes.add(`The original scenario was not searched: ${job}`);
     const own = savedInvariantOf(saved);
     const invariants = own === undefined ? saved.invariants : [own];
-    // A search from seed 1 that needed N seeds suggests a rate of 1 in N. Then 3 N seeds show the bug with a probability of 95%.
-    const seedsMax = options.runsMax * (runsPrograms(saved) ? 1 : 10);
-    const seedCount = Math.min(seedsMax, Math.max(options.runsMax, 3 * saved.seed));
+    const seedCount = seedCountFor(saved, options.runsMax);
     let count = 0;
     while (this.failure === null && count < seedCount) {
       const drawn = planOf(options.registry, job, saved.seed + count++);
@@ -203,6 +201,16 @@ class NearbySearch {
     const ends = usualEnds(history.filter(({ f = "" }: Operation) => refused.has(f)));
     return `${[...refused].join(", ")} succeeded in no run${ends === "" ? "" : `: ${ends}`}`;
   }
+}
+
+/**
+ * If a search from seed 1 needed N seeds, the next 10 N miss the same bug about once in 11 times. A seed above 1000 was probably drawn at
+ * random, and says nothing about the rate. Runs of programs are too expensive for more than `runsMax`.
+ */
+function seedCountFor(saved: Plan, runsMax: number): number {
+  if (runsPrograms(saved)) return runsMax;
+  if (saved.seed > 1000) return 10 * runsMax;
+  return Math.min(30 * runsMax, Math.max(runsMax, 10 * saved.seed));
 }
 
 /** Aims a fault whose step is gone at the nearest one, if possible of the same program. */
