@@ -1,8 +1,9 @@
 import type { Policy, PolicyNode } from "../../../src/policies/policy.ts";
+import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 
 /**
- * Boots a node that can say which keys it leads.
+ * Boots a node that can say which keys it leads. Without `termLed`, the last election that it reported without a group counts.
  *
  * @param storedKey converts a key of the plan to the key that the policy sees
  */
@@ -12,8 +13,16 @@ export function withLeadership(
   storedKey: (key: string) => string,
 ): SystemNode {
   let node: PolicyNode | undefined;
+  let electedTerm: number | null = null;
+  function create(kit: PolicyKit): PolicyNode {
+    const elected: PolicyKit["hooks"]["elected"] = (election) => {
+      kit.hooks.elected?.(election);
+      if ((election.group ?? "") === "") electedTerm = election.term;
+    };
+    return (node = policy.create({ ...kit, hooks: { ...kit.hooks, elected } }));
+  }
   return {
-    ...boot({ ...policy, create: (kit) => (node = policy.create(kit)) }),
-    termLed: (key) => node?.termLed?.(storedKey(key)) ?? null,
+    ...boot({ ...policy, create }),
+    termLed: (key) => (node?.termLed === undefined ? electedTerm : (node.termLed(storedKey(key)) ?? null)),
   };
 }

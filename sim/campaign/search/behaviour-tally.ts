@@ -3,6 +3,7 @@ import { REFUSED } from "../../engine/contract/history.ts";
 import type { Behaviour } from "../../engine/run/behaviour/behaviour.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { assertionFeature } from "./assertion-tally.ts";
+import { consensusFeatures } from "./consensus-gaps.ts";
 import { countWhile } from "../../engine/kernel/collections.ts";
 
 /** What occurred in many runs. Tallies can be merged in any order, and their size is bounded. */
@@ -34,6 +35,7 @@ export function tallyBehaviour(seed: number, { features, transitions }: Behaviou
 export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "record">): Behaviour {
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
+  for (const feature of consensusFeatures(record)) answers.add(feature);
   for (const operation of record.history) {
     const { f, kind, error } = operation;
     // An unsupported operation can also fail before it reaches the policy, for example on a crashed node.

@@ -120,5 +120,11 @@ export function readsInsteadOfComparing({ kind, expected = null, expectsAbsent }
   return kind === "compareAndSet" && expected === null && expectsAbsent !== true;
 }
 
+/** By operation id: how many responses came earlier in the microsecond of its call, and in that of its response. Zeros are left out. */
+export interface TieRanks {
+  readonly calls: ReadonlyMap<string, number>;
+  readonly returns: ReadonlyMap<string, number>;
+}
+
 /** Operations in the order of their calls; simultaneous ones are ordered by client, then by number. */
 export type History = readonly Operation[];

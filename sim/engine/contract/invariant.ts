@@ -4,7 +4,7 @@ import type { Gauge, IncarnationAccount } from "./accounts.ts";
 import type { IncarnationAudit } from "./audit-ledger.ts";
 import type { Call, CodeExcerpt } from "./call.ts";
 import type { IncarnationHealth } from "./health-ledger.ts";
-import type { History, Operation } from "./history.ts";
+import type { History, Operation, TieRanks } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
@@ -171,6 +171,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly keyEvents?: readonly { readonly event: string; readonly key: string; readonly atUs: number }[];
   /** How the commits and elections that machines have reported compare. Left out if they reported none. */
   readonly claims?: ClaimsByKind;
+  /** Whether `term` faults have found leaders. It is `ambiguous` if two machines claimed one term. Left out without such faults. */
+  readonly leadership?: "unseen" | "seen" | "ambiguous";
+  /** The order of simultaneous calls and responses in `history`. Without it, they count as concurrent. */
+  readonly tieRanks?: TieRanks;
   readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
   readonly health?: readonly IncarnationHealth[];

@@ -1,7 +1,7 @@
 /** Single calls of clients: each is sent to a machine, ends with an answer or without one, and is recorded. */
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import { compareTexts } from "../kernel/collections.ts";
-import type { Operation } from "../contract/history.ts";
+import type { Operation, TieRanks } from "../contract/history.ts";
 import type { Load } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system-node.ts";
@@ -61,6 +61,7 @@ export interface CallRecords {
   hasEnded(operation: string): boolean;
   /** By operation: when its machine answered, after the client had given up. */
   readonly lateAnswersUs: ReadonlyMap<string, number>;
+  readonly tieRanks: TieRanks;
   /** What the clients saw, in the order of the calls. Operations that are still open end with the run. */
   history(): Operation[];
   /** The calls of the clients' loaders. */
@@ -91,6 +92,9 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     Math.round(deadlineMs * 1000);
   const finished: Recorded[] = [];
   const lateAnswersUs = new Map<string, number>();
+  const tieRanks = { calls: new Map<string, number>(), returns: new Map<string, number>() };
+  /** The time of the latest response, and how many responses came at that time. */
+  const latest = { atUs: -1, count: 0 };
   /** By client. Each has at most one open operation. */
   const open: (OpenOperation | null)[] = plan.clients.map(() => null);
   /** The other open operations, in the order of their calls. */
@@ -106,6 +110,13 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
       if (servers.node(machine) !== null) return machine;
     }
     return null;
+  }
+
+  function rankResponse(id: string): void {
+    if (latest.atUs === kernel.nowUs) tieRanks.returns.set(id, latest.count);
+    else latest.count = 0;
+    latest.atUs = kernel.nowUs;
+    latest.count++;
   }
 
   function record(
@@ -151,6 +162,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
       return;
     }
 
+    if (latest.atUs === callUs) tieRanks.calls.set(planned.id, latest.count);
     let recorded: Recorded | null = null;
     const givesUp = kernel.schedule(
       callUs + grantedUs(planned) + CLIENT_PATIENCE_MS * 1000,
@@ -182,6 +194,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
           kernel.trace("client.return", machine, { id: planned.id, ...side.traceAnswer(answer) });
         }
         side.answered(planned, answer);
+        rankResponse(planned.id);
         recorded = record(planned, machine, callUs, kernel.nowUs, answer, operation);
         done(answer, recorded);
       },
@@ -234,6 +247,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
       return finished.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
     },
     lateAnswersUs,
+    tieRanks,
     loads: () => side.loads(),
   };
   return { call, chooseMachine, grantedUs, records };

@@ -103,7 +103,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const made = withMembers(plan, latestMembers(machines));
   const ownersByKey = new Map<string, ReturnType<RunRecord["owners"]>>();
   const history = phases.performed?.history ?? clients.history();
-  const { hits, steps, triggered, heldBack } = simulation.observed;
+  const { hits, steps, triggered, heldBack, leadership } = simulation.observed;
   const missedFaults = plan.faults.filter((fault, index) =>
     fault.kind === "aimed"
       ? !hits.some((hit) => hit.fault === index)
@@ -160,6 +160,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       const { hardware } = world.machine(machine);
       return hardware.monoUsAt(untilUs) - hardware.monoUsAt(fromUs);
     },
+    ...(phases.performed === undefined && clients.tieRanks.calls.size > 0 && { tieRanks: clients.tieRanks }),
+    ...(leadership !== undefined && { leadership }),
     ...(clients.lateAnswersUs.size > 0 && { lateAnswersUs: clients.lateAnswersUs }),
     longJourneys: world.network.longJourneys,
     ...(sentBefore !== undefined && { sentWhenSettled: increase(sentBefore, world.network.kinds) }),

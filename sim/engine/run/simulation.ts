@@ -11,7 +11,7 @@ import { type Accounts, createAccounts } from "../contract/accounts.ts";
 import { type AuditLedger, createAuditLedger } from "../contract/audit-ledger.ts";
 import { createHealthLedger, type HealthLedger } from "../contract/health-ledger.ts";
 import type { Host } from "../contract/host.ts";
-import type { Rejection } from "../contract/invariant.ts";
+import type { Rejection, RunRecord } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Hit, StepKind } from "../contract/program-steps.ts";
@@ -61,6 +61,7 @@ export interface Observations {
   readonly heldBack: Set<Fault>;
   /** Maps each fault that aimed at the leader to the same fault with the machine that it hit, and each term to what happened in it. */
   readonly atLeader: Map<Fault, Fault>;
+  leadership?: RunRecord["leadership"];
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
   /** Null if the machines run no programs. */

@@ -322,3 +322,13 @@ test("the verdict does not depend on the order in which the operations are liste
   );
   expect(linearizable.check(record(operations.toReversed()))).toEqual(linearizable.check(record(operations)));
 });
+
+test.each([
+  ["a miss after the response", ["c1 set a 0..1", "c1 get - 1..2"], 0, 1],
+  ["a miss before the response", ["c1 set a 0..1", "c1 get - 1..2"], 1, 0],
+  ["a stale hit after the response", ["c2 set a 0..1", "c1 set b 2..3", "c1 get a 3..4"], 0, 1],
+  ["a miss at the moment of expiry", ["c1 set a 0..1", "c1 set b 1..2 ttl=5", "c2 get - 5..6"], 0, 0],
+])("the recorded order within a microsecond decides: %s", (_, lines, responseRank, violationCount) => {
+  const tieRanks = { calls: new Map([["c1#2", 1]]), returns: new Map([["c1#1", responseRank]]) };
+  expect(linearizable.check({ ...record(history(...lines)), tieRanks })).toHaveLength(violationCount);
+});

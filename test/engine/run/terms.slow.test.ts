@@ -2,7 +2,7 @@ import { assert, expect, test } from "vitest";
 import { noReadindex } from "../../../scenarios/bugs/no-readindex.ts";
 import { explain } from "../../../sim/campaign/explain/explain.ts";
 import { shrink } from "../../../sim/engine/shrink/shrink.ts";
-import { cacheSystem as system } from "../../../sim/cache/cache.ts";
+import { createCacheSystem, cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
@@ -11,6 +11,9 @@ import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
 import { namesOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { isTerm, type TermFault } from "../../../sim/engine/world/faults/term.ts";
+import { consensusFeatures, consensusWarnings } from "../../../sim/campaign/search/consensus-gaps.ts";
+import type { Policy, PolicyKit, PolicyNode } from "../../../src/index.ts";
+import { abd } from "../../../src/policies/abd.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
 const invariants = knownInvariants.filter(({ name }) => name === "linearizable");
@@ -154,4 +157,52 @@ test("the shipped scenario has time for elections that take six seconds", async 
   });
   expect(record.missedFaults).toBeUndefined();
   expect(storiesOf(record.plan).at(-1)).toMatch(/; n\d became leader/);
+});
+
+test.each<[string, (kit: PolicyKit) => Partial<PolicyNode> | void, string[]]>([
+  ["names no leader", () => {}, ["No leader was seen"]],
+  ["returns a term on followers", () => ({ termLed: () => 1 }), ["Several nodes claimed"]],
+  [
+    "only reports its elections and commits",
+    ({ self, hooks }) => {
+      if (self === "n1") hooks.elected?.({ term: 1 });
+      hooks.committed?.({ index: 1, entry: "a" });
+    },
+    [],
+  ],
+  [
+    "reports commits to one group per node",
+    ({ self, hooks }) => {
+      hooks.committed?.({ group: self, index: 1, entry: "a" });
+      return { termLed: () => (self === "n1" ? 1 : null) };
+    },
+    ["Commits were never compared"],
+  ],
+])("the warnings for a policy that %s", async (_, extend, expected) => {
+  const policy: Policy = { ...abd, create: (kit) => Object.assign(abd.create(kit), extend(kit)) };
+  const { record } = await run(threeTerms("abd"), { system: createCacheSystem([policy]), invariants });
+  const features = consensusFeatures({ ...record, plan: { ...record.plan, policy: "./own.ts" } });
+  const names = new Set(features.map((feature) => feature.replace("consensus/", "")));
+  expect(consensusWarnings("own.ts", names)).toEqual(expected.map((text) => expect.stringContaining(text)));
+});
+
+test("a client that is behind its plan must read the write that has just ended", async () => {
+  const policy: Policy = {
+    ...abd,
+    create: (kit) => ({ ...abd.create(kit), get: () => Promise.resolve(null) }),
+  };
+  const common = { client: "c1", atMs: 500, key: "k1" };
+  const plan = threeTerms("abd");
+  const operations = [
+    { ...common, id: "c1#1", f: "set", input: { value: "a" } },
+    { ...common, id: "c1#2", f: "get" },
+  ];
+  const { record, violations } = await run(
+    { ...plan, operations },
+    { system: createCacheSystem([policy]), invariants },
+  );
+  const [write, read] = record.history;
+  assert(write !== undefined && read !== undefined);
+  expect(read.callUs).toBe(write.returnUs);
+  expect(violations.find(({ key }) => key === "k1")?.operations).toEqual([write, read]);
 });

@@ -1,6 +1,7 @@
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { isAssertionFeature, neverHappened } from "../../search/assertion-tally.ts";
 import { FEATURES_KEPT } from "../../search/behaviour-tally.ts";
+import { consensusWarnings } from "../../search/consensus-gaps.ts";
 import { untestedFindings } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
@@ -21,7 +22,8 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   // The finding of a subject that tested nothing says all this.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
   const rows = all.filter(({ policy }) => !failed.has(policy));
-  const unanswered = [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
+  const bySubject = [...groupBy(rows, ({ policy }) => policy)];
+  const unanswered = bySubject.flatMap(([subject, own]) => {
     const answered = namesOf("answered", own);
     const unsupported = namesOf("unsupported", own);
     const {
@@ -41,6 +43,9 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
   return [
     ...unanswered,
+    ...bySubject.flatMap(([subject, own]) =>
+      consensusWarnings(subjectName(subject), namesOf("consensus", own)),
+    ),
     ...alwaysWaivedTexts(rows),
     ...missedFaultTexts(rows),
     ...assertionWarnings(rows),

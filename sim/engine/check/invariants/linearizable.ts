@@ -2,6 +2,7 @@ import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Invariant } from "../../contract/invariant.ts";
 import { expiryAllowanceUs } from "../operation-times.ts";
+import { breakTies } from "../register/break-ties.ts";
 import { findRegisterConflict, type MissMode } from "../register/register-check.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
 import type { MissConflict } from "../register/register-misses.ts";
@@ -25,6 +26,7 @@ export interface LinearizableOptions {
  * - An indeterminate write happened at any time after its call, or never.
  * - A delete writes a unique tombstone, so a deleted value that comes back is detected.
  * - A hit of a value that should have expired is not judged here, but by `no-expired-hit`.
+ * - A call in the microsecond of a response follows it if `tieRanks` says so. Otherwise the two are concurrent.
  * - If the plan lets clocks differ, a value may expire early by twice the allowed skew.
  *
  * Exact for hits; for misses see register-misses.ts. Never a false alarm. At most one violation per key: the
@@ -49,7 +51,11 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
     check(run) {
       const allowanceUs = expiryAllowanceUs(run);
       const violations = checkKeys(run.history, (operations, key) => {
-        const conflict = findRegisterConflict(operations, misses, allowanceUs);
+        const ordered = breakTies(operations, run.tieRanks);
+        // Moving the call of a write also moves its expiry, so the second check allows one more microsecond.
+        const conflict =
+          findRegisterConflict(operations, misses, allowanceUs) ??
+          (ordered && findRegisterConflict(ordered, misses, allowanceUs + 1));
         if (conflict === null) return null;
         return "condition" in conflict ? describeZones(key, conflict) : describeMisses(key, conflict);
       });

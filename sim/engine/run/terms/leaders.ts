@@ -35,7 +35,8 @@ export class Leaders {
 
   /** Returns whether a machine has begun to lead, and if so notes it. In a faulty protocol, its term may not be the highest so far. */
   findNew({ key }: TermFault): boolean {
-    const { kernel, nodes } = this.simulation;
+    const { kernel, nodes, observed } = this.simulation;
+    observed.leadership ??= "unseen";
     const elected: { machine: string; term: number }[] = [];
     kernel.inspect(() => {
       for (const [machine, node] of nodes) {
@@ -44,6 +45,8 @@ export class Leaders {
       }
     });
     for (const { machine, term } of elected.sort((a, b) => a.term - b.term)) {
+      if ([...this.terms.values()].includes(term)) observed.leadership = "ambiguous";
+      else if (observed.leadership === "unseen") observed.leadership = "seen";
       this.terms.set(machine, term);
       this.appoint(machine);
     }

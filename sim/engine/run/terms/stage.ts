@@ -6,7 +6,7 @@ import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
 
-/** The checkers treat a call at the very time of a response as concurrent with it, which would excuse a stale read. */
+/** Most checkers treat a call at the very time of a response as concurrent with it, which would excuse a stale read. */
 const TURNAROUND_MS = 0.001;
 
 /** What one part of a term waits for: times, messages and responses. Each callback is an event of its own, and none runs after `close`. */

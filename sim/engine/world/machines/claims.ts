@@ -22,6 +22,8 @@ export interface ComparedClaims {
   readonly firstClaims?: readonly Claim[];
   /** When a claim was compared with that of another machine or incarnation. */
   readonly comparedAtUs: readonly number[];
+  /** Whether two different machines claimed one position at any time of the run. */
+  readonly spansMachines?: boolean | undefined;
   /** The first conflict of each group, in time order. Later ones usually follow from it. */
   readonly conflicts: readonly { readonly earlier: Claim; readonly later: Claim }[];
 }
@@ -30,6 +32,7 @@ export class ClaimLedger implements ComparedClaims {
   readonly firstAtUs: number[] = [];
   readonly comparedAtUs: number[] = [];
   readonly conflicts: { earlier: Claim; later: Claim }[] = [];
+  spansMachines = false;
   readonly #groups = new Map<string, Map<number, Claim>>();
 
   get firstClaims(): Claim[] {
@@ -45,6 +48,7 @@ export class ClaimLedger implements ComparedClaims {
       this.firstAtUs.push(claim.atUs);
       return;
     }
+    this.spansMachines ||= earlier.machine !== claim.machine;
     if (earlier.machine !== claim.machine || earlier.incarnation !== claim.incarnation)
       this.comparedAtUs.push(claim.atUs);
     if (earlier.value === claim.value || this.conflicts.some(({ later }) => later.group === claim.group))
@@ -64,6 +68,7 @@ export function claimsUntil(claims: ClaimsByKind, untilUs: number): ClaimsByKind
       {
         firstAtUs: compared.firstAtUs.filter((atUs) => atUs < untilUs),
         comparedAtUs: compared.comparedAtUs.filter((atUs) => atUs < untilUs),
+        spansMachines: compared.spansMachines,
         ...(kind === "leader" && {
           firstClaims: (compared.firstClaims ?? []).filter(({ atUs }) => atUs < untilUs),
         }),

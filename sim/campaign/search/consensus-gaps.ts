@@ -1,0 +1,34 @@
+/** Notices when the search could not follow the leaders of a user's policy, or could not compare its commits. */
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
+
+/** The features of one run, as `consensus/NAME`. */
+export function consensusFeatures({ plan, claims, leadership }: RunRecord): string[] {
+  if (!isSubjectFile(plan.policy) || isSubjectFile(plan.system)) return [];
+  const commits = claims?.get("commit");
+  return [
+    ...(leadership === undefined ? [] : [`consensus/leader-${leadership}`]),
+    ...(commits === undefined
+      ? []
+      : [`consensus/commits-${commits.spansMachines ? "compared" : "separate"}`]),
+  ];
+}
+
+/** @param names the names of those features, from all runs of the policy */
+export function consensusWarnings(policy: string, names: ReadonlySet<string>): string[] {
+  const warnings: string[] = [];
+  if (names.has("leader-ambiguous"))
+    warnings.push(
+      `Several nodes claimed to lead the same term under ${policy}, so faults may have missed the leader. ` +
+        "Either a term had two leaders, or termLed is wrong: it must return null on followers, and a higher number for each later leader",
+    );
+  else if (names.has("leader-unseen") && !names.has("leader-seen"))
+    warnings.push(
+      `No leader was seen under ${policy}, so no fault was aimed at an election. If the policy has leaders, return their term from termLed`,
+    );
+  if (names.has("commits-separate") && !names.has("commits-compared"))
+    warnings.push(
+      `Commits were never compared between nodes under ${policy}. Call kit.hooks.committed on leaders and followers with the same group`,
+    );
+  return warnings;
+}
