@@ -41,7 +41,7 @@ export function regressionFolders(cwd: string): string[] {
 }
 
 /** The scenario files of a folder, in the order of their names; none when there is no such folder. */
-function filesIn(folder: string, cwd: string): string[] {
+export function filesIn(folder: string, cwd: string): string[] {
   if (!isFolder(resolve(cwd, folder))) return [];
   return readdirSync(resolve(cwd, folder))
     .filter((name) => EXTENSION.test(name))

@@ -1,6 +1,10 @@
-import { join } from "node:path";
+import { readFileSync, symlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { baseSide, campaignIn } from "../../sim/cli/ci/base-checkout.ts";
+import { baseScenario } from "../../sim/cli/ci/base-scenario.ts";
+import { sharedPackageProblem } from "../../sim/cli/ci/shared-packages.ts";
 import { writeProject } from "../support/project.ts";
 
 const BIN = "node_modules/cache-sim/bin/cache-sim.js";
@@ -16,4 +20,55 @@ test("the base runs with its own installation, and never with that of the change
   const runIn = (base: string) => campaignIn(baseSide(join(folder, "head/app"), base), [], 60_000);
   expect(await runIn("../../base")).toBe("the old version");
   expect(await runIn("../nested")).toBe("cache-sim is not installed there");
+});
+
+const TITLE = "name: ours\nstory: Ours.\n";
+const CONFIGURED = `${TITLE}config: server.yaml\n`;
+const scenarioIn = (folder: string, policy = "paxos") =>
+  baseScenario({ file: "ours.yaml", scenario: "ours", policy }, join(folder, "head"), join(folder, "base"));
+
+test("the base runs the change's workload with its own settings", () => {
+  const { word, created } = scenarioIn(
+    writeProject({
+      "head/ours.yaml": `${TITLE}workload: { keys: 9 }\ncluster: { replication: 1 }\ntiming: { repairMs: 9s }`,
+      "base/ours.yaml": `${TITLE}cluster: { replication: 3 }`,
+    }),
+  );
+  expect(parse(readFileSync(word, "utf8"))).toEqual({
+    ...parse(TITLE),
+    workload: { keys: 9 },
+    cluster: { replication: 3 },
+  });
+  expect(created).toBe(word);
+});
+
+test.each(["ours.yaml", "former-name.yaml"])(
+  "a base with %s keeps its config file and its policy",
+  (name) => {
+    const folder = writeProject({
+      "head/ours.yaml": CONFIGURED,
+      "head/server.yaml": "policy: abd",
+      [`base/${name}`]: CONFIGURED,
+      "base/server.yaml": "policy: paxos",
+    });
+    expect(dirname(scenarioIn(folder).word)).toBe(join(folder, "base"));
+    expect(scenarioIn(folder).obstacle).toBeUndefined();
+    expect(scenarioIn(folder, "abd").obstacle).toBe("the base is configured with the policy paxos");
+  },
+);
+
+test.each([
+  ["equal dependencies", "1", false, undefined],
+  ["an upgrade", "2", false, expect.stringContaining("cache-sim is a link")],
+  ["a workspace package", "1", true, expect.stringContaining("lib is a link")],
+])("a base that links to the change's node_modules, with %s", (_name, lock, hasWorkspace, problem) => {
+  const folder = writeProject({
+    [`head/${BIN}`]: "",
+    "head/lib/index.js": "",
+    "head/yarn.lock": lock,
+    "base/yarn.lock": "1",
+  });
+  symlinkSync(join(folder, "head/node_modules"), join(folder, "base/node_modules"));
+  if (hasWorkspace) symlinkSync(join(folder, "head/lib"), join(folder, "head/node_modules/lib"));
+  expect(sharedPackageProblem(join(folder, "head"), "../base")).toEqual(problem);
 });

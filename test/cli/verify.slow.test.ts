@@ -112,7 +112,7 @@ test("a finding in two routes is not repaired while either has the bug, or is re
 
 describe("a plan with an aimed fault", () => {
   const plan = textOf("charged-twice.plan.json");
-  const few = ["--runs", "8"];
+  const few = ["--runs", "8", "--scenario", "none"];
 
   test("still fails at a call with another name, and with a longer timeout", async () => {
     const { code, findings } = await verify(after("moved", plan), after("patient", plan), ...few);

@@ -40,7 +40,8 @@ export function baseSide(cwd: string, base: string): Side {
     : { folder, bin };
 }
 
-const isInside = (folder: string, path: string): boolean => `${path}${sep}`.startsWith(`${folder}${sep}`);
+export const isInside = (folder: string, path: string): boolean =>
+  `${path}${sep}`.startsWith(`${folder}${sep}`);
 
 function installedIn(folders: readonly string[]): string | undefined {
   return folders
@@ -82,8 +83,11 @@ export function jobFlags(row: DocumentRow, cwd: string): string[] {
   ];
 }
 
-/** Both sides read this checkout's scenario file, so that they draw the same plans. Each version has its own shipped scenarios. */
-export function scenarioWord({ file, scenario }: DocumentRow, cwd: string): string {
+/** The path of this checkout's scenario file, or the name of a shipped scenario, since each version has its own. */
+export function scenarioWord(
+  { file, scenario }: Pick<DocumentRow, "file" | "scenario">,
+  cwd: string,
+): string {
   const path = resolve(cwd, file);
   return isShippedScenario(path) || file === scenario || !existsSync(path) ? scenario : path;
 }

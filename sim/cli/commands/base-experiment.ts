@@ -19,6 +19,8 @@ import {
   scenarioWord,
   type Side,
 } from "../ci/base-checkout.ts";
+import { baseScenario } from "../ci/base-scenario.ts";
+import { sharedPackageProblem } from "../ci/shared-packages.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
 import { UsageError } from "../usage-error.ts";
 
@@ -43,6 +45,8 @@ interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
   readonly experiment: Experiment;
   readonly base: Side;
+  /** The scenario that the base runs for each row. It cannot run the rows that are missing. */
+  readonly baseWords: Map<DocumentRow, string>;
   leftMs(): number;
 }
 
@@ -64,12 +68,23 @@ export async function runExperiment(
     ...options,
     document,
     base,
+    baseWords: new Map(),
     experiment: emptyExperiment(),
     leftMs: () => endMs - performance.now(),
   };
   try {
+    const shared = sharedPackageProblem(cwd, options.base);
+    for (const row of document.rows) {
+      const { word, created, obstacle = shared } = baseScenario(row, cwd, base.folder);
+      if (created !== undefined) lent.push(created);
+      if (obstacle === undefined) session.baseWords.set(row, word);
+      else session.experiment.obstacles.set(jobName(row), obstacle);
+    }
     const doubtful = rowsWith(session, ({ verdict, needsRuns }) => verdict !== "known" || needsRuns);
     await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
+    // A baseline may be older than the base, and excuse a bug that was fixed since.
+    const excused = rowsWith(session, () => true).filter((row) => !doubtful.includes(row));
+    await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
     // These rows cannot fail the change, but show its dropped guarantees, lost coverage and costs.
@@ -114,7 +129,10 @@ async function repeatCampaign(
   floorMs: number,
 ): Promise<void> {
   const { base, cwd, seeds, experiment } = session;
-  const batches = batchesOf(session, rows);
+  const batches = batchesOf(
+    session,
+    rows.filter((row) => session.baseWords.has(row)),
+  );
   for (const [index, batch] of batches.entries()) {
     const [row] = batch;
     // Failures of seeded runs need time for the later steps too.
@@ -193,8 +211,10 @@ async function runBatch(
   budgetMs: number,
 ): Promise<DocumentRow[]> {
   const { cwd, document, experiment } = session;
+  const wordOf = (row: DocumentRow): string =>
+    (side === session.base ? session.baseWords.get(row) : undefined) ?? scenarioWord(row, cwd);
   const words = [
-    ...batch.map((row) => scenarioWord(row, cwd)),
+    ...batch.map(wordOf),
     ...jobFlags(batch[0], cwd),
     // The seeds of trials number the request pairs, and the base may have other pairs.
     ...(isOfTrials(batch[0]) ? [] : ["--seeds", `${seeds.first}..${seeds.last}`]),
@@ -205,7 +225,7 @@ async function runBatch(
   if (typeof report !== "string") return report.rows.filter(({ tally }) => tally.seedCount > 0);
   // An older version may reject one scenario, and still run the others.
   const named = batch.filter(
-    (row) => report.includes(`"${row.scenario}"`) || report.startsWith(resolve(cwd, row.file)),
+    (row) => report.includes(`"${row.scenario}"`) || report.startsWith(resolve(cwd, wordOf(row))),
   );
   const rejected = named.length > 0 ? named : batch;
   for (const row of rejected)

@@ -14,7 +14,7 @@ import { span } from "../../campaign/report/text/units.ts";
 import { findingStore } from "../../campaign/search/plan-store.ts";
 import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
-import { readPlan } from "../../engine/plan/load/load-file.ts";
+import { readPlan, readScenario } from "../../engine/plan/load/load-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import type { Job } from "../../engine/registry/job.ts";
@@ -28,7 +28,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
 import { loadJob, loadReplayable } from "../load-replayable.ts";
 import type { VerifyFlags } from "../routes/verify.ts";
-import { newRegressionFile, scenarioCalled, scenarioFile } from "../scenario-files.ts";
+import { filesIn, newRegressionFile, scenarioCalled, scenarioFile } from "../scenario-files.ts";
 import { createStatusLine } from "../status-line.ts";
 import { unknownName, UsageError } from "../usage-error.ts";
 import { tryWrite } from "../write-problem.ts";
@@ -100,22 +100,33 @@ async function verifyFindings(
   return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
 }
 
-/** A plan has only the name of its scenario. A file of that name beside the plan or in the current folder counts too. */
+/** A plan has only the name of its scenario. A scenario of that name beside the plan or in the current folder counts too. */
 async function originalJob(
   { scenario, policy, trials }: Plan,
   planFile: string,
   flags: VerifyFlags,
   process: CliContext["process"],
 ): Promise<VerifyTask["original"]> {
-  if (trials !== undefined) return "trials have no scenario file";
+  if (trials !== undefined || flags.scenario === "none") return null;
   const cwd = process.cwd();
   const load = async (file: string): Promise<Job> => (await loadJob(file, { policy }, process)).job;
   if (flags.scenario !== undefined) return load(scenarioFile(flags.scenario, cwd));
   const nearby = [dirname(planFile), "."].flatMap((folder) =>
     ["yaml", "yml"].map((end) => join(folder, `${scenario}.${end}`)),
   );
-  const file = nearby.find((each) => existsSync(each)) ?? scenarioCalled(scenario, cwd);
-  if (file === undefined) return `no scenario is called "${scenario}"; name its file with --scenario`;
+  const file =
+    nearby.find((each) => existsSync(each)) ??
+    [dirname(planFile), ".", "scenarios"]
+      .flatMap((folder) => filesIn(folder, cwd))
+      .find((each) => {
+        const loaded = readScenario(each, knownNames);
+        return loaded.ok && loaded.value.name === scenario;
+      }) ??
+    scenarioCalled(scenario, cwd);
+  // The command `orders` builds its plans without a scenario file.
+  if (file === undefined && scenario === "orders") return null;
+  if (file === undefined)
+    return `no scenario is called "${scenario}"; name its file with --scenario, or pass --scenario none if it has no file`;
   return load(file).catch((error: unknown) => {
     if (error instanceof UsageError) return error.message;
     throw error;

@@ -31,7 +31,8 @@ export async function verify(
   { plan, others, runsMax, original }: VerifyTask,
   given: Registry,
 ): Promise<Verified> {
-  const registry = typeof original === "string" ? given : await withFilesOf(given, original);
+  const registry =
+    original === null || typeof original === "string" ? given : await withFilesOf(given, original);
   const runs = new VerificationRuns(plan, {
     registry,
     isFailure: (violation, of) => reasonOf(registry, of, false)(violation) === null,

@@ -40,7 +40,7 @@ EXIT CODES
     save,
     force: toggle("Overwrite an existing regression"),
     runs: withDefault("40", parsed(parseRuns, "N", "Variations of a plan, and seeds of its scenario")),
-    scenario: text("FILE", "Scenario to search, if not the one that the plan names"),
+    scenario: text("FILE", "Scenario to search instead of the plan's own, or none"),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
     reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),
     json,

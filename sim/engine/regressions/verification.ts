@@ -17,8 +17,8 @@ export interface VerifyOptions {
   readonly others: ReadonlyMap<string, Plan>;
   /** For a plan without trials. */
   readonly runsMax: number;
-  /** The scenario in which the failure was found, or the reason why it cannot be searched. */
-  readonly original: Job | string;
+  /** The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan has none. */
+  readonly original: Job | string | null;
 }
 
 export type Verification = {

@@ -96,6 +96,11 @@ class NearbySearch {
         verdict: "not-tested",
         reason: `no run had all of its faults and operations: ${gaps.phrases.join("; ")}`,
       };
+    if (typeof options.original === "string")
+      return {
+        verdict: "not-tested",
+        reason: `the plan passes, but its scenario could not be searched: ${options.original}`,
+      };
     for (const phrase of gaps.phrases) notes.add(`In the saved plan, ${phrase}`);
     return { verdict: "repaired", plan: this.hitting };
   }
@@ -139,7 +144,8 @@ class NearbySearch {
   /** A fix may cover only the shrunk case. The search begins with the seed that found the failure. */
   private async searchScenario(job: VerifyOptions["original"]): Promise<void> {
     const { saved, options, tried, notes } = this.runs;
-    if (typeof job === "string") return void notes.add(`The original scenario was not searched: ${job}`);
+    if (job === null) return void notes.add("No scenario was searched");
+    if (typeof job === "string") return;
     const own = savedInvariantOf(saved);
     const invariants = own === undefined ? saved.invariants : [own];
     const seedCount = seedCountFor(saved, options.runsMax);

@@ -206,3 +206,13 @@ test("the summary shows a dropped guarantee and scenario, and calls neither a re
     "- abd: no longer runs storm",
   ]);
 });
+
+test.each([
+  [1, "absent"],
+  [500, "known"],
+])("a baseline's failure at seed %i is %s after the base passes seeds 1 to 20", (seed, verdict) => {
+  const failing = report(row(20, [lost(1, { seed })]));
+  expect(judgeFailures(failing, failing, { ...emptyExperiment(), repeated: [row(20, [])] })).toMatchObject([
+    { verdict },
+  ]);
+});

@@ -85,7 +85,7 @@ const old: RegressionPlan = {
   },
 };
 
-async function verified(plan: Plan, original: VerifyOptions["original"] = "none"): Promise<Verification> {
+async function verified(plan: Plan, original: VerifyOptions["original"] = null): Promise<Verification> {
   return (await verify({ kind: "verify", plan, others: [], runsMax: 12, original }, registry)).verification;
 }
 
@@ -170,3 +170,10 @@ test.each(["protocol-laggards", "protocol-terms-members", "protocol-crashes"])(
     }
   },
 );
+
+test("verify does not say repaired if it cannot search the scenario", async () => {
+  expect(await verified({ ...old, policy: policies.fixed }, "its file is gone")).toMatchObject({
+    verdict: "not-tested",
+    reason: expect.stringContaining("its file is gone"),
+  });
+});

@@ -1,6 +1,7 @@
 /** Collects the runs of a change and of its base, for each scenario and subject. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
+import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { type Finding, rowFindings } from "../findings.ts";
 import { emptyTally, type JobTally, mergeTallies } from "../tally.ts";
 import { type CampaignDocument, type DocumentRow, expectationIn } from "./document.ts";
@@ -86,12 +87,22 @@ export function samplesOf(
         repeated(row).length > 0
           ? sampleOf([...repeated(row), ...addedBefore(row)], isStrict)
           : ofReports.before;
+      // For the seeds that the base has just run, its result replaces that of a baseline, which may be outdated.
+      const wasRepeated = ({ seed }: Finding): boolean =>
+        repeated(row).some(
+          ({ isComplete, tally }) =>
+            isComplete &&
+            (trialCountsOf(tally) !== undefined ||
+              (seed >= seeds.first && seed < seeds.first + tally.seedCount)),
+        );
       const samples: JobSamples = {
         now: sampleOf([row, ...addedNow(row)], isStrict),
         before,
-        baseFailures: [before, ofReports.before, sampleOf(replayed(row), isStrict)].flatMap(
-          ({ failures }) => failures,
-        ),
+        baseFailures: [
+          ...before.failures,
+          ...ofReports.before.failures.filter((each) => !wasRepeated(each)),
+          ...sampleOf(replayed(row), isStrict).failures,
+        ],
         isExperiment: repeated(row).length > 0,
         matched: [
           ...(row.tally.seedCount === countSeeds(seeds)

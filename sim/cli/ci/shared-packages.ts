@@ -1,0 +1,37 @@
+/** A base that borrows the change's `node_modules` may run the change's code, and would then share all its bugs. */
+import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
+import { join, relative, resolve, sep } from "node:path";
+import { isInside } from "./base-checkout.ts";
+import { foldersAbove, repositoryRoot } from "./checkout.ts";
+
+const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
+
+/** @returns why the base's installation is not its own, if it may differ from what the base would install */
+export function sharedPackageProblem(cwd: string, base: string): string | undefined {
+  const [root, baseRoot] = [realpathSync(repositoryRoot(cwd)), realpathSync(resolve(cwd, base))];
+  const folders = foldersAbove(join(baseRoot, relative(repositoryRoot(cwd), cwd))).filter((each) =>
+    isInside(baseRoot, each),
+  );
+  const hasOtherVersions = folders
+    .flatMap((folder) => LOCKFILES.map((name) => join(folder, name)))
+    .some((file) => textOf(file) !== textOf(join(root, relative(baseRoot, file))));
+  const shared = folders
+    .flatMap((folder) => packagesIn(join(folder, "node_modules")))
+    .find((path) => {
+      const real = realpathSync(path);
+      if (!isInside(root, real) || (isInside(root, baseRoot) && isInside(baseRoot, real))) return false;
+      return hasOtherVersions || !relative(root, real).split(sep).includes("node_modules");
+    });
+  return (
+    shared &&
+    `the base's ${relative(baseRoot, shared)} is a link into this checkout: install the base's own dependencies`
+  );
+}
+
+const textOf = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
+
+function packagesIn(folder: string): string[] {
+  return (existsSync(folder) ? readdirSync(folder) : [])
+    .filter((name) => !name.startsWith(".") && existsSync(join(folder, name)))
+    .flatMap((name) => (name.startsWith("@") ? packagesIn(join(folder, name)) : join(folder, name)));
+}
