@@ -79,6 +79,15 @@ describe("the counts of a run", () => {
     expect(countHits(record(history(...lines, "c2 get - 10..11"))).unexplainedMisses).toBe(count);
   });
 
+  test("count failed reads if there are many and none succeeded", () => {
+    const unexplained = (length: number, ...others: string[]): number => {
+      const reads = history(...Array.from({ length }, (_, index) => `r${index} get - 10..11`));
+      const failed = reads.map((read) => ({ ...read, result: "fail" as const }));
+      return countHits(record([...history("c1 set a 0..1", ...others), ...failed])).unexplainedMisses;
+    };
+    expect([unexplained(9), unexplained(10), unexplained(10, "c2 get - 2..3 key=other")]).toEqual([0, 10, 0]);
+  });
+
   test("let a fault explain a few misses, but not many", () => {
     const faults = [{ kind: "crash", machine: "n1", startMs: 2, endMs: 3 }] as RunRecord["plan"]["faults"];
     const unexplained = (length: number): number => {

@@ -25,9 +25,15 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
 
   const { faults, overBudget } = run.plan;
   const lostFromUs = (overBudget?.forgettingFromMs ?? Infinity) * 1000;
-  const misses = [...byKey(run.history).values()]
+  const fruitless = [...byKey(run.history).values()]
     .flatMap((operations) => missesOfLiveValues(operations, expiryAllowanceUs(run)))
     .filter(({ read }) => read.returnUs < lostFromUs);
+  // Failed reads are normal during faults. They count only if no read succeeded, not even after the faults.
+  const hasRead = run.history.some(({ kind, result }) => kind === "get" && result === "ok");
+  const misses =
+    !hasRead && fruitless.length >= MANY_MISSES
+      ? fruitless
+      : fruitless.filter(({ read }) => read.result === "ok");
   // A short script may show on purpose that a fault or an eviction loses a write.
   const isUndisturbed = ({ write, read }: Miss): boolean =>
     storeEventsOf(run).evictionAfter(read.key, write.callUs) > read.returnUs &&
@@ -43,7 +49,7 @@ interface Miss {
   readonly read: Operation;
 }
 
-/** The misses that follow an acknowledged write which no delete or expiry can have removed. */
+/** The misses and failed reads that follow an acknowledged write which no delete or expiry can have removed. */
 function missesOfLiveValues(operations: readonly RegisterOperation[], allowanceUs: number): Miss[] {
   const changes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const lastWrite = lastCalledOf(changes.filter(({ kind, result }) => kind === "set" && result === "ok"));
@@ -52,7 +58,7 @@ function missesOfLiveValues(operations: readonly RegisterOperation[], allowanceU
   const removals = changes.filter((change) => removesFromUs(change) < Infinity);
   const lastRemoval = runningBest(removals, removesFromUs, effectEndUs);
   return operations.flatMap((read) => {
-    if (read.kind !== "get" || read.result !== "ok" || read.value !== null) return [];
+    if (read.kind !== "get" || read.value !== null) return [];
     const write = lastWrite.below(read.callUs);
     const removal = lastRemoval.upTo(read.returnUs);
     return write === null || (removal !== null && effectEndUs(removal) >= write.callUs)
