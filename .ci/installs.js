@@ -17,11 +17,11 @@ import { availableParallelism, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { nodeBinary } from "./node-binary.js";
 
-/** Each with the newest Vitest that runs on it. */
+/** Each with the newest Vitest and fast-check that run on it. */
 const VERSIONS = [
-  { node: "20", vitest: "4" },
-  { node: "22", vitest: "5" },
-  { node: "24", vitest: "5" },
+  { node: "20", vitest: "4", fastCheck: "4" },
+  { node: "22", vitest: "5", fastCheck: "5" },
+  { node: "24", vitest: "5", fastCheck: "5" },
 ];
 
 /** The tests run on the oldest, so this one is tried each time. It also builds the package from a git URL. */
@@ -60,11 +60,11 @@ function expectIn(text, part) {
   if (!text.includes(part)) throw new Error(`expected "${part}" in\n${text}`);
 }
 
-async function tryTarball({ node, vitest }) {
+async function tryTarball({ node, vitest, fastCheck }) {
   const { project, run } = createProject(node, "tarball");
   expectIn(await run("node --version"), `v${node}.`);
   await run("npm init -y");
-  await run(`npm install "${tarball}" vitest@${vitest}`);
+  await run(`npm install "${tarball}" vitest@${vitest} fast-check@${fastCheck}`);
 
   expectIn(await run("npx cache-sim run partition-heal --policy abd --seeds 1..5"), "clean");
   await run(
@@ -82,7 +82,7 @@ async function tryTarball({ node, vitest }) {
 
   for (const file of readdirSync(trial)) copyFileSync(join(trial, file), join(project, file));
   expectIn(await run("node program.mjs"), "the program ran");
-  expectIn(await run("npx vitest run"), "2 passed");
+  expectIn(await run("npx vitest run"), "3 passed");
   for (const [module, resolution] of [
     ["nodenext", "nodenext"],
     ["preserve", "bundler"],

@@ -2,7 +2,7 @@
 import { planArbitrary } from "cache-sim/fast-check";
 import type { NamedInvariant } from "cache-sim/sim";
 import { runPlan, simTest } from "cache-sim/vitest";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 simTest("abd keeps its promises while the network is split", "partition-heal", { policy: "abd", seeds: 5 });

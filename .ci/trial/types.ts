@@ -10,6 +10,7 @@ import { createRootSupervisor } from "cache-sim/process";
 import { type Outcome, run, type Plan } from "cache-sim/sim";
 import { defineModel, type OwnSystem } from "cache-sim/system";
 import { simTest } from "cache-sim/vitest";
+import { asyncProperty } from "fast-check";
 import { expect } from "vitest";
 
 export const clock: Clock = createSystemClock();
@@ -28,3 +29,5 @@ export const values = [
 ];
 
 export const judge = (outcome: Outcome): void => expect(outcome).toSatisfyInvariants({ isStrict: true });
+
+export const property = asyncProperty(planArbitrary("calm"), (plan) => Promise.resolve(plan.seed > 0));

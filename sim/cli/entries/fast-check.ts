@@ -1,5 +1,5 @@
 /** Generates whole plans as an arbitrary for fast-check (`cache-sim/fast-check`). */
-import type { Arbitrary } from "fast-check";
+import type { Value } from "fast-check";
 import { type Harness, registryGiven } from "../library/registry.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -7,6 +7,20 @@ import type { SeedRange } from "../../engine/registry/job.ts";
 import { arbitraryPlan } from "../../campaign/testing/plan-arbitrary.ts";
 import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
 import { seedsOf } from "../../campaign/testing/seeds-of.ts";
+
+/** An `Arbitrary` of both fast-check 4 and 5. Their types differ in the random generator and in the iterator of shrunk values. */
+export interface PortableArbitrary<T> {
+  generate(random: { nextInt(min: number, max: number): number }, biasFactor: number | undefined): Value<T>;
+  canShrinkWithoutContext(value: unknown): value is T;
+  // oxlint-disable-next-line typescript/no-explicit-any -- No other type is both a `Stream` and an `IteratorObject`.
+  shrink(value: T, context: unknown): any;
+  filter<U extends T>(refinement: (value: T) => value is U): PortableArbitrary<U>;
+  filter(predicate: (value: T) => boolean): PortableArbitrary<T>;
+  map<U>(mapper: (value: T) => U, unmapper?: (mapped: unknown) => T): PortableArbitrary<U>;
+  chain<U>(
+    chainer: (value: T) => { generate(random: never, biasFactor: undefined): Value<U> },
+  ): PortableArbitrary<U>;
+}
 
 export interface PlanArbitraryOptions {
   /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
@@ -24,7 +38,10 @@ export interface PlanArbitraryOptions {
  *   the content of a file
  * @throws RangeError if there is no such scenario or policy
  */
-export function planArbitrary(scenario: ScenarioGiven, options?: PlanArbitraryOptions): Arbitrary<Plan> {
+export function planArbitrary(
+  scenario: ScenarioGiven,
+  options?: PlanArbitraryOptions,
+): PortableArbitrary<Plan> {
   const given = optionsGiven("planArbitrary", options, { policy: true, seeds: true, harness: true });
   const registry = registryGiven(given.harness);
   const loaded = scenarioToDraw(scenario, registry);
