@@ -32,7 +32,7 @@ const SERVICES = layers(
   "sim/services",
   "nodejs wire backends calls effects workloads trials explain machine-file search report real init record",
 );
-const CAMPAIGN = layers("sim/campaign", "trials explain search report testing");
+const CAMPAIGN = layers("sim/campaign", "trials explain search report testing script");
 const EXPERIMENTS = layers("sim/experiments", "real orders compare study report");
 /** The cache and services are both built on these parts, and do not import each other. */
 const HARNESS = [...ENGINE, ...CAMPAIGN, ...EXPERIMENTS];

@@ -3,7 +3,7 @@ import type { Cache } from "../../../src/index.ts";
 import type { Namespace } from "../../../src/operations/namespace.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Methods } from "./perform-call.ts";
-import type { ScriptCalls } from "./script-calls.ts";
+import type { CacheCalls } from "./cache-calls.ts";
 import type { ScriptCluster } from "./script-cluster.ts";
 
 type SyncMethod = {
@@ -27,7 +27,7 @@ const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   getStateSnapshot: true,
 };
 
-export function nodeHandle(machine: string, cluster: ScriptCluster, calls: ScriptCalls): Cache {
+export function nodeHandle(machine: string, cluster: ScriptCluster, calls: CacheCalls): Cache {
   function forward<Api extends object>(namespace: string | null, partOf: (cache: Cache) => Api): Api {
     const target = (): Methods => partOf(cluster.cacheOn(machine)) as Methods;
     const last = (): Api => partOf(cluster.lastCacheOn(machine));

@@ -1,36 +1,16 @@
 /** What the checks could not judge in one run of a script. */
 import type { Policy } from "../../../src/index.ts";
+import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { isBeyondRegister } from "./register-view.ts";
-import type { ScriptNotes } from "./script-driver.ts";
 
-interface Gap {
-  /** Completes the sentence "simulate() did not check". */
-  readonly unchecked: string;
-  /** The error message, if a warning is not enough. */
-  readonly failure?: string;
-}
-
-const untested = (reason: string): string =>
-  `The script is untested: ${reason}\nIf this is intended, handle it with the option onUnchecked.`;
-
-export function gapsOf(
-  { record, evidence }: Outcome,
-  { unawaited, unreadable }: ScriptNotes,
-  policy: Policy,
-): Gap[] {
+/** @param unreadable describes a written key that no node could read after all faults had ended */
+export function gapsOf({ record, evidence }: Outcome, unreadable: string | null, policy: Policy): Gap[] {
   const { plan, history } = record;
   const hasLostData = plan.overBudget?.forgettingFromMs !== undefined;
   const areClocksOff = clocksBeyondSkew(plan) !== null;
   const gaps: Gap[] = [];
-  if (unawaited)
-    gaps.push({
-      unchecked: `the code after ${unawaited}, which the script did not await`,
-      failure: untested(
-        `it returned without waiting for ${unawaited}. Look for a missing await, or for forEach with an async function.`,
-      ),
-    });
   if (unreadable) {
     // A policy such as `naive` makes no claim that calls return after a fault.
     const mayStayDown =

@@ -12,7 +12,7 @@ import { isRead } from "../specification/search-order.ts";
 import { historyKeyOf } from "../specification/store-events.ts";
 import { type KeyAccess, NEGATIVE_READ, outcomeOf } from "./perform-call.ts";
 import { addRegisterView, type ScriptOperation } from "./register-view.ts";
-import type { RecordedCall } from "./script-calls.ts";
+import type { RecordedCall } from "./cache-calls.ts";
 import type { NodeOptions } from "../configuration/deployed-options.ts";
 
 /** The methods that a near copy can answer. */

@@ -3,7 +3,7 @@ import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Origin, OriginFailure } from "../../engine/world/origin/origin.ts";
-import type { ScriptCalls } from "./script-calls.ts";
+import type { ScriptCalls } from "../../campaign/script/script-calls.ts";
 import type { QueryOptions, SimOrigin } from "./sim.ts";
 
 const REASONS: Readonly<Record<OriginFailure, string>> = {

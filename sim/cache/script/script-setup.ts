@@ -3,22 +3,22 @@ import type { Policy } from "../../../src/index.ts";
 import {
   defaultPolicyOf,
   scenarioFileOf,
-  type ScenarioGiven,
   scenarioOf,
   withNamedFiles,
 } from "../../campaign/testing/scenario-of.ts";
+import {
+  checkedOptions,
+  requireWholeNumber,
+  type ScriptOptions,
+  scriptSeeds,
+} from "../../campaign/script/script-options.ts";
+import type { ScriptSetup } from "../../campaign/script/script-target.ts";
 import { addInvariants } from "../../campaign/testing/added-invariants.ts";
-import { SEEDS_USUAL, seedsOf } from "../../campaign/testing/seeds-of.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { optionsGiven } from "../../engine/plan/given.ts";
 import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
-import { shown } from "../../engine/plan/load/load-problem.ts";
 import type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
-import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
-import type { SeedRange } from "../../engine/registry/job.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import { withInvariantFiles, withSubjectFiles } from "../../engine/registry/with-files.ts";
-import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
 import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 import { checkPolicyModule } from "../adapter/policy-shape.ts";
 import { createCacheSystem } from "../cache.ts";
@@ -26,9 +26,10 @@ import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { ConfigurationError } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { DeployedOptions, NodeOptions } from "../configuration/deployed-options.ts";
 import { type Deployment, policyText, readDeployment } from "../configuration/deployment.ts";
+import { type CacheApi, cacheUnderScript } from "./cache-target.ts";
 import { type ClusterChoice, nodeOptionsOf, scriptScenario, unappliedFields } from "./script-scenario.ts";
 
-export interface SimulateOptions extends ClusterChoice, ScriptLimits {
+export interface SimulateOptions extends ClusterChoice, ScriptOptions {
   /** A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: the configured policy, or else `abd`. */
   readonly policy?: string | Policy | undefined;
   /** How far apart nodes assume their wall clocks to be. Default: 0. */
@@ -37,21 +38,9 @@ export interface SimulateOptions extends ClusterChoice, ScriptLimits {
   readonly config?: ScenarioInput["config"];
   /** Options of `createCache` or `joinCluster` for every node. They override `config`, and the options above override both. */
   readonly cache?: DeployedOptions | undefined;
-  /** A scenario whose random faults run in the background. Its cluster, network and settings become the defaults. Its workload is not used. */
-  readonly scenario?: ScenarioGiven | undefined;
-  /** The number of seeds, from seed 1 on, or a range. Default: 20. */
-  readonly seeds?: number | SeedRange | undefined;
-  /** Runs only this seed, whatever `seeds` says. */
-  readonly seed?: number | undefined;
-  /** Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files. */
-  readonly invariants?: readonly GivenInvariant[] | undefined;
-  /** Called at the end for each kind of call that the built-in checks could not judge. Default: a warning, but a failure for a missing `await` or a cluster that does not recover. */
-  readonly onUnchecked?: ((calls: string) => void) | undefined;
-  /** The folder for the HTML report of a failure, or `false` for no report. Default: `node_modules/.cache/cache-sim-scripts`. */
-  readonly report?: string | false | undefined;
 }
 
-const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
+const OPTIONS = {
   nodes: true,
   spares: true,
   policy: true,
@@ -63,15 +52,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   clockSkewMs: true,
   config: true,
   cache: true,
-  scenario: true,
-  seeds: true,
-  seed: true,
-  invariants: true,
-  onUnchecked: true,
-  report: true,
-  limitMs: true,
-  stepsMax: true,
-};
+} as const;
 
 /** The invariants that need only the calls and the policy's reports. The others rely on a plan's workload, or on knowing its faults in advance. */
 const CHECKED = [
@@ -92,26 +73,11 @@ const CHECKED = [
 ];
 const ON_REQUEST = ["replicas-converge"];
 
-export interface ScriptSetup {
-  readonly options: SimulateOptions & { readonly cache: NodeOptions };
-  readonly registry: Registry;
-  readonly policy: Policy;
-  readonly seeds: SeedRange;
-  /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
-  readonly required: readonly string[];
-  /** Whether the background scenario is one of the package's. */
-  readonly isShipped: boolean;
-  /** Lines for the user about options and fields that have no effect. */
-  readonly notes: readonly string[];
-  planFor(seed: number): Plan;
-}
-
 /** @throws RangeError */
-export async function setUpScript(builtIn: Registry, given: SimulateOptions): Promise<ScriptSetup> {
+export async function setUpScript(builtIn: Registry, given: SimulateOptions): Promise<ScriptSetup<CacheApi>> {
   const { options, deployment, base } = readOptions(builtIn, given);
   const { policy, name: subject } = policyOf(options, deployment, base);
-  const { seed } = options;
-  const seeds = seedsOf(seed === undefined ? (options.seeds ?? SEEDS_USUAL) : { first: seed, last: seed });
+  const seeds = scriptSeeds(options);
   const added = addInvariants(await withPolicy(builtIn, policy), options.invariants);
   const supported = [...CHECKED, ...ON_REQUEST];
   const other = builtIn.invariants.find(
@@ -134,10 +100,11 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
   const job = { scenario, policy: subject };
   const draw = (each: number): Plan => scriptPlan(planOf(registry, job, each), options, invariants);
   const first = draw(seeds.first);
+  const chosen = findSubject(registry.systems, job.policy)?.guarantees as Policy;
   return {
     options,
     registry,
-    policy: findSubject(registry.systems, job.policy)?.guarantees as Policy,
+    subject: chosen.name,
     seeds,
     required: added.names,
     isShipped: base?.isShipped === true,
@@ -149,14 +116,20 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
         : [`a script ignores these parts of ${base?.name}: ${unapplied.join(", ")}`]),
     ],
     planFor: (each) => (options.scenario === undefined ? { ...first, seed: each } : draw(each)),
+    instantiate: () => cacheUnderScript(chosen, options.cache),
   };
 }
 
 function readOptions(
   registry: Registry,
   given: SimulateOptions,
-): { options: ScriptSetup["options"]; deployment: Deployment; base: Scenario | undefined } {
-  const { config, cache, ...others } = checkedOptions(given);
+): {
+  options: SimulateOptions & { readonly cache: NodeOptions };
+  deployment: Deployment;
+  base: Scenario | undefined;
+} {
+  const { config, cache, ...others } = checkedOptions(given, OPTIONS);
+  requireWholeNumber("clockSkewMs", others.clockSkewMs);
   const base = others.scenario === undefined ? undefined : scenarioOf(others.scenario, registry);
   try {
     const deployment = readDeployment({ config, cache }, ".");
@@ -179,19 +152,6 @@ function policyOf(
   const name = typeof policy === "string" ? policy : policy.name;
   const isDeployed = options.policy === undefined || deployed.policy === undefined;
   return { policy, name: isDeployed ? policyText(name, deployed.policyOptions) : name };
-}
-
-function checkedOptions(given: SimulateOptions): SimulateOptions {
-  const options = optionsGiven("simulate", given, OPTIONS);
-  for (const name of ["seed", "limitMs", "stepsMax", "clockSkewMs"] as const) {
-    const { [name]: value = 0 } = options;
-    if (!Number.isSafeInteger(value) || value < 0)
-      throw new RangeError(`simulate: ${name}: expected a whole number, zero or more, got ${shown(value)}`);
-  }
-  const { report = false } = options;
-  if (report !== false && typeof report !== "string")
-    throw new RangeError(`simulate: report: expected a folder or false, got ${shown(report)}`);
-  return options;
 }
 
 async function withPolicy(registry: Registry, policy: string | Policy): Promise<Registry> {

@@ -1,7 +1,7 @@
 /** The harness as a library: everything that is public, in one list. */
 export { simulate } from "../library/simulate.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
-export type { SimulationFailure } from "../../cache/script/run-script.ts";
+export type { SimulationFailure } from "../../campaign/script/run-script.ts";
 export type { Sim } from "../../cache/script/sim.ts";
 export type { CheckBytesOptions, CheckedHistory } from "../../engine/check/check-bytes.ts";
 export type { CheckHistoryOptions, HistoryReport, HistoryVerdict } from "../../engine/check/check-history.ts";

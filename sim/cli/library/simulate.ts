@@ -1,5 +1,5 @@
 import { runInThisContext } from "node:vm";
-import { runScript } from "../../cache/script/run-script.ts";
+import { runScript } from "../../campaign/script/run-script.ts";
 import { setUpScript, type SimulateOptions } from "../../cache/script/script-setup.ts";
 import type { Script } from "../../cache/script/sim.ts";
 import { isSubstituting } from "../../engine/kernel/guard.ts";

@@ -1,43 +1,25 @@
 /** Checks the arguments of a script's commands, and turns the commands into faults and timers. */
-import type { Cache } from "../../../src/index.ts";
-import { memoized } from "../../engine/kernel/collections.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
-import type { ActiveFault, ScriptFault, ScriptFaults } from "../../engine/run/script/script-faults.ts";
-import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { ActiveFault, ScriptFault } from "../../engine/run/script/script-faults.ts";
 import { virtualClock } from "../../engine/run/script/virtual-globals.ts";
-import type { Simulation } from "../../engine/run/simulation.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { DURATION_MS_MAX, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
-import { nodeHandle } from "./node-handle.ts";
-import type { ScriptCalls } from "./script-calls.ts";
-import type { ScriptCluster } from "./script-cluster.ts";
-import type { LinkOptions, Sim } from "./sim.ts";
-import { createScriptOrigin } from "./script-origin.ts";
+import type { ScriptRun, ScriptTarget } from "./script-target.ts";
+import type { BaseSim, LinkOptions } from "./sim.ts";
 
-export interface ScriptRun {
-  readonly simulation: Simulation;
-  readonly loop: ScriptLoop;
-  readonly faults: ScriptFaults;
-  readonly cluster: ScriptCluster;
-  readonly calls: ScriptCalls;
-}
-
-const CATCH_UP_MS = 5000;
 const POLL_MS_MAX = 500;
 
-export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRun): Sim {
+export function createSim(
+  { simulation, loop, faults, calls }: ScriptRun,
+  target: ScriptTarget<unknown>,
+): BaseSim {
   const { plan, kernel, world } = simulation;
-  const nodes = Object.freeze([...plan.cluster.machines]);
-  const handles = new Map<string, Cache>();
+  const nodes = Object.freeze([...target.nodes]);
   const now = (): number => kernel.nowUs / 1000;
 
-  function known(method: string, name: string): string {
-    if (nodes.includes(name)) return name;
-    const meant = typeof name === "string" ? didYouMean(name, nodes) : "";
-    throw new RangeError(`${method}: expected ${oneOf("nodes", nodes)}, got ${shown(name)}${meant}`);
-  }
+  const known = (method: string, name: string): string => knownNode(nodes, method, name);
 
   function links(
     method: string,
@@ -64,13 +46,12 @@ export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRu
     sim.crash(known("sim.restart", name));
     stopOn(name, "crash");
     world.restart(name);
-    const untilMs = now() + CATCH_UP_MS;
-    const isReady = (): boolean => cluster.hasCaughtUp(name) || (cluster.isUp(name) && now() >= untilMs);
-    for (let ms = 1; !isReady(); ms = Math.min(POLL_MS_MAX, 2 * ms))
+    const startMs = now();
+    for (let ms = 1; !target.hasRestarted(name, now() - startMs); ms = Math.min(POLL_MS_MAX, 2 * ms))
       await loop.sleep(`sim.restart("${name}")`, restart, ms);
   }
 
-  const eventually: Sim["eventually"] = async (check, options) => {
+  const eventually: BaseSim["eventually"] = async (check, options) => {
     if (typeof check !== "function")
       throw new RangeError(
         "sim.eventually: expected a function to repeat, as in eventually(async () => ...)",
@@ -91,15 +72,9 @@ export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRu
     }
   };
 
-  const sim: Sim = {
+  const sim: BaseSim = {
     seed: plan.seed,
     nodes,
-    node: (name) => memoized(handles, known("sim.node", name), () => nodeHandle(name, cluster, calls)),
-    leader(key) {
-      if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
-      return cluster.leader(key);
-    },
-    origin: createScriptOrigin(world.origin, loop, calls),
     now,
     random: () => loop.random(),
     clock: virtualClock(loop),
@@ -164,6 +139,13 @@ export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRu
     fault: (fault) => start("sim.fault", fault),
   };
   return sim;
+}
+
+/** @throws RangeError unless `name` is one of `nodes` */
+export function knownNode(nodes: readonly string[], method: string, name: string): string {
+  if (nodes.includes(name)) return name;
+  const meant = typeof name === "string" ? didYouMean(name, nodes) : "";
+  throw new RangeError(`${method}: expected ${oneOf("nodes", nodes)}, got ${shown(name)}${meant}`);
 }
 
 function isOneWay(method: string, options: LinkOptions | undefined): boolean {

@@ -1,5 +1,5 @@
 /** Runs a script with each of its seeds, and turns a failure into the error of a test. */
-import { missingEvidenceText } from "../../campaign/testing/verdict.ts";
+import { missingEvidenceText } from "../testing/verdict.ts";
 import {
   hasMissedAllFaults,
   mergeEvidence,
@@ -8,10 +8,10 @@ import {
   withRequested,
 } from "../../engine/contract/run-evidence.ts";
 import { resolve } from "node:path";
-import { htmlPage } from "../../campaign/report/html/index.ts";
-import { renderViolation } from "../../campaign/report/run/certificate.ts";
-import { plainPage } from "../../campaign/report/text/page.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { htmlPage } from "../report/html/index.ts";
+import { renderViolation } from "../report/run/certificate.ts";
+import { plainPage } from "../report/text/page.ts";
+import { reasonOf } from "../search/findings.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
@@ -23,12 +23,9 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import { replay } from "../../engine/trace/replay.ts";
-import { needlessEvictions } from "../invariants/needless-evictions.ts";
-import { gapsOf } from "./script-gaps.ts";
-import { createScriptCluster } from "./script-cluster.ts";
-import { scriptDriver, type ScriptNotes } from "./script-driver.ts";
-import type { ScriptSetup } from "./script-setup.ts";
-import type { Script } from "./sim.ts";
+import { type Script, scriptDriver } from "./script-driver.ts";
+import { scriptGaps, type ScriptNotes } from "./script-gaps.ts";
+import type { ScriptSetup, ScriptSystem } from "./script-target.ts";
 
 /** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
 export interface SimulationFailure extends Error {
@@ -45,8 +42,12 @@ const VIOLATIONS_SHOWN = 2;
 const SCRIPT = "script";
 
 /** @throws SimulationFailure for the first seed that fails, or if all seeds together lack evidence */
-export async function runScript(setup: ScriptSetup, script: Script, unchecked: Set<string>): Promise<void> {
-  const { seeds, policy, required, isShipped } = setup;
+export async function runScript<Api>(
+  setup: ScriptSetup<Api>,
+  script: Script<Api>,
+  unchecked: Set<string>,
+): Promise<void> {
+  const { seeds, subject, required, isShipped } = setup;
   let evidence: RunEvidence | undefined;
   for (let seed = seeds.first; seed <= seeds.last; seed++)
     evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, unchecked)).evidence);
@@ -54,19 +55,20 @@ export async function runScript(setup: ScriptSetup, script: Script, unchecked: S
   if (hasMissedAllFaults(evidence))
     unchecked.add("the faults of the scenario, because none of them happened");
   if (missing.length === 0) return;
-  const error = new Error(missingEvidenceText("The script", policy.name, missing));
+  const error = new Error(missingEvidenceText("The script", subject, missing));
   throw Object.assign(error, { seed: seeds.first, violations: [] });
 }
 
-async function runSeed(
-  setup: ScriptSetup,
-  script: Script,
+async function runSeed<Api>(
+  setup: ScriptSetup<Api>,
+  script: Script<Api>,
   seed: number,
   unchecked: Set<string>,
 ): Promise<Outcome> {
   const notes: ScriptNotes = { failure: null, unchecked };
-  const rerun = `Failed with seed ${seed} under ${setup.policy.name}. To run only this seed, add the option { seed: ${seed} }.`;
-  const outcome = await run(...runArguments(setup, script, seed, notes)).catch((error: unknown) => {
+  const rerun = `Failed with seed ${seed} under ${setup.subject}. To run only this seed, add the option { seed: ${seed} }.`;
+  const instance = setup.instantiate();
+  const outcome = await run(...runArguments(setup, script, seed, notes, instance)).catch((error: unknown) => {
     const advice =
       error instanceof NondeterminismError
         ? ["A script cannot do real I/O: do it before simulate(), or use a fake."]
@@ -75,10 +77,10 @@ async function runSeed(
   });
   const whyExpected = excusesOf(setup, outcome);
   const violations = outcome.violations.filter((each) => whyExpected(each) === null);
-  const gaps = gapsOf(outcome, notes, setup.policy);
+  const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
   for (const { unchecked: what } of gaps) unchecked.add(what);
   const [reason] = [
-    ...needlessEvictions(outcome.record).map(({ summary }) => summary),
+    ...instance.problems(outcome),
     ...(setup.options.onUnchecked === undefined ? gaps.flatMap(({ failure }) => failure ?? []) : []),
   ];
   if (reason !== undefined && violations.length === 0)
@@ -103,19 +105,19 @@ async function runSeed(
   throw failureOf(error, lines, { seed, report, violations });
 }
 
-function runArguments(
-  setup: ScriptSetup,
-  script: Script,
+function runArguments<Api>(
+  setup: ScriptSetup<Api>,
+  script: Script<Api>,
   seed: number,
   notes: ScriptNotes,
+  instance: ScriptSystem<Api> = setup.instantiate(),
 ): Parameters<typeof run> {
   const plan = setup.planFor(seed);
-  const cluster = createScriptCluster(setup.policy, setup.options.cache);
   const { invariants } = optionsFor(setup.registry, plan);
   return [
     plan,
-    { system: cluster.system, invariants, required: setup.required },
-    scriptDriver(script, cluster, setup.options, notes),
+    { system: instance.system, invariants, required: setup.required },
+    scriptDriver(script, instance, setup.options, notes),
   ];
 }
 
@@ -128,9 +130,9 @@ function excusesOf(
 }
 
 /** Passing seeds record no trace, so this runs the failing one again. @returns the path of the report */
-async function writeReport(
-  setup: ScriptSetup,
-  script: Script,
+async function writeReport<Api>(
+  setup: ScriptSetup<Api>,
+  script: Script<Api>,
   first: Outcome,
   { failure }: ScriptNotes,
   folder: string,

@@ -2,11 +2,13 @@
 import { CacheError, DEFAULT_LIMITS, IndeterminateError } from "../../../src/index.ts";
 import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
 import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
+import type { ScriptCall, ScriptCalls, Settled } from "../../campaign/script/script-calls.ts";
+import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { operationCause } from "../../engine/kernel/cause.ts";
 import type { Mutable } from "../../engine/kernel/collections.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
-import { framesOf, type ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import {
   dataOf,
@@ -34,8 +36,6 @@ export interface RecordedCall {
   readonly accesses: Map<string, KeyAccess>;
 }
 
-type Settled = { readonly value: unknown } | { readonly error: unknown };
-
 /** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
 const RESPONSE_MS = 0.001;
 
@@ -50,9 +50,9 @@ const READS: ReadonlySet<string> = new Set([
   "countKeys",
 ]);
 
-export class ScriptCalls {
+export class CacheCalls {
   readonly recorded: RecordedCall[] = [];
-  isClosed = false;
+  private readonly calls: ScriptCalls;
   private readonly simulation: Simulation;
   private readonly loop: ScriptLoop;
   /** A client has one open call at a time, so concurrent calls get different clients. */
@@ -62,11 +62,7 @@ export class ScriptCalls {
   private readonly open = new Map<Operation, (settled: Settled) => void>();
   private readonly recorder: Omit<Recorder, "accesses">;
 
-  constructor(
-    simulation: Simulation,
-    loop: ScriptLoop,
-    { limits, defaultTtlMs, ttlJitter = 0 }: NodeOptions,
-  ) {
+  constructor({ simulation, loop, calls }: ScriptRun, { limits, defaultTtlMs, ttlJitter = 0 }: NodeOptions) {
     const ttlMsMax = limits?.ttlMsMax ?? DEFAULT_LIMITS.ttlMsMax;
     this.recorder = {
       nowUs: () => simulation.kernel.nowUs,
@@ -76,33 +72,19 @@ export class ScriptCalls {
     };
     this.simulation = simulation;
     this.loop = loop;
+    this.calls = calls;
   }
 
-  requireOpen(what: string): void {
-    if (this.isClosed)
-      throw new Error(`${what} was called after its simulation had ended: use it inside the script`);
-  }
-
-  /** A call of the script. Code that the script leaves running when it ends gets no more responses. */
   call(request: CallRequest, callee: (...args: never[]) => unknown): Promise<unknown> {
-    const { loop } = this;
     const { machine, method, args } = request;
-    const what = `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`;
-    const step = loop.begin(what, callee);
-    if (READS.has(method)) loop.expectAwait(step);
-    return new Promise((resolve, reject) => {
-      this.requireOpen(what);
-      if (loop.isOver) return;
-      this.send(request, (settled) => {
-        loop.end(step);
-        if (loop.isOver) return;
-        if ("value" in settled) return resolve(settled.value);
-        const { error } = settled;
-        // The cache's own stack ends in the kernel, and would not show which line of the script failed.
-        if (error instanceof CacheError) error.stack = [String(error), ...framesOf(step)].join("\n");
-        reject(error);
-      });
-    });
+    const call: ScriptCall = {
+      machine,
+      what: `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`,
+      isRead: READS.has(method),
+      send: (done) => this.send(request, done),
+      isSystemError: (error) => error instanceof CacheError,
+    };
+    return this.calls.call(call, callee);
   }
 
   send(request: CallRequest, done: (settled: Settled) => void): void {

@@ -1,0 +1,139 @@
+/** The cache under a script: boots the cluster, gives the script its nodes, and reads every written key again at the end. */
+import type { Cache, Policy } from "../../../src/index.ts";
+import { knownNode } from "../../campaign/script/create-sim.ts";
+import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
+import type { ScriptRun, ScriptSystem } from "../../campaign/script/script-target.ts";
+import type { BaseSim } from "../../campaign/script/sim.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { createQuiescence } from "../../engine/kernel/quiescence.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { runUntil } from "../../engine/run/run-until.ts";
+import type { NodeOptions } from "../configuration/deployed-options.ts";
+import { needlessEvictions } from "../invariants/needless-evictions.ts";
+import { possibleWrites } from "../specification/commands.ts";
+import { CacheCalls } from "./cache-calls.ts";
+import { nodeHandle } from "./node-handle.ts";
+import type { Methods } from "./perform-call.ts";
+import { createScriptCluster, type ScriptCluster } from "./script-cluster.ts";
+import { gapsOf } from "./script-gaps.ts";
+import { scriptHistory } from "./script-history.ts";
+import { createScriptOrigin } from "./script-origin.ts";
+import type { Sim } from "./sim.ts";
+
+export type CacheApi = Omit<Sim, keyof BaseSim>;
+
+interface CacheRun extends ScriptRun {
+  readonly cluster: ScriptCluster;
+  readonly cacheCalls: CacheCalls;
+}
+
+const CATCH_UP_MS = 5000;
+const RETRY_MS = 500;
+
+export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSystem<CacheApi> {
+  const cluster = createScriptCluster(policy, options);
+  let unreadable: string | null = null;
+  return {
+    system: cluster.system,
+    attach(scriptRun) {
+      const { plan, kernel } = scriptRun.simulation;
+      const cacheCalls = new CacheCalls(scriptRun, options);
+      const run: CacheRun = { ...scriptRun, cluster, cacheCalls };
+      cluster.onCrash = (name) => cacheCalls.machineCrashed(name);
+      return {
+        nodes: plan.cluster.machines,
+        api: createApi(run),
+        boot: () => boot(run),
+        hasRestarted: (name, waitedMs) =>
+          cluster.hasCaughtUp(name) || (cluster.isUp(name) && waitedMs >= CATCH_UP_MS),
+        async recover() {
+          await runUntil(kernel, () => isReady(run), kernel.nowUs + RECOVERY_US);
+        },
+        async audit() {
+          unreadable = await readWrittenKeys(run);
+        },
+        history: (unchecked) =>
+          scriptHistory(cacheCalls.recorded, options, { ...plan, faults: [...run.faults.all] }, unchecked),
+        close() {
+          cluster.onCrash = () => {};
+        },
+      };
+    },
+    gaps: (outcome) => gapsOf(outcome, unreadable, policy),
+    problems: ({ record }) => needlessEvictions(record).map(({ summary }) => summary),
+  };
+}
+
+function createApi({ simulation: { plan, world }, loop, calls, cluster, cacheCalls }: CacheRun): CacheApi {
+  const handles = new Map<string, Cache>();
+  return {
+    node: (name) =>
+      memoized(handles, knownNode(plan.cluster.machines, "sim.node", name), () =>
+        nodeHandle(name, cluster, cacheCalls),
+      ),
+    leader(key) {
+      if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
+      return cluster.leader(key);
+    },
+    origin: createScriptOrigin(world.origin, loop, calls),
+  };
+}
+
+function isReady({ simulation, cluster }: CacheRun): boolean {
+  const { machines, spares = [] } = simulation.plan.cluster;
+  return machines.every((name) => (spares.includes(name) ? cluster.isUp(name) : cluster.hasCaughtUp(name)));
+}
+
+async function boot(run: CacheRun): Promise<void> {
+  const { plan, kernel, observed } = run.simulation;
+  await runUntil(kernel, () => isReady(run) || observed.rejections.length > 0, RECOVERY_US);
+  const down = plan.cluster.machines.find((name) => !run.cluster.isUp(name));
+  if (down === undefined) return;
+  // Node.js reports a rejected start in the next turn of its event loop.
+  await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
+  throw new Error(
+    `${down} did not start: ${observed.rejections[0]?.message ?? "faults kept it down for a minute"}`,
+  );
+}
+
+/** Shows lost writes that the script did not look for. @returns the key that stayed unreadable and its last error, if any */
+async function readWrittenKeys({ simulation, loop, cluster, cacheCalls }: CacheRun): Promise<string | null> {
+  const { plan, kernel } = simulation;
+  const { machines } = plan.cluster;
+  const keys = new Map<string, { namespace: string | null; key: string }>();
+  for (const { namespace, operation, accesses } of cacheCalls.recorded) {
+    for (const [key, { commands, error }] of accesses) {
+      const isWritten = commands.flatMap(possibleWrites).some(({ value }) => value !== null);
+      if (isWritten && error === undefined && operation.result === "ok")
+        keys.set(JSON.stringify([namespace, key]), { namespace, key });
+    }
+  }
+  const unread = [...keys.values()];
+  let untilUs = kernel.nowUs + RECOVERY_US;
+  let lastError = "no response";
+  function readNext(turn: number): void {
+    const next = unread.at(-1);
+    if (next === undefined || kernel.nowUs >= untilUs) return;
+    const { namespace, key } = next;
+    const machine = machines[turn % machines.length] as string;
+    const part = (): object =>
+      namespace === null ? cluster.cacheOn(machine) : cluster.cacheOn(machine).namespace(namespace);
+    cacheCalls.send(
+      { machine, namespace, method: "get", args: [key], target: () => part() as Methods },
+      (settled) => {
+        if ("error" in settled) {
+          lastError = String(settled.error);
+          return void loop.schedule(RETRY_MS, () => readNext(turn + 1));
+        }
+        lastError = "no response";
+        unread.pop();
+        untilUs = kernel.nowUs + RECOVERY_US;
+        readNext(turn + 1);
+      },
+    );
+  }
+  readNext(plan.seed % machines.length);
+  await runUntil(kernel, () => unread.length === 0 || kernel.nowUs >= untilUs, Infinity);
+  const stuck = unread.at(-1);
+  return stuck === undefined ? null : `${JSON.stringify(stuck.key)} (${lastError})`;
+}

@@ -1,0 +1,32 @@
+/** What the checks could not judge in one run of a script, whichever system it tests. */
+import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
+
+export interface Gap {
+  /** Completes the sentence "simulate() did not check". */
+  readonly unchecked: string;
+  /** The error message, if a warning is not enough. */
+  readonly failure?: string;
+}
+
+export const untested = (reason: string): string =>
+  `The script is untested: ${reason}\nIf this is intended, handle it with the option onUnchecked.`;
+
+/** What a driver finds out besides the outcome of its run. */
+export interface ScriptNotes {
+  failure: ScriptFailure | null;
+  /** What the script left running because of a missing `await`. */
+  unawaited?: string | null;
+  readonly unchecked: Set<string>;
+}
+
+export function scriptGaps({ unawaited }: ScriptNotes): Gap[] {
+  const gaps: Gap[] = [];
+  if (unawaited)
+    gaps.push({
+      unchecked: `the code after ${unawaited}, which the script did not await`,
+      failure: untested(
+        `it returned without waiting for ${unawaited}. Look for a missing await, or for forEach with an async function.`,
+      ),
+    });
+  return gaps;
+}

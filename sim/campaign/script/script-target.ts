@@ -1,0 +1,65 @@
+/** What the script runner needs from a system under test. */
+import type { Operation } from "../../engine/contract/history.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { System } from "../../engine/contract/system.ts";
+import type { SeedRange } from "../../engine/registry/job.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import type { ScriptFaults } from "../../engine/run/script/script-faults.ts";
+import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import type { ScriptCalls } from "./script-calls.ts";
+import type { Gap } from "./script-gaps.ts";
+import type { ScriptOptions } from "./script-options.ts";
+
+/** A system that is ready for the seeds of one script. `Api` is what it adds to `sim`. */
+export interface ScriptSetup<Api = unknown> {
+  readonly options: ScriptOptions;
+  readonly registry: Registry;
+  /** The name of the policy or machine file, for messages. */
+  readonly subject: string;
+  readonly seeds: SeedRange;
+  /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
+  readonly required: readonly string[];
+  /** Whether the background scenario is one of the package's. */
+  readonly isShipped: boolean;
+  /** Lines for the user about options and fields that have no effect. */
+  readonly notes: readonly string[];
+  planFor(seed: number): Plan;
+  /** Called once for each run. */
+  instantiate(): ScriptSystem<Api>;
+}
+
+export interface ScriptSystem<Api> {
+  readonly system: System;
+  /** Called when the machines have been started. */
+  attach(run: ScriptRun): ScriptTarget<Api>;
+  gaps(outcome: Outcome): Gap[];
+  /** Messages for failures that no invariant reports. */
+  problems(outcome: Outcome): string[];
+}
+
+export interface ScriptRun {
+  readonly simulation: Simulation;
+  readonly loop: ScriptLoop;
+  readonly faults: ScriptFaults;
+  readonly calls: ScriptCalls;
+}
+
+/** The running system. */
+export interface ScriptTarget<Api> {
+  /** The machines that faults can hit. */
+  readonly nodes: readonly string[];
+  readonly api: Api;
+  /** Advances time until the script can begin. */
+  boot(): Promise<void>;
+  /** Whether `sim.restart` can resolve. */
+  hasRestarted(name: string, waitedMs: number): boolean;
+  /** Advances time until the system has recovered from the faults, which have all ended. */
+  recover(): Promise<void>;
+  /** Makes the final reads. */
+  audit(): Promise<void>;
+  /** @param unchecked receives the kinds of calls that the checks cannot judge */
+  history(unchecked: Set<string>): Operation[];
+  close?(): void;
+}
