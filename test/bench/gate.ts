@@ -1,106 +1,104 @@
 /**
- * Tries the CI gate on a base that has one bug of `protocols/`. Harmless edits must pass, and a second bug must fail. Each
- * campaign has 16 seeds of one scenario, chosen because the search finds its bug there.
+ * Tries the CI gate on a base that has one bug of `protocols/`. Harmless edits must pass, and a second bug must fail. As in the
+ * GitHub job, the base's campaign is the baseline. The paired experiment then has SECONDS, and 0 leaves it out. `--reuse` keeps the
+ * campaigns that are in `reports/gate/`. It needs Linux.
  *
- *     npm run bench -- gate [SECONDS] [BUG | edits]...
+ *     npm run bench -- gate [SECONDS] [--reuse] [BUG | EDIT]...
  */
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { treeCpuMs } from "./process-cpu.ts";
+import { EDITS, type PlantedBug, plantedBugs } from "./protocol-bugs.ts";
 
 const FOLDER = resolve("reports/gate");
-const SEED_COUNT = 16;
-const EDITS = ["timeouts", "random-draw", "message"];
-
-type Bug = readonly [name: string, scenario: string, firstSeed: number];
+/** The scenarios with the most weight in the default search. They run with the default seeds, for every bug and edit alike. */
+const SCENARIOS = "protocol-terms*";
 
 /** The first bug of a protocol is the known one. When it is the added bug itself, the second is known. */
-const BUGS: Readonly<Record<string, readonly [Bug, Bug, ...Bug[]]>> = {
-  curp: [
-    ["witness-responds-early", "protocol-crashes", 1],
-    ["small-superquorum", "protocol-terms", 1],
-    ["reads-unsynced", "protocol-crashes", 1],
-    ["replay-trims-sessions", "protocol-laggards", 17],
-    ["ignores-witness-term", "protocol-failovers", 97],
-  ],
-  vr: [
-    ["longest-log-wins", "protocol-failovers", 1],
-    ["recovers-from-backup", "protocol-laggards", 1],
-    ["acknowledges-gap", "protocol-failovers", 1],
-    ["client-table-omits-uncommitted", "protocol-failovers", 1],
-    ["truncates-before-transfer", "protocol-laggards", 1],
-  ],
-};
+const KNOWN: readonly PlantedBug[] = [
+  { protocol: "curp", name: "witness-responds-early" },
+  { protocol: "vr", name: "longest-log-wins" },
+  { protocol: "curp", name: "small-superquorum" },
+  { protocol: "vr", name: "recovers-from-backup" },
+];
 
-/** Writes a project in which the protocol has these bugs. */
-function checkOut(side: string, protocol: string, bugs: readonly Bug[], edit?: string): void {
-  const folder = join(FOLDER, side);
+function cacheSim(checkout: string, command: string): void {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    [resolve("bin/cache-sim.js"), ...command.split(" ")],
+    { cwd: join(FOLDER, checkout), encoding: "utf8" },
+  );
+  if (status !== 0 && status !== 1) throw new Error(`${command}: ${stderr}`);
+}
+
+/** Writes a project in which the protocol has these bugs and edits, runs its campaign, and returns the name of its folder. */
+function checkOut(protocol: string, changes: readonly string[]): string {
+  const checkout = changes.toSorted().join("+");
+  const folder = join(FOLDER, checkout);
+  if (existsSync(join(folder, "run.json"))) return checkout;
   mkdirSync(join(folder, ".git"), { recursive: true });
   cpSync("test/bench/protocols", folder, { recursive: true });
   const file = join(folder, `${protocol}.mjs`);
   writeFileSync(
     file,
-    readFileSync(file, "utf8").replaceAll(/bug === "([\w-]+)"/g, (_, name) =>
-      String(bugs.some(([each]) => each === name)),
-    ),
+    readFileSync(file, "utf8").replaceAll(/bug === "([\w-]+)"/g, (_, name) => String(changes.includes(name))),
   );
+  const edit = changes.find((each) => EDITS.includes(each));
   const policy = edit === undefined ? "createPolicy()" : `edits["${edit}"](createPolicy())`;
   writeFileSync(
     join(folder, "policy.mjs"),
     `import { createPolicy } from "./${protocol}.mjs";\nimport { edits } from "./edits.mjs";\nexport const policy = ${policy};\n`,
   );
-}
-
-function cacheSim(command: string): void {
-  const { status, stderr } = spawnSync(
-    process.execPath,
-    [resolve("bin/cache-sim.js"), ...command.split(" ")],
-    { cwd: join(FOLDER, "head"), encoding: "utf8" },
-  );
-  if (status !== 0 && status !== 1) throw new Error(`${command}: ${stderr}`);
-}
-
-function judge([, scenario, first]: Bug, seconds: string): { hasFailed: boolean; text: string } {
   cacheSim(
-    `run ${scenario} --policy ./policy.mjs --seeds ${first}..${first + SEED_COUNT - 1} --workers 1 --regressions none --output json=run.json`,
+    checkout,
+    `run ${SCENARIOS} --policy ./policy.mjs --workers 1 --regressions none --output json=run.json`,
   );
-  cacheSim(`merge run.json --base ../base --time-budget ${seconds}s --output json=judged.json`);
-  const { findings } = JSON.parse(readFileSync(join(FOLDER, "head/judged.json"), "utf8")) as {
+  return checkout;
+}
+
+function judge(known: PlantedBug, change: string, seconds: string): { hasFailed: boolean; text: string } {
+  const base = checkOut(known.protocol, [known.name]);
+  const startMs = treeCpuMs(process.pid);
+  const head = checkOut(known.protocol, [known.name, change]);
+  const experiment = seconds === "0" ? "" : ` --base ../${base} --time-budget ${seconds}s`;
+  cacheSim(head, `merge run.json --baseline ../${base}/run.json --output json=judged.json${experiment}`);
+  const cpuSeconds = Math.round((treeCpuMs(process.pid) - startMs) / 1000);
+  const { findings } = JSON.parse(readFileSync(join(FOLDER, head, "judged.json"), "utf8")) as {
     findings: { name: string; isKnown: boolean; comparisons: string[] }[];
   };
   const hasFailed = findings.some(({ isKnown }) => !isKnown);
-  const lines = findings.map(
-    ({ name, isKnown, comparisons }) => `\n    ${isKnown ? "known" : "new"} ${name} in ${comparisons[0]}`,
+  const lines = findings.flatMap(({ name, isKnown, comparisons }) =>
+    comparisons.map((each) => `\n    ${isKnown ? "known" : "new"} ${name} in ${each}`),
   );
+  const evidence = [...new Set(lines)].join("") || ", without any failing run";
   return {
     hasFailed,
-    text: `${hasFailed ? "fails" : "passes"}${lines.join("") || ", without any failing run"}`,
+    text: `${hasFailed ? "fails" : "passes"} after ${cpuSeconds} s of CPU time${evidence}`,
   };
 }
 
-export function gateFigures(
+export async function gateFigures(
   print: (line?: string) => void,
-  [seconds = "240", ...selected]: readonly string[],
-): void {
+  [seconds = "240", ...words]: readonly string[],
+): Promise<void> {
+  if (!words.includes("--reuse")) rmSync(FOLDER, { recursive: true, force: true });
+  const selected = words.filter((word) => word !== "--reuse");
   const isSelected = (name: string): boolean => selected.length === 0 || selected.includes(name);
   const [caught, passed]: [boolean[], boolean[]] = [[], []];
-  for (const [protocol, bugs] of Object.entries(BUGS)) {
-    for (const bug of bugs.filter(([name]) => isSelected(name))) {
-      const known = bug === bugs[0] ? bugs[1] : bugs[0];
-      checkOut("base", protocol, [known]);
-      checkOut("head", protocol, [known, bug]);
-      const { hasFailed, text } = judge(bug, seconds);
-      caught.push(hasFailed);
-      print(`  ${known[0]} plus ${bug[0]}: ${text}`);
-    }
-    for (const known of isSelected("edits") ? bugs.slice(0, 1) : []) {
-      checkOut("base", protocol, [known]);
-      for (const edit of EDITS) {
-        checkOut("head", protocol, [known], edit);
-        const { hasFailed, text } = judge(known, seconds);
-        passed.push(!hasFailed);
-        print(`  ${known[0]} with the edit ${edit}: ${text}`);
-      }
+  for (const bug of (await plantedBugs()).filter(({ name }) => isSelected(name))) {
+    const known = KNOWN.find(
+      ({ protocol, name }) => protocol === bug.protocol && name !== bug.name,
+    ) as PlantedBug;
+    const { hasFailed, text } = judge(known, bug.name, seconds);
+    caught.push(hasFailed);
+    print(`  ${known.name} plus ${bug.name}: ${text}`);
+  }
+  for (const edit of EDITS.filter(isSelected)) {
+    for (const known of KNOWN.slice(0, 2)) {
+      const { hasFailed, text } = judge(known, edit, seconds);
+      passed.push(!hasFailed);
+      print(`  ${known.name} with the edit ${edit}: ${text}`);
     }
   }
   const share = (all: readonly boolean[]): string => `${all.filter(Boolean).length} of ${all.length}`;

@@ -113,7 +113,8 @@ else if (process.argv[2] === "consensus")
   await (await import("./consensus-bugs.ts")).consensusFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
   await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
-else if (process.argv[2] === "gate") (await import("./gate.ts")).gateFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "gate")
+  await (await import("./gate.ts")).gateFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "script") await scriptFigures(print);
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));

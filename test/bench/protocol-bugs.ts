@@ -11,13 +11,38 @@ import { pathToFileURL } from "node:url";
 import { treeCpuMs } from "./process-cpu.ts";
 
 const FOLDER = "./reports/protocols";
+const PROTOCOLS = ["curp", "vr"];
 const CORRECT = "correct";
 
 /** `message` is the kind of message that the faulty step sends or handles. */
 type Bugs = Readonly<Record<string, { readonly message: string; readonly step: string }>>;
 
+/** The harmless edits of `protocols/edits.mjs`. */
+export const EDITS = ["timeouts", "random-draw", "message"];
+
+export interface PlantedBug {
+  readonly protocol: string;
+  readonly name: string;
+}
+
+async function bugsOf(protocol: string): Promise<Bugs> {
+  const source = pathToFileURL(`test/bench/protocols/${protocol}.mjs`).href;
+  return ((await import(source)) as { bugs: Bugs }).bugs;
+}
+
+/** The bugs with these names, or all ten if there is no name. */
+export async function plantedBugs(names: readonly string[] = []): Promise<PlantedBug[]> {
+  const all: PlantedBug[] = [];
+  for (const protocol of PROTOCOLS)
+    all.push(...Object.keys(await bugsOf(protocol)).map((name) => ({ protocol, name })));
+  const selected = all.filter(({ name }) => names.length === 0 || names.includes(name));
+  if (selected.length < names.length)
+    throw new RangeError(`expected bugs among: ${all.map(({ name }) => name).join(", ")}`);
+  return selected;
+}
+
 /** Interrupts the command after so much CPU time, so that a busy machine does not shorten it. */
-async function cacheSim(
+export async function cacheSim(
   words: readonly string[],
   cpuMsMax: number,
 ): Promise<{ text: string; cpuMs: number }> {
@@ -40,10 +65,9 @@ export async function protocolFigures(
 ): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
   const cpuMsMax = Number(seconds) * 1000;
-  for (const word of selected.length > 0 ? selected : ["curp", "vr"]) {
-    const [protocol, only] = word.split(":");
-    const source = pathToFileURL(`test/bench/protocols/${protocol}.mjs`).href;
-    const { bugs } = (await import(source)) as { bugs: Bugs };
+  for (const word of selected.length > 0 ? selected : PROTOCOLS) {
+    const [protocol = "", only] = word.split(":");
+    const bugs = await bugsOf(protocol);
     for (const name of only === undefined ? [...Object.keys(bugs), CORRECT] : [only]) {
       const base = `${FOLDER}/${protocol}-${name}`;
       const argument = name === CORRECT ? "" : JSON.stringify(name);

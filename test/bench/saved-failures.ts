@@ -1,10 +1,11 @@
 /**
- * Whether a saved failure outlives an edit. Shrinks each bug of `protocols/`, and then asks the regression and
+ * Whether a saved failure outlives an edit. Shrinks the default search's finding for each bug of `protocols/`, and then asks the regression and
  * `verify` about three harmless edits and about the real fix. `--reuse` keeps the regressions that are in `reports/edits/`.
  *
- *     npm run bench -- edits [--reuse] [BUG]...
+ *     npm run bench -- edits [--reuse] [BUG | EDIT | fixed]...
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { reasonOf } from "../../sim/campaign/search/findings.ts";
 import { verify } from "../../sim/cli/commands/verify-task.ts";
 import { loadJob } from "../../sim/cli/load-replayable.ts";
 import { planText } from "../../sim/engine/plan/plan-text.ts";
@@ -15,49 +16,50 @@ import {
   toRegression,
 } from "../../sim/engine/regressions/regressions.ts";
 import { shrink } from "../../sim/engine/shrink/shrink.ts";
+import { cacheSim, EDITS, type PlantedBug, plantedBugs } from "./protocol-bugs.ts";
 
 const FOLDER = "./reports/edits";
-const EDITS = ["timeouts", "random-draw", "message"];
-
-/** Each bug with the scenario, seed and invariant of the finding of `bench -- protocols`. If that seed passes, later ones are tried. */
-const FINDINGS = [
-  ["curp", "witness-responds-early", "protocol-crashes", 1, "linearizable"],
-  ["curp", "small-superquorum", "protocol-terms", 1, "linearizable"],
-  ["curp", "reads-unsynced", "protocol-crashes", 10, "linearizable"],
-  ["curp", "replay-trims-sessions", "protocol-laggards", 28, "linearizable"],
-  ["curp", "ignores-witness-term", "protocol-failovers", 109, "linearizable"],
-  ["vr", "longest-log-wins", "protocol-failovers", 1, "commits-agree"],
-  ["vr", "acknowledges-gap", "protocol-failovers", 5, "commits-agree"],
-  ["vr", "client-table-omits-uncommitted", "protocol-failovers", 10, "linearizable"],
-  ["vr", "truncates-before-transfer", "protocol-laggards", 6, "commits-agree"],
-  ["vr", "recovers-from-backup", "protocol-laggards", 2, "commits-agree"],
-] as const;
-type Finding = (typeof FINDINGS)[number];
+const VERSIONS = [...EDITS, "fixed"];
+const SEARCH_CPU_MS = 60_000;
 
 /** @param version `original`, `fixed`, or the name of an edit */
-function loadVersion([protocol, bug, scenario]: Finding, version: string): ReturnType<typeof loadJob> {
-  const policy = `${FOLDER}/${bug}.${version}.mjs`;
-  const created = version === "fixed" ? "createPolicy()" : `createPolicy("${bug}")`;
+function writePolicy({ protocol, name }: PlantedBug, version: string): string {
+  const file = `${FOLDER}/${name}.${version}.mjs`;
+  const created = version === "fixed" ? "createPolicy()" : `createPolicy("${name}")`;
   const lines = [
     `import { createPolicy } from "../../test/bench/protocols/${protocol}.mjs";`,
     'import { edits } from "../../test/bench/protocols/edits.mjs";',
     `export const policy = ${EDITS.includes(version) ? `edits["${version}"](${created})` : created};`,
   ];
-  writeFileSync(policy, `${lines.join("\n")}\n`);
-  return loadJob(`scenarios/${scenario}.yaml`, { policy }, process);
+  writeFileSync(file, `${lines.join("\n")}\n`);
+  return file;
 }
 
-async function findRegression(finding: Finding): Promise<RegressionPlan> {
-  const [, bug, scenario, firstSeed, invariant] = finding;
-  const { job, registry } = await loadVersion(finding, "original");
-  for (let seed: number = firstSeed; seed < firstSeed + 1000; seed++) {
-    const shrunk = await shrink(planOf(registry, job, seed), {
-      registry,
-      isMeant: (violation) => violation.invariant === invariant && violation.endedBy === undefined,
-    });
-    if (shrunk.kind === "shrunk") return toRegression(shrunk, "passes", bug);
-  }
-  throw new Error(`${scenario} no longer finds ${bug}: take its finding from npm run bench -- protocols`);
+/** Shrinks the failure that the default search suggests shrinking. */
+async function findRegression(bug: PlantedBug): Promise<RegressionPlan> {
+  const policy = writePolicy(bug, "original");
+  const flags = ["--time-budget", "1h", "--fail-fast", "--workers", "1", "--reports", FOLDER];
+  const { text } = await cacheSim(["run", "--policy", policy, ...flags], SEARCH_CPU_MS);
+  const [, scenario, seed, invariant] =
+    / shrink (\S+) .*--seed (\d+)(?: --invariant (\S+))?/.exec(text) ?? [];
+  if (scenario === undefined) throw new Error(`the default search did not find ${bug.name}:\n${text}`);
+  const { job, registry } = await loadJob(scenario, { policy }, process);
+  const plan = planOf(registry, job, Number(seed));
+  const shrunk = await shrink(plan, {
+    registry,
+    isMeant: (violation) => invariant === undefined || violation.invariant === invariant,
+    preferred: (violation) => reasonOf(registry, plan, false)(violation) === null,
+  });
+  if (shrunk.kind !== "shrunk") throw new Error(`cannot shrink ${bug.name}: ${shrunk.kind}`);
+  return toRegression(shrunk, "passes", bug.name);
+}
+
+/** Returns the result, and the CPU time that this process needed for it. */
+async function timed<T>(work: () => Promise<T>): Promise<[T, string]> {
+  const start = process.cpuUsage();
+  const result = await work();
+  const { user, system } = process.cpuUsage(start);
+  return [result, `${((user + system) / 1e6).toFixed(1)} s`];
 }
 
 export async function savedFailureFigures(
@@ -65,25 +67,32 @@ export async function savedFailureFigures(
   words: readonly string[],
 ): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
-  const bugs = words.filter((word) => word !== "--reuse");
-  const findings = FINDINGS.filter(([, bug]) => bugs.length === 0 || bugs.includes(bug));
-  if (findings.length < bugs.length)
-    throw new RangeError(`expected bugs among: ${FINDINGS.map(([, bug]) => bug).join(", ")}`);
+  const bugs = await plantedBugs(words.filter((word) => word !== "--reuse" && !VERSIONS.includes(word)));
+  const named = VERSIONS.filter((version) => words.includes(version));
+  const versions = named.length > 0 ? named : VERSIONS;
   const counts = { repaired: 0, failing: 0, accepted: 0 };
-  for (const finding of findings) {
-    const file = `${FOLDER}/${finding[1]}.json`;
-    if (!words.includes("--reuse") || !existsSync(file))
-      writeFileSync(file, planText(await findRegression(finding)));
+  for (const bug of bugs) {
+    const file = `${FOLDER}/${bug.name}.json`;
+    if (!words.includes("--reuse") || !existsSync(file)) {
+      const [found, time] = await timed(() => findRegression(bug));
+      writeFileSync(file, planText(found));
+      print(`${bug.name}: shrunk seed ${found.seed} of ${found.scenario} in ${time}`);
+    }
     const saved = JSON.parse(readFileSync(file, "utf8")) as RegressionPlan;
-    print(`${finding[1]}: ${saved.operations.length} operations, ${saved.faults.length} faults`);
-    for (const version of [...EDITS, "fixed"]) {
-      const { job, registry } = await loadVersion(finding, version);
+    print(`${bug.name}: ${saved.operations.length} operations, ${saved.faults.length} faults`);
+    for (const version of versions) {
+      const { job, registry } = await loadJob(
+        `scenarios/${saved.scenario}.yaml`,
+        { policy: writePolicy(bug, version) },
+        process,
+      );
       const plan = { ...saved, policy: job.policy };
-      const regression = await replayRegression(plan, registry);
+      const [regression, replayTime] = await timed(() => replayRegression(plan, registry));
       const task = { kind: "verify", plan, others: [], runsMax: 40, original: job } as const;
-      const { verdict } = (await verify(task, registry)).verification;
+      const [{ verification }, verifyTime] = await timed(() => verify(task, registry));
+      const { verdict } = verification;
       print(
-        `  ${version.padEnd(13)}verify: ${verdict.padEnd(13)}regression: ${regression.summary.split(":")[0]}`,
+        `  ${version.padEnd(13)}verify: ${verdict}, ${verifyTime}; regression: ${regression.summary.split(":")[0]}, ${replayTime}`,
       );
       if (version === "fixed") counts.accepted += Number(verdict === "repaired" && regression.isAsExpected);
       else {
@@ -92,8 +101,9 @@ export async function savedFailureFigures(
       }
     }
   }
-  const editCount = findings.length * EDITS.length;
+  const editCount = bugs.length * versions.filter((version) => version !== "fixed").length;
   print(`harmless edits that verify calls repaired: ${counts.repaired} of ${editCount}`);
   print(`harmless edits whose regression still fails: ${counts.failing} of ${editCount}`);
-  print(`real fixes that verify and the regression accept: ${counts.accepted} of ${findings.length}`);
+  if (versions.includes("fixed"))
+    print(`real fixes that verify and the regression accept: ${counts.accepted} of ${bugs.length}`);
 }
