@@ -5,9 +5,10 @@ import { subjectFlags } from "../../campaign/report/text/command-line.ts";
 import { type JudgedFailure, judgeFailures } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
 import { jobName } from "../../campaign/search/document/paired-rows.ts";
+import { nextRoundSize, unsettledFailures } from "../../campaign/search/document/rounds.ts";
 import { emptyExperiment, type Experiment } from "../../campaign/search/document/samples.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
-import { groupBy } from "../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import {
   baseSide,
@@ -38,8 +39,6 @@ export interface ExperimentOptions {
 const FIRST_RUNS_MS = 15_000;
 /** A command needs about this long to start. */
 const COMMAND_MS_MIN = 1000;
-/** Each later round has twice as many seeds. */
-const FIRST_ROUND_SEEDS = 32;
 
 interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
@@ -186,12 +185,16 @@ async function replayFailingSeeds(session: Session): Promise<void> {
 async function addSeeds(session: Session): Promise<void> {
   const { base, cwd, document, experiment } = session;
   let first = Math.max(document.campaign.seeds.last, session.seeds.last) + 1;
-  for (let count = FIRST_ROUND_SEEDS; ; first += count, count *= 2) {
-    const batches = batchesOf(
-      session,
-      rowsWith(session, ({ needsRuns }) => needsRuns),
-    );
-    if (batches.length === 0) return;
+  const sizes: number[] = [];
+  // How much longer the latest round took than the campaign's timings suggest.
+  let slowdown = 1;
+  for (;;) {
+    const jobs = new Set(unsettledFailures(failuresIn(session)).map(({ failure }) => jobName(failure)));
+    const rows = document.rows.filter((row) => jobs.has(jobName(row)));
+    const [leftMs, pairMs] = [session.leftMs(), 2 * msPerSeed(document, rows)];
+    const count = nextRoundSize(sizes, leftMs / (slowdown * pairMs));
+    if (rows.length === 0 || count === 0) return;
+    const batches = batchesOf(session, rows);
     for (const [index, batch] of batches.entries()) {
       const shareMs = session.leftMs() / (batches.length - index) / 2;
       if (shareMs < COMMAND_MS_MIN) return;
@@ -199,7 +202,16 @@ async function addSeeds(session: Session): Promise<void> {
       experiment.added.before.push(...(await runBatch(session, base, batch, seeds, shareMs)));
       experiment.added.now.push(...(await runBatch(session, ownSide(cwd), batch, seeds, shareMs)));
     }
+    slowdown = (leftMs - session.leftMs()) / (count * pairMs);
+    sizes.push(count);
+    first += count;
   }
+}
+
+/** How long the campaign took to run one seed of each of these rows. */
+function msPerSeed({ rows: all, timings }: CampaignDocument, rows: readonly DocumentRow[]): number {
+  const busyMs = sumOf(rows, (row) => (timings.busyMs[all.indexOf(row)] ?? 0) / row.tally.seedCount);
+  return Math.max(1, busyMs / Math.max(1, timings.workers));
 }
 
 /** @returns the rows that have run. Records an obstacle for those that the command rejects. */

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { markdownSummary } from "../../../sim/campaign/report/campaign/markdown.ts";
 import { compareWith, judgeFailures } from "../../../sim/campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/search/document/document.ts";
+import { nextRoundSize, unsettledFailures } from "../../../sim/campaign/search/document/rounds.ts";
 import { emptyExperiment } from "../../../sim/campaign/search/document/samples.ts";
 import { extentOf, mergeExtents } from "../../../sim/campaign/search/failure-extent.ts";
 import { emptyTally, type JobTally, type ProblemKind } from "../../../sim/campaign/search/tally.ts";
@@ -119,6 +120,36 @@ test("small rises in many scenarios add up", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
   expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
+});
+
+test("seeds that fail only with the change add up over the scenarios", () => {
+  const rows = (seeds: number[]): DocumentRow[] =>
+    ["a", "b", "c"].map((name) => row(20, [lost(seeds.length, { seeds })], name));
+  const before = rows([1, 2, 3, 4, 5]);
+  expect(verdicts(rows([1, 2, 3, 4, 5, 6, 7, 8]), before)).toBe("worse");
+  expect(verdicts(rows([3, 4, 5, 6, 7, 8, 9, 10]), before)).toBe("known");
+});
+
+test.each([
+  [[], 1000, 32],
+  [[32, 64], 1000, 128],
+  [[32, 64], 100, 70],
+  [[32, 64], 46, 31],
+  [[], 0.5, 1],
+  [[1], 0.5, 0],
+])("after rounds of %j seeds, with time for %d, the next round has %d", (earlier, affordable, size) => {
+  expect(nextRoundSize(earlier, affordable)).toBe(size);
+});
+
+test("a known failure gets no more seeds once another one is clearly new", () => {
+  const unsettled = (count: number): string[] => {
+    const now = report(row(20, [lost(7)]), row(20, [lost(count, { name: "no-races" })], "quiet"));
+    const judged = judgeFailures(now, report(row(20, [lost(4)]), row(20, [], "quiet")), emptyExperiment());
+    return unsettledFailures(judged)
+      .map(({ failure }) => failure.scenario)
+      .sort();
+  };
+  expect([unsettled(1), unsettled(20)]).toEqual([["outage", "quiet"], []]);
 });
 
 test("a replayed seed shows that the base has a failure, but does not excuse its rate", () => {

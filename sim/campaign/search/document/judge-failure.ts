@@ -145,7 +145,14 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
   const [now, before] = [alike(samples.now), alike(samples.before)];
   const hasSizes = [...now, ...before].every(({ sizeCounts, seedCount }) => sizeCounts?.[0] === seedCount);
   const length = hasSizes ? Math.max(0, ...now.map(({ sizeCounts = [] }) => sizeCounts.length - 1)) : 0;
-  const matched = testMatchedSeeds(failure, samples.matched);
+  const matched = [
+    ...testMatchedSeeds("", failure, samples.matched),
+    ...testMatchedSeeds(
+      "over all scenarios, ",
+      failure,
+      scenarios.flatMap((each) => each.matched),
+    ),
+  ];
   const tests = [
     overall,
     ...matched,
@@ -180,7 +187,7 @@ function testRates(what: string, now: Rate, before: Rate): RateTest {
 }
 
 /** Finds a rare second bug beside a frequent one, if the edit leaves most runs as they were. Empty unless the seeds suggest one. */
-function testMatchedSeeds(failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
+function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
   let [onlyNow, onlyBefore] = [0, 0];
   for (const pair of pairs) {
     const sides = [pair.now, pair.before].map(({ failures }) =>
@@ -205,7 +212,7 @@ function testMatchedSeeds(failure: Finding, pairs: readonly SamplePair[]): RateT
     {
       ratio,
       p,
-      text: `${onlyNow} seeds fail only with the change, and ${onlyBefore} only on the base (p = ${Number(p.toPrecision(2))}, McNemar's exact test)`,
+      text: `${scope}${onlyNow} seeds fail only with the change, and ${onlyBefore} only on the base (p = ${Number(p.toPrecision(2))}, McNemar's exact test)`,
     },
   ];
 }

@@ -1,0 +1,31 @@
+/** Plans the rounds in which a change and its base run the same new seeds. */
+import type { JudgedFailure } from "./baseline.ts";
+
+const FIRST_ROUND_SEEDS = 32;
+/** A round is planned for this share of the time that is left, because runs vary in length. */
+const TIME_SHARE = 0.7;
+
+/**
+ * The number of seeds of the next round, or 0 if there is no time for one. Rounds double while they fit into the time, because only a
+ * round that both sides finish can be compared seed by seed. No size occurs twice, since `samples.ts` pairs rounds by their size.
+ *
+ * @param affordable how many seeds both sides can run in the time that is left
+ */
+export function nextRoundSize(earlier: readonly number[], affordable: number): number {
+  const wanted = FIRST_ROUND_SEEDS * 2 ** earlier.length;
+  let size = Math.min(wanted, Math.max(1, Math.floor(TIME_SHARE * affordable)));
+  while (earlier.includes(size)) size--;
+  return size;
+}
+
+/** The failures that are worth more seeds. Once a subject clearly has a new failure, its known ones cannot change the verdict. */
+export function unsettledFailures(judged: readonly JudgedFailure[]): JudgedFailure[] {
+  const failed = new Set(
+    judged
+      .filter(({ verdict, needsRuns }) => verdict !== "known" && !needsRuns)
+      .map(({ failure }) => failure.policy),
+  );
+  return judged.filter(
+    ({ failure, verdict, needsRuns }) => needsRuns && (verdict !== "known" || !failed.has(failure.policy)),
+  );
+}
