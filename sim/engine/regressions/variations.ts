@@ -63,6 +63,11 @@ function withOtherRandomNumbers(plan: Plan): Plan {
   };
 }
 
+/** Shrinking removes a term's partition if the leader happens to change without it. With other timeouts, it may not. */
+function withForcedElection(term: TermFault, draw: Draw): TermFault {
+  return term.cut === undefined && draw.uniform("cuts") < 0.3 ? { ...term, cut: "leader" } : term;
+}
+
 /** Other code may need more messages, or more time, to get as far in a term. */
 function variedTerm(term: TermFault, draw: Draw): TermFault {
   const { messages } = term;
@@ -111,7 +116,7 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
       return { ...moved, persists: true, endMs: moved.persists ? moved.endMs : untilMs };
     }
     if (moved.kind === "aimed") return { ...moved, lastsMs: changed(moved.lastsMs, own) };
-    if (moved.kind === "term") return variedTerm(moved, own);
+    if (moved.kind === "term") return variedTerm(withForcedElection(moved, own), own);
     if (moved.kind === "partition" && moved.periodMs !== undefined)
       return { ...moved, periodMs: wholeMicros(moved.periodMs * Math.max(1, pace)) };
     return moved;

@@ -177,3 +177,24 @@ test("verify does not say repaired if it cannot search the scenario", async () =
     reason: expect.stringContaining("its file is gone"),
   });
 });
+
+test("some variations force the election that a shrunk term leaves to chance", () => {
+  const term: Fault = {
+    kind: "term",
+    startMs: 0,
+    endMs: 202,
+    id: "t1",
+    key: "k1",
+    order: ["n1", "n2"],
+    waitMs: 100,
+    lingerMs: 0,
+  };
+  const cuts = (fault: Fault): Set<unknown> =>
+    new Set(
+      Array.from({ length: 35 }, (_, at) => variationOf({ ...old, faults: [fault] }, at + 1))
+        .flatMap(({ faults }) => faults)
+        .map((each) => each.kind === "term" && each.cut),
+    );
+  expect(cuts(term)).toEqual(new Set([undefined, "leader"]));
+  expect(cuts({ ...term, cut: "link" })).toEqual(new Set(["link"]));
+});
