@@ -68,6 +68,12 @@ function withForcedElection(term: TermFault, draw: Draw): TermFault {
   return term.cut === undefined && draw.uniform("cuts") < 0.3 ? { ...term, cut: "leader" } : term;
 }
 
+/** A fix can change which operations return first. The term would then end before it has sent those that the failure needs. */
+function withMoreResponses(term: TermFault, draw: Draw): TermFault {
+  if (term.responses === undefined || draw.uniform("keeps responses") < 0.7) return term;
+  return { ...term, responses: Math.min(MESSAGES_MAX, term.responses + draw.int("responses", 1, 3)) };
+}
+
 /** Other code may need more messages, or more time, to get as far in a term. */
 function variedTerm(term: TermFault, draw: Draw): TermFault {
   const { messages } = term;
@@ -116,7 +122,7 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
       return { ...moved, persists: true, endMs: moved.persists ? moved.endMs : untilMs };
     }
     if (moved.kind === "aimed") return { ...moved, lastsMs: changed(moved.lastsMs, own) };
-    if (moved.kind === "term") return variedTerm(withForcedElection(moved, own), own);
+    if (moved.kind === "term") return variedTerm(withMoreResponses(withForcedElection(moved, own), own), own);
     if (moved.kind === "partition" && moved.periodMs !== undefined)
       return { ...moved, periodMs: wholeMicros(moved.periodMs * Math.max(1, pace)) };
     return moved;

@@ -178,7 +178,7 @@ test("verify does not say repaired if it cannot search the scenario", async () =
   });
 });
 
-test("some variations force the election that a shrunk term leaves to chance", () => {
+test("some variations of a term force its election, or wait for more responses", () => {
   const term: Fault = {
     kind: "term",
     startMs: 0,
@@ -189,12 +189,13 @@ test("some variations force the election that a shrunk term leaves to chance", (
     waitMs: 100,
     lingerMs: 0,
   };
-  const cuts = (fault: Fault): Set<unknown> =>
+  const values = (field: "cut" | "responses", fault: Fault): Set<unknown> =>
     new Set(
-      Array.from({ length: 35 }, (_, at) => variationOf({ ...old, faults: [fault] }, at + 1))
+      Array.from({ length: 100 }, (_, at) => variationOf({ ...old, faults: [fault] }, at + 1))
         .flatMap(({ faults }) => faults)
-        .map((each) => each.kind === "term" && each.cut),
+        .map((each) => each.kind === "term" && each[field]),
     );
-  expect(cuts(term)).toEqual(new Set([undefined, "leader"]));
-  expect(cuts({ ...term, cut: "link" })).toEqual(new Set(["link"]));
+  expect(values("cut", term)).toEqual(new Set([undefined, "leader"]));
+  expect(values("cut", { ...term, cut: "link" })).toEqual(new Set(["link"]));
+  expect(values("responses", { ...term, responses: 2 })).toEqual(new Set([2, 3, 4, 5]));
 });
