@@ -19,7 +19,14 @@ export function createSim(
   const nodes = Object.freeze([...target.nodes]);
   const now = (): number => kernel.nowUs / 1000;
 
-  const known = (method: string, name: string): string => knownNode(nodes, method, name);
+  const known = (method: string, name: string): string => knownNode(plan.cluster.machines, method, name);
+
+  /** Whether a node will be up once the crashes and restarts that wait for the end of the script's turn have happened. */
+  const willBeUp = new Map<string, boolean>();
+  function expectUp(name: string, isUp: boolean): void {
+    willBeUp.set(name, isUp);
+    loop.outside(() => willBeUp.delete(name));
+  }
 
   function links(
     method: string,
@@ -45,9 +52,14 @@ export function createSim(
     calls.requireOpen("sim.restart");
     sim.crash(known("sim.restart", name));
     stopOn(name, "crash");
-    world.restart(name);
+    loop.outside(() => world.restart(name));
+    expectUp(name, true);
     const startMs = now();
-    for (let ms = 1; !target.hasRestarted(name, now() - startMs); ms = Math.min(POLL_MS_MAX, 2 * ms))
+    for (
+      let ms = 1;
+      willBeUp.has(name) || !target.hasRestarted(name, now() - startMs);
+      ms = Math.min(POLL_MS_MAX, 2 * ms)
+    )
       await loop.sleep(`sim.restart("${name}")`, restart, ms);
   }
 
@@ -119,7 +131,7 @@ export function createSim(
       const { disk = "kept" } = optionsGiven("sim.crash", options, { disk: true });
       if (!["kept", "lost"].includes(disk))
         throw new RangeError(`sim.crash: disk: expected "kept" or "lost", got ${shown(disk)}`);
-      if (!world.machine(known("sim.crash", name)).isUp) {
+      if (!(willBeUp.get(name) ?? world.machine(known("sim.crash", name)).isUp)) {
         if (disk === "lost")
           throw new RangeError(`sim.crash: ${name} is already down, so it cannot lose its disk`);
         return;
@@ -127,6 +139,7 @@ export function createSim(
       const keepsDisk = disk === "kept" && plan.cluster.durability === "journal";
       start("sim.crash", { kind: "crash", machine: name, keepsDisk });
       stopOn(name, "pause");
+      expectUp(name, false);
     },
     restart,
     pause: (name, lastsMs) =>

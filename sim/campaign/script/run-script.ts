@@ -80,7 +80,7 @@ async function runSeed<Api>(
   const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
   for (const { unchecked: what } of gaps) unchecked.add(what);
   const [reason] = [
-    ...instance.problems(outcome),
+    ...(instance.problems?.(outcome) ?? []),
     ...(setup.options.onUnchecked === undefined ? gaps.flatMap(({ failure }) => failure ?? []) : []),
   ];
   if (reason !== undefined && violations.length === 0)
@@ -113,7 +113,9 @@ function runArguments<Api>(
   instance: ScriptSystem<Api> = setup.instantiate(),
 ): Parameters<typeof run> {
   const plan = setup.planFor(seed);
-  const { invariants } = optionsFor(setup.registry, plan);
+  const invariants = optionsFor(setup.registry, plan).invariants.map(
+    (each) => instance.adaptInvariant?.(each) ?? each,
+  );
   return [
     plan,
     { system: instance.system, invariants, required: setup.required },

@@ -1,5 +1,6 @@
 /** What the script runner needs from a system under test. */
 import type { Operation } from "../../engine/contract/history.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
@@ -36,7 +37,9 @@ export interface ScriptSystem<Api> {
   attach(run: ScriptRun): ScriptTarget<Api>;
   gaps(outcome: Outcome): Gap[];
   /** Messages for failures that no invariant reports. */
-  problems(outcome: Outcome): string[];
+  problems?(outcome: Outcome): string[];
+  /** Fits an invariant that was written for scenarios to the record of a script. */
+  adaptInvariant?(invariant: Invariant): Invariant;
 }
 
 export interface ScriptRun {

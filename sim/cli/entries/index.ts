@@ -3,6 +3,7 @@ export { simulate } from "../library/simulate.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
 export type { SimulationFailure } from "../../campaign/script/run-script.ts";
 export type { Sim } from "../../cache/script/sim.ts";
+export type { SimulateSystemOptions, SystemSim } from "../../services/script/system-sim.ts";
 export type { CheckBytesOptions, CheckedHistory } from "../../engine/check/check-bytes.ts";
 export type { CheckHistoryOptions, HistoryReport, HistoryVerdict } from "../../engine/check/check-history.ts";
 export type { HistoryFinding } from "../../engine/check/history-finding.ts";

@@ -3,9 +3,14 @@ import { runScript } from "../../campaign/script/run-script.ts";
 import { setUpScript, type SimulateOptions } from "../../cache/script/script-setup.ts";
 import type { Script } from "../../cache/script/sim.ts";
 import { isSubstituting } from "../../engine/kernel/guard.ts";
+import type { ScriptSetup } from "../../campaign/script/script-target.ts";
+import type { SimulateSystemOptions, SystemSim } from "../../services/script/system-sim.ts";
+import { takeTurn } from "../../engine/run/turn.ts";
 import { registry } from "./registry.ts";
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
+/** Runs a fault test on the programs of a machine file, once for each seed. The file's invariants are checked, and no program may crash. */
+export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim) => unknown): Promise<void>;
 /**
  * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
  * whenever the script waits. Its calls are checked against the guarantees of the policy. A failing seed runs a second time, for the report.
@@ -13,7 +18,11 @@ import { warnOnce } from "../../campaign/testing/warn-once.ts";
  * @throws SimulationFailure for the first seed that fails
  * @throws RangeError for invalid options
  */
-export async function simulate(options: SimulateOptions, script: Script): Promise<void> {
+export function simulate(options: SimulateOptions, script: Script): Promise<void>;
+export async function simulate(
+  options: SimulateOptions | SimulateSystemOptions,
+  script: (sim: never) => unknown,
+): Promise<void> {
   if (runInThisContext("globalThis") !== globalThis) {
     throw new Error(
       "simulate() cannot run in a sandbox that replaces the globals of Node.js, as Jest does. " +
@@ -25,10 +34,17 @@ export async function simulate(options: SimulateOptions, script: Script): Promis
       "simulate: expected options and a script, as in simulate({ nodes: 3 }, async (sim) => { ... })",
     );
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
-  const setup = await setUpScript(registry, options);
+  const setup = await setUp(options);
   for (const note of setup.notes) warnOnce(`simulate(): ${note}.`);
   const unchecked = new Set<string>();
-  await runScript(setup, script, unchecked);
+  await runScript(setup, script as (sim: unknown) => unknown, unchecked);
   const { onUnchecked = (calls) => warnOnce(`simulate() did not check ${calls}.`) } = setup.options;
   for (const calls of unchecked) onUnchecked(calls);
+}
+
+async function setUp(options: SimulateOptions | SimulateSystemOptions): Promise<ScriptSetup> {
+  if (!("system" in Object(options))) return setUpScript(registry, options);
+  // These modules keep references to Node's own globals, so they must not load during the run of a concurrent test.
+  const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
+  return setUpSystemScript(registry, options as SimulateSystemOptions);
 }

@@ -9,6 +9,7 @@ import { FORBIDDEN_MODULES, FORBIDDEN_TO_READ, FORBIDDEN_TO_USE } from "./real-w
  */
 
 let holderCount = 0;
+let areInstalled = false;
 const guards: Guard[] = [];
 const guardedModules = new Set<string>();
 let modulesSeen = 0;
@@ -38,7 +39,19 @@ export function suspendGuards(): () => void {
   };
 }
 
+/**
+ * Installs the guards even if they are suspended.
+ *
+ * @returns a function that removes them again
+ */
+export function resumeGuards(): () => void {
+  install();
+  return remove;
+}
+
 function install(): void {
+  if (areInstalled) return;
+  areInstalled = true;
   makeGuards();
   for (const guard of guards) guard.install();
   // Modules that imported a function by its name now get the guarded one, and later the original again.
@@ -46,6 +59,8 @@ function install(): void {
 }
 
 function remove(): void {
+  if (!areInstalled) return;
+  areInstalled = false;
   for (const guard of guards) guard.remove();
   syncBuiltinESMExports();
 }

@@ -21,8 +21,8 @@ export interface Clients extends CallRecords {
   start(): void;
   /** Calls an unscheduled operation now, even if its client has another one in progress. */
   readonly send: (operation: PlanOperation, machine: string) => Sent;
-  /** Calls an operation with `during` now. It is listed in `added`, with its real time. */
-  sendInTerm(operation: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void;
+  /** Calls an operation of a term or a script now. It is listed in `added`, with its real time. */
+  sendAdded(operation: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void;
   /**
    * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients
    * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,
@@ -222,7 +222,7 @@ export function createClients(
       scheduleAt(kernel.nowUs, planned, () => call(null, planned, done, machine));
       return sent;
     },
-    sendInTerm(planned, machine, done) {
+    sendAdded(planned, machine, done) {
       const operation = { ...planned, atMs: kernel.nowUs / 1000 };
       added.push({ operation, machine });
       busyCount++;

@@ -24,11 +24,21 @@ import { failingChecks } from "../calls/checks/check-levels.ts";
 
 export type Assemble = typeof assemble;
 
+/** What a system was assembled from. */
+export interface Definition {
+  readonly services: ServiceSystem;
+  readonly deployment: Deployment;
+}
+
+export interface AssembledSystem extends ProgramSystem {
+  readonly definition: Definition;
+}
+
 export function assemble(
   services: ServiceSystem,
   deployment: Deployment,
   builtIn: readonly Invariant[] = [],
-): ProgramSystem & ReportingSystem {
+): AssembledSystem & ReportingSystem {
   const { file, machines, backends, startMs, withoutRecordedTime } = deployment;
   const { withReleases: _, ...bound } = bindSystem(
     file,
@@ -58,6 +68,7 @@ export function assemble(
     .filter(({ length }) => length > 1);
   return {
     ...bound,
+    definition: { services, deployment },
     machines: {
       services: namesOf(machines.filter((machine) => !isOutside(machine))),
       outside: namesOf(machines.filter(isOutside)),

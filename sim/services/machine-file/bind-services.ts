@@ -13,7 +13,7 @@ import { forwardsOf, loadBackends, loadPrograms } from "./load-machines.ts";
 import { readDefinition } from "./service-definition.ts";
 import { machinesOf } from "./service-machines.ts";
 import { servicesOf } from "./service-shape.ts";
-import type { ServiceSystem } from "./service-system.ts";
+import type { ServiceOperation, ServiceSystem } from "./service-system.ts";
 import { createStartupTimer } from "./startup.ts";
 import { withPairFinder } from "./pair-finder.ts";
 import { withFirstStart } from "./first-start.ts";
@@ -30,14 +30,15 @@ export const forgetSystems = (): void => loaded.clear();
 /**
  * The system of a file that imports `cache-sim/node`, under the file's path as its name.
  *
+ * @param isScripted whether a script makes the calls, so that the file needs no operations
  * @throws SystemFileError when it, or one of its programs, cannot be loaded
  */
-export function loadServices(file: string): Promise<System> {
+export function loadServices(file: string, isScripted = false): Promise<System> {
   // The path is the name of the system, so another spelling of it is another system.
-  const key = JSON.stringify([file, resolve(file)]);
+  const key = JSON.stringify([file, resolve(file), isScripted]);
   const known = loaded.get(key);
   if (known !== undefined) return known;
-  const system = bindServices(file).catch((error: unknown) => {
+  const system = bindServices(file, { isScripted }).catch((error: unknown) => {
     noteFileSecrets();
     throw withoutSecretsInError(error instanceof ProgramError ? new SystemFileError(error.message) : error);
   });
@@ -48,14 +49,14 @@ export function loadServices(file: string): Promise<System> {
 /** For the last two parameters, see the rules `recorded-time` and `other-addresses`. @throws SystemFileError, ProgramError */
 export async function bindServices(
   file: string,
-  listeners: BindListeners & { readonly ofTests?: ReplayListener } = {},
+  listeners: BindListeners & { readonly ofTests?: ReplayListener; readonly isScripted?: boolean } = {},
   usesRecordedTime = true,
   usesOtherAddresses = true,
 ): Promise<System> {
   const { module, program } = await readDefinition(file);
   const declared = servicesOf(file, module);
   const missing = findMissingServers(file, declared);
-  const services = withFallbacks(declared, missing);
+  const services = withFallbacks(withWorkload(file, declared, listeners.isScripted), missing);
   const machines = machinesOf(file, services);
   noteSystemSecrets(file, declared, machines);
   await noteCopiedRows(file, declared, machines);
@@ -112,6 +113,19 @@ export async function bindServices(
   }
   const system = { ...assemble(services, deployment), startupMs: createStartupTimer(services, deployment) };
   return withPairFinder(services, deployment, withFirstStart(system, { services, deployment, assemble }));
+}
+
+/** Stands for the requests of a script in a file that has no workload of its own. */
+export const SCRIPT_FETCH: ServiceOperation = { run() {} };
+
+function withWorkload(file: string, services: ServiceSystem, isScripted = false): ServiceSystem {
+  const operations = Object.values(services.operations);
+  if (isScripted && operations.every(({ weight }) => weight === 0))
+    return { ...services, operations: { fetch: SCRIPT_FETCH, ...services.operations } };
+  if (operations.length > 0) return services;
+  throw new SystemFileError(
+    `${file}: system.operations: expected at least one operation with a weight above 0. Only simulate() can run a file without operations`,
+  );
 }
 
 /** At the end of a recording, all that was stored during it lies in the past, and its last tokens are still valid. */

@@ -51,11 +51,17 @@ import { CALL_CHECK_NAMES } from "../calls/checks/check-levels.ts";
 export interface ServiceHost extends CheckingHost, DrivingHost {
   /** Begins to watch effects. Call it between the events of the run, once the system is up. */
   readonly watchEffects: () => Promise<SystemEffects>;
+  /** Undefined while the machine of the clients is down. */
+  readonly clientInstance: () => StartedInstance | undefined;
+  /** Announces a request that is not sent with `through`. */
+  readonly operationBegins: () => void;
 }
 
 export interface ServiceExtras extends Extras {
   /** Takes the place of the plan's trials. */
   readonly survey?: (site: Site) => Promise<void>;
+  /** Whether providers fail at random now. Default: until the faults of the plan end. */
+  readonly isTroubled?: () => boolean;
 }
 
 export function createServiceHost(
@@ -106,7 +112,7 @@ export function createServiceHost(
     [variant?.env, machines.map(({ settings }) => settings.env)],
     [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
   );
-  const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
+  const { isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000 } = extras;
 
   let begun: WatchedSystem;
   /** The providers that are to refuse their next request. */
@@ -227,6 +233,8 @@ export function createServiceHost(
 
   return {
     watchEffects,
+    clientInstance: () => instances.get(CLIENTS),
+    operationBegins: () => effects?.operationBegins(),
     tripwire: createSharedRuntime(),
     quiescence: createEventLoopQuiescence(),
     clientMachine: CLIENTS,

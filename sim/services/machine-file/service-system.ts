@@ -207,11 +207,13 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly recordsEffects?: boolean;
 }
 
-/** Says what a system of services is made of. Returns it as it is: the types are what this is for. */
+/** Says what a system of services is made of. A file that only `simulate()` runs needs no `operations`. */
 export function defineSystem<Inputs extends Readonly<Record<string, unknown>>>(
-  system: ServiceSystem<Inputs>,
+  system: Omit<ServiceSystem<Inputs>, "operations"> & {
+    readonly operations?: ServiceSystem<Inputs>["operations"];
+  },
 ): ServiceSystem<Inputs> {
-  return system;
+  return (system.operations === undefined ? { ...system, operations: {} } : system) as ServiceSystem<Inputs>;
 }
 
 /** What a machine runs: a file, or a command from npm, and with which settings. */

@@ -41,12 +41,12 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     const steps = (kindOfFault(fault).steps?.(fault) ?? []).map(({ atMs, what, run }) =>
       loop.schedule(atMs - fault.startMs, () => {
         kernel.trace("fault.step", null, { kind: fault.kind, what });
-        run(world);
+        loop.outside(() => run(world));
       }),
     );
     active.set(fault, [...steps, loop.schedule(fault.endMs - fault.startMs, () => stop(fault))]);
     all.push(fault);
-    switchFault(simulation, fault, "start");
+    loop.outside(() => switchFault(simulation, fault, "start"));
   }
 
   function stop(fault: Fault): void {
@@ -55,7 +55,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     active.delete(fault);
     for (const event of events) kernel.cancel(event);
     fault.endMs = kernel.nowUs / 1000;
-    switchFault(simulation, fault, "stop");
+    loop.outside(() => switchFault(simulation, fault, "stop"));
   }
 
   return {

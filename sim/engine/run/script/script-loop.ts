@@ -4,6 +4,7 @@ import { backgroundCause } from "../../kernel/cause.ts";
 import { site } from "../../kernel/choices.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { runUntil } from "../run-until.ts";
+import { NEXT } from "../schedule-faults.ts";
 
 export interface ScriptLimits {
   /** The virtual time that one run of the script may take. Default: an hour more than its longest timer. */
@@ -46,6 +47,8 @@ export class ScriptLoop {
   /** The first error of the script or of one of its timers. */
   failure: ScriptFailure | null = null;
   isOver = false;
+  /** Called at the start of each event of the script, if the machines need a runtime that the script must not share. */
+  beginTurn: (() => void) | undefined;
   /** How many repeated assertions have neither passed nor failed yet. */
   openAssertions = 0;
   /** Describes what the script evidently forgot to await before it returned. */
@@ -95,7 +98,16 @@ export class ScriptLoop {
 
   schedule(delayMs: number, work: () => void): Scheduled {
     const { kernel, cause } = this;
-    return kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), 0, WORLD_LANE, cause, work);
+    return kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), 0, WORLD_LANE, cause, () => {
+      this.beginTurn?.();
+      work();
+    });
+  }
+
+  /** Runs work that may run the code of machines: at once if they share the script's runtime, and otherwise right after its turn. */
+  outside(work: () => void): void {
+    if (this.beginTurn === undefined) work();
+    else this.kernel.schedule(this.kernel.nowUs, NEXT, WORLD_LANE, this.cause, work);
   }
 
   /** @param callee the function that the script has called */

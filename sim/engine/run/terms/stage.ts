@@ -58,7 +58,7 @@ export class Stage {
     if (operation?.during === undefined) return;
     const machine = roles[operation.during.at];
     const call = (): void =>
-      this.simulation.clients.sendInTerm(operation, machine, ({ result }) => {
+      this.simulation.clients.sendAdded(operation, machine, ({ result }) => {
         if (result === "ok") this.onSuccess?.();
         this.after(TURNAROUND_MS, () => {
           this.send(rest, roles, onResponse);

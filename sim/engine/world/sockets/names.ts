@@ -159,7 +159,7 @@ export class Names {
     return Math.max(0, ...[...this.impairments.values()].map(({ extraUs = 0 }) => extraUs));
   }
 
-  private addressesOf(host: string): readonly string[] {
+  addressesOf(host: string): readonly string[] {
     if (isLocal(host)) return [LOOPBACK];
     if (ADDRESS.test(host)) return [host];
     const name = host === EVERY_MACHINE && !this.places.knows(host) ? ANYWHERE : host;

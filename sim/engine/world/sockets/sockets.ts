@@ -81,7 +81,11 @@ export class WorldSockets {
   }
 
   isListening(machine: Endpoint): boolean {
-    return this.ports.openAt(machine).length > 0;
+    return this.portCount(machine) > 0;
+  }
+
+  portCount(machine: Endpoint): number {
+    return this.ports.openAt(machine).length;
   }
 
   /**

@@ -1,0 +1,73 @@
+/** Learns when the machines of a file are ready. A worker may never listen, and a server may open its ports one after the other. */
+import { memoized } from "../../engine/kernel/collections.ts";
+import type { Kernel } from "../../engine/kernel/kernel.ts";
+import type { BuiltWorld } from "../../engine/world/world.ts";
+import type { Definition } from "../machine-file/assemble.ts";
+import { runWithoutFaults } from "../machine-file/without-faults.ts";
+import { STARTUP_MS } from "../workloads/listening.ts";
+
+/** How many ports each machine has open once it has started. */
+export type PortCounts = ReadonlyMap<string, number>;
+
+/** The start is over when no port has opened or closed for this long. */
+const QUIET_MS = { allListen: 10_000, otherwise: 30_000 };
+const POLL_MS = 500;
+
+const known = new WeakMap<Definition, Map<string, Promise<PortCounts>>>();
+
+export const portCountOf = (world: BuiltWorld, name: string): number =>
+  world.sockets.portCount(world.machine(name));
+
+/** Takes one run without faults for each variant. @throws Error if a program cannot start */
+export function learnPortCounts(
+  definition: Definition,
+  variant: string,
+  startupMs: number,
+): Promise<PortCounts> {
+  const byVariant = memoized(known, definition, () => new Map<string, Promise<PortCounts>>());
+  return memoized(byVariant, variant, () => observeStart(definition, variant, startupMs));
+}
+
+async function observeStart(
+  { services, deployment }: Definition,
+  variant: string,
+  startupMs: number,
+): Promise<PortCounts> {
+  const counts = new Map(deployment.machines.map(({ name }) => [name, 0]));
+  let world: BuiltWorld;
+  let kernel: Kernel;
+  let stable: string[] = [];
+  function hasStayedUp(name: string): boolean {
+    const { isUp, bootedAtUs } = world.machine(name);
+    return isUp && kernel.nowUs - bootedAtUs >= QUIET_MS.allListen * 1000;
+  }
+  const { endings = [] } = await runWithoutFaults(
+    services,
+    { ...deployment, onBegin: (begun) => void ({ kernel, world } = begun) },
+    variant,
+    async ({ sleep }) => {
+      const quietMs = (): number =>
+        [...counts.values()].includes(0) ? QUIET_MS.otherwise : QUIET_MS.allListen;
+      for (
+        let ms = 0, changedMs = startupMs;
+        ms < Math.min(STARTUP_MS, changedMs + quietMs());
+        ms += POLL_MS
+      ) {
+        await sleep(POLL_MS);
+        for (const [name, before] of counts) {
+          counts.set(name, portCountOf(world, name));
+          if (counts.get(name) !== before) changedMs = Math.max(changedMs, ms);
+        }
+      }
+      stable = [...counts.keys()].filter((name) => counts.get(name) !== 0 || hasStayedUp(name));
+    },
+  );
+  const failure = [...new Map(endings.map((ending) => [ending.machine, ending])).values()].find(
+    ({ machine, how }) => !stable.includes(machine) && how !== "with code 0",
+  );
+  if (failure === undefined) return counts;
+  const { machine, how, lastWords } = failure;
+  throw new Error(
+    `${deployment.file}: ${machine} did not start: it ended ${how}${lastWords ? `: ${lastWords}` : ""}`,
+  );
+}

@@ -1,0 +1,65 @@
+/** Sends the calls of a script from the machine `clients`, so that they enter the history like the operations of a plan. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { SILENT_NODE, type SystemNode } from "../../engine/contract/system-node.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
+import type { Clients } from "../../engine/run/clients.ts";
+import type { ServiceHost } from "../machine-file/service-host.ts";
+import type { StartedInstance } from "../nodejs/start-instance.ts";
+
+export interface ClientCall extends Pick<PlanOperation, "f" | "key" | "deadlineMs"> {
+  readonly machine: string;
+  /** @param id the operation's id, such as `c1#7` */
+  readonly input: (id: string) => Data;
+  /** Performs a call that is no operation of the file. Its input must be a new object, which identifies it. */
+  readonly perform?: (client: StartedInstance) => Promise<OperationAnswer>;
+}
+
+/** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
+export const RESPONSE_MS = 0.001;
+
+export class ScriptClients {
+  /** The ids of the calls that are no operations of the file. */
+  readonly fetchIds = new Set<string>();
+  /** The keys of the other calls. */
+  readonly keys = new Set<string>();
+  /** A client has one open call at a time, so concurrent calls get different clients. */
+  private readonly sessions: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
+  private readonly performers = new Map<Data, ClientCall["perform"]>();
+
+  send(
+    clients: Clients,
+    { machine, perform, ...call }: ClientCall,
+    done: (answer: OperationAnswer) => void,
+  ): void {
+    let session = this.sessions.find(({ isBusy }) => !isBusy);
+    if (session === undefined)
+      this.sessions.push((session = { id: `c${this.sessions.length + 1}`, callCount: 0, isBusy: false }));
+    const id = `${session.id}#${++session.callCount}`;
+    const input = call.input(id);
+    if (perform === undefined) this.keys.add(call.key);
+    else {
+      this.fetchIds.add(id);
+      this.performers.set(input, perform);
+    }
+    session.isBusy = true;
+    clients.sendAdded({ ...call, id, client: session.id, input, atMs: 0 }, machine, (answer) => {
+      session.isBusy = false;
+      done(answer);
+    });
+  }
+
+  /** Replaces `host.through`, which reaches only the running machines of the first service. */
+  through(host: ServiceHost, machine: string): SystemNode | null {
+    const client = host.clientInstance();
+    if (client === undefined) return null;
+    const perform: SystemNode["perform"] = async (request) => {
+      const own = this.performers.get(request.input);
+      if (own === undefined)
+        return host.through(machine)?.perform(request) ?? { result: "fail", error: `${machine} is down` };
+      host.operationBegins();
+      return own(client);
+    };
+    return { ...SILENT_NODE, perform };
+  }
+}

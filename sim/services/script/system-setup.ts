@@ -1,0 +1,134 @@
+/** Reads the options of `simulate({ system })`, loads the machine file, and makes the plan that gives a script its machines. */
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { checkedOptions, scriptSeeds } from "../../campaign/script/script-options.ts";
+import type { ScriptSetup } from "../../campaign/script/script-target.ts";
+import { addInvariants, withInvariantNames } from "../../campaign/testing/added-invariants.ts";
+import { scenarioOf } from "../../campaign/testing/scenario-of.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { systemFileOf } from "../../engine/contract/subject-file.ts";
+import { without } from "../../engine/kernel/collections.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
+import { withInvariantFiles, withSubjectFiles } from "../../engine/registry/with-files.ts";
+import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
+import type { AssembledSystem } from "../machine-file/assemble.ts";
+import { loadServices } from "../machine-file/bind-services.ts";
+import { variantOf } from "../machine-file/deployment.ts";
+import { FINAL_ID } from "../workloads/generated-workload.ts";
+import { learnPortCounts } from "./readiness.ts";
+import type { SimulateSystemOptions, SystemApi } from "./system-sim.ts";
+import { type PreparedSystem, SystemUnderScript } from "./system-target.ts";
+
+/** @throws RangeError, or SubjectFileError if the file cannot be loaded */
+export async function setUpSystemScript(
+  builtIn: Registry,
+  given: SimulateSystemOptions,
+): Promise<ScriptSetup<SystemApi>> {
+  const options = checkedOptions(given, { system: true, network: true });
+  const seeds = scriptSeeds(options);
+  const subject = subjectOf(options.system);
+  const added = addInvariants(await withMachineFile(builtIn, subject), options.invariants);
+  const system = findSubject(added.registry.systems, subject)?.system as AssembledSystem;
+  const base =
+    options.scenario === undefined ? undefined : scenarioOf(options.scenario, added.registry, subject);
+  const job = { scenario: scriptScenario(options, base, added.registry), policy: subject };
+  const names = [...(base?.isShipped === true ? [] : (base?.invariants ?? [])), ...added.names];
+  const registry = await withInvariantFiles(added.registry, names);
+  // A fixed seed, so that a run does not depend on which other seeds are run.
+  const prepared = await prepare(system, planOf(registry, job, 1), base !== undefined);
+  return {
+    options,
+    registry,
+    subject,
+    seeds,
+    required: added.names,
+    isShipped: base?.isShipped === true,
+    notes: [
+      ...(system.definition.deployment.notes ?? []),
+      ...(base !== undefined && base.expect.length > 0
+        ? [`a script ignores these parts of ${base.name}: expect`]
+        : []),
+    ],
+    planFor: (seed) => scriptPlan(withInvariantNames(planOf(registry, job, seed), names)),
+    instantiate: () => new SystemUnderScript(prepared),
+  };
+}
+
+function subjectOf(system: string | URL): string {
+  if (system instanceof URL) return fileURLToPath(system) + decodeURIComponent(system.hash);
+  if (typeof system === "string") return system.startsWith("file:") ? subjectOf(new URL(system)) : system;
+  throw new RangeError(
+    `simulate: system: expected the path of a machine file, such as "./app.sim.ts", got ${shown(system)}`,
+  );
+}
+
+function withMachineFile(registry: Registry, subject: string): Promise<Registry> {
+  const file = systemFileOf(subject);
+  if (!existsSync(file))
+    throw new RangeError(
+      `simulate: system: ${file} does not exist. A relative path starts at ${process.cwd()}`,
+    );
+  const loader = registry.loaders?.find((each) => each.accepts(file));
+  if (loader === undefined)
+    throw new RangeError(
+      `simulate: system: ${file} is not a machine file, since it does not import "cache-sim/node"`,
+    );
+  return withSubjectFiles(
+    { ...registry, loaders: [{ ...loader, load: (path) => loadServices(path, true) }] },
+    [subject],
+  );
+}
+
+function scriptScenario(
+  { network }: SimulateSystemOptions,
+  base: Scenario | undefined,
+  registry: Registry,
+): Scenario {
+  const own = scenarioOf({ name: "script", story: "A script.", network }, registry);
+  if (base === undefined) return own;
+  const { cluster, faults, budget, phases, disk, isShipped } = base;
+  // A guided search needs a campaign.
+  const strategy = base.strategy === "guided" ? own.strategy : base.strategy;
+  return {
+    ...own,
+    cluster,
+    faults,
+    budget,
+    phases,
+    disk,
+    isShipped,
+    strategy,
+    network: (network === undefined ? base : own).network,
+  };
+}
+
+async function prepare(
+  system: AssembledSystem,
+  { policy, operations, phases }: Plan,
+  hasTrouble: boolean,
+): Promise<PreparedSystem> {
+  const { definition } = system;
+  const first = (await system.startupMs?.(policy)) ?? 0;
+  const portCounts = await learnPortCounts(definition, variantOf(definition.deployment, policy), first);
+  return {
+    system,
+    portCounts,
+    startupMs: { first, later: (await system.firstStart?.(policy))?.startupMs ?? first },
+    settleMs: phases.settleMs - phases.healMs,
+    finalCheck: operations.find(({ id }) => id === FINAL_ID),
+    hasTrouble,
+  };
+}
+
+function scriptPlan(drawn: Plan): Plan {
+  return {
+    ...without(drawn, "progress", "detours"),
+    clients: [],
+    operations: [],
+    phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },
+    // The driver waits for the start itself.
+    rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
+  };
+}

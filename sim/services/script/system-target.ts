@@ -1,0 +1,181 @@
+/** A machine file under a script: waits for its programs, connects the script to them, and runs the file's final operations. */
+import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
+import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
+import type { ScriptRun, ScriptSystem, ScriptTarget } from "../../campaign/script/script-target.ts";
+import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import { hasRule, type Plan, type PlanOperation } from "../../engine/contract/plan.ts";
+import type { System } from "../../engine/contract/system.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { runUntil } from "../../engine/run/run-until.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import type { AssembledSystem } from "../machine-file/assemble.ts";
+import { checkRun } from "../machine-file/check-run.ts";
+import { calledMachines } from "../machine-file/deployment.ts";
+import type { ServiceExtras, ServiceHost } from "../machine-file/service-host.ts";
+import { STARTUP_MS } from "../workloads/listening.ts";
+import { portCountOf, type PortCounts } from "./readiness.ts";
+import { createCall, DEFAULT_KEY } from "./script-call.ts";
+import { ScriptClients } from "./script-clients.ts";
+import { createFetch } from "./script-fetch.ts";
+import { createScriptTurns, type ScriptTurns } from "./script-turns.ts";
+import type { SystemApi } from "./system-sim.ts";
+
+export interface PreparedSystem {
+  readonly system: AssembledSystem;
+  readonly portCounts: PortCounts;
+  /** When the file's operations begin to work, in the first start and in a run that skips it. */
+  readonly startupMs: { readonly first: number; readonly later: number };
+  /** How long the system gets for its background work before the final operations. */
+  readonly settleMs: number;
+  /** The final check of a generated workload. */
+  readonly finalCheck: PlanOperation | undefined;
+  /** Whether providers fail at random while the script runs. */
+  readonly hasTrouble: boolean;
+}
+
+/** Stands for a time that has not come yet. It is short enough for a timer of Node.js. */
+const LATER_MS = 2_000_000_000;
+
+export class SystemUnderScript implements ScriptSystem<SystemApi> {
+  readonly system: System;
+  private readonly prepared: PreparedSystem;
+  private readonly clients = new ScriptClients();
+  /** The host reads these while it runs. They are filled in as the phases end. */
+  private readonly phases = { healMs: LATER_MS, settleMs: LATER_MS, endMs: LATER_MS };
+  private turns: ScriptTurns | undefined;
+  private simulation: Simulation | undefined;
+  private unrecovered: readonly string[] = [];
+  private isTroubled = false;
+  private isAudited = false;
+
+  constructor(prepared: PreparedSystem) {
+    const { system } = (this.prepared = prepared);
+    this.system = {
+      ...system,
+      host: (plan, calls, given) => {
+        const extras: ServiceExtras = { ...given, isTroubled: () => this.isTroubled };
+        const host = system.host?.({ ...plan, phases: this.phases }, calls, extras) as ServiceHost;
+        const { tripwire, quiescence } = (this.turns = createScriptTurns(host));
+        return { ...host, tripwire, quiescence, through: (machine) => this.clients.through(host, machine) };
+      },
+      checkRun: (record, ...rest) => checkRun(this.completed(record), ...rest),
+    };
+  }
+
+  attach(run: ScriptRun): ScriptTarget<SystemApi> {
+    const { simulation, loop } = run;
+    const { kernel, world } = (this.simulation = simulation);
+    const { system, portCounts, startupMs, hasTrouble } = this.prepared;
+    loop.beginTurn = this.turns?.beginTurn;
+    const nodes = [...portCounts.keys()];
+    const isReady = (name: string): boolean => portCountOf(world, name) >= (portCounts.get(name) ?? 0);
+    async function waitForMachines(limitUs: number): Promise<string[]> {
+      await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
+      return nodes.filter((name) => !isReady(name));
+    }
+    return {
+      nodes,
+      api: { fetch: createFetch(run, this.clients), call: createCall(run, system.definition, this.clients) },
+      boot: async () => {
+        await kernel.run(1000 * startupMs[hasRule(simulation.plan, "after-first-start") ? "later" : "first"]);
+        const [late] = await waitForMachines(STARTUP_MS * 1000);
+        if (late !== undefined)
+          throw new Error(`${late} did not start within ${STARTUP_MS} ms${this.lastWordsOf(late)}`);
+        this.isTroubled = hasTrouble;
+      },
+      hasRestarted: (name, waitedMs) => isReady(name) || waitedMs * 1000 >= RECOVERY_US,
+      recover: async () => {
+        this.isTroubled = false;
+        this.phases.healMs = kernel.nowUs / 1000;
+        await kernel.run(kernel.nowUs + this.prepared.settleMs * 1000);
+        this.unrecovered = await waitForMachines(RECOVERY_US + startupMs.first * 1000);
+      },
+      audit: () => this.audit(simulation),
+      history: () => simulation.clients.history(),
+    };
+  }
+
+  /** A model knows only the file's operations. And the file's own invariants may rely on the audit, which a failed script does not reach. */
+  adaptInvariant(invariant: Invariant): Invariant {
+    const { invariants = [], definition } = this.prepared.system;
+    const isOwn =
+      !invariants.includes(invariant) || Object.hasOwn(definition.services.invariants ?? {}, invariant.name);
+    const check: Invariant["check"] = (record) => {
+      if (isOwn) return this.isAudited ? invariant.check(record) : [];
+      return invariant.check({
+        ...record,
+        history: record.history.filter(({ id }) => !this.clients.fetchIds.has(id)),
+      });
+    };
+    return { ...invariant, check };
+  }
+
+  gaps({ record, violations }: Outcome): Gap[] {
+    const { system, finalCheck } = this.prepared;
+    const { model, isolation } = system.definition.services;
+    const gaps: Gap[] = this.unrecovered.map((name) => ({
+      unchecked: `the final state of ${name}, which did not recover`,
+      failure: untested(
+        `${name} was not listening a minute after all faults had ended${this.lastWordsOf(name)}`,
+      ),
+    }));
+    if ((model ?? isolation ?? finalCheck) !== undefined && this.clients.fetchIds.size > 0)
+      gaps.push({
+        unchecked: `the results of sim.fetch against the model or the generated checks of ${record.plan.system}, which cover only sim.call`,
+      });
+    for (const { invariant, endedBy } of violations)
+      if (endedBy !== undefined)
+        gaps.push({
+          unchecked: `${invariant}, because the faults exceeded what the system claims to survive`,
+        });
+    return gaps;
+  }
+
+  private lastWordsOf(name: string): string {
+    const ending = this.simulation?.host?.endings?.().findLast(({ machine }) => machine === name);
+    return ending === undefined
+      ? ""
+      : `: it ended ${ending.how}${ending.lastWords ? `: ${ending.lastWords}` : ""}`;
+  }
+
+  /** As in a scenario, each machine of the first service is audited until it succeeds. */
+  private async audit({ kernel, clients }: Simulation): Promise<void> {
+    const { system, finalCheck } = this.prepared;
+    const { audit: f, isKeyed } = system.workload;
+    const machines = calledMachines(system.definition.deployment);
+    const keys = isKeyed && this.clients.keys.size > 0 ? [...this.clients.keys] : [DEFAULT_KEY];
+    this.phases.settleMs = kernel.nowUs / 1000;
+    let openCount = 0;
+    function read(audit: string, machine: string, index: number): void {
+      const [key, client] = [keys[index], `audit-${machine}`];
+      if (key === undefined) return;
+      openCount++;
+      const attempt = (id: string): PlanOperation => ({ id, client, f: audit, key, atMs: 0 });
+      clients.insist(
+        attempt,
+        `${client}#${index + 1}`,
+        machine,
+        kernel.nowUs + RECOVERY_US,
+        (hasSucceeded) => {
+          openCount--;
+          if (hasSucceeded) read(audit, machine, index + 1);
+        },
+      );
+    }
+    if (f !== null) for (const machine of machines) read(f, machine, 0);
+    await runUntil(kernel, () => openCount === 0, Infinity);
+    if (finalCheck !== undefined) {
+      openCount++;
+      clients.sendAdded(finalCheck, machines[0] as string, () => openCount--);
+      await runUntil(kernel, () => openCount === 0, Infinity);
+    }
+    this.isAudited = true;
+  }
+
+  /** Adds what invariants find in the record of a scenario's run. */
+  private completed(record: RunRecord): RunRecord {
+    const { clients } = this.simulation as Simulation;
+    const plan: Plan = { ...record.plan, operations: clients.added().map(({ operation }) => operation) };
+    return { ...record, plan, progress: { demanded: clients.demanded() } };
+  }
+}
