@@ -116,6 +116,8 @@ else if (process.argv[2] === "planted")
 else if (process.argv[2] === "gate")
   await (await import("./gate.ts")).gateFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "script") await scriptFigures(print);
+else if (process.argv[2] === "script-bugs")
+  await (await import("./script-bugs/index.ts")).scriptBugFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "database-size")
