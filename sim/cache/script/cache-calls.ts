@@ -4,6 +4,7 @@ import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
 import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
 import type { ScriptCall, ScriptCalls, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
+import { valueText } from "../../campaign/script/timeline.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { operationCause } from "../../engine/kernel/cause.ts";
 import type { Mutable } from "../../engine/kernel/collections.ts";
@@ -76,10 +77,11 @@ export class CacheCalls {
   }
 
   call(request: CallRequest, callee: (...args: never[]) => unknown): Promise<unknown> {
-    const { machine, method, args } = request;
+    const { machine, namespace, method, args } = request;
     const call: ScriptCall = {
       machine,
       what: `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`,
+      details: `${machine}.${namespace === null ? "" : `namespace("${namespace}").`}${method}(${args.map(valueText).join(", ")})`,
       isRead: READS.has(method),
       send: (done) => this.send(request, done),
       isSystemError: (error) => error instanceof CacheError,

@@ -1,4 +1,5 @@
 /** The origin as a script sees it: a key-value database whose queries queue and take time. */
+import { valueText } from "../../campaign/script/timeline.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
@@ -13,7 +14,10 @@ const REASONS: Readonly<Record<OriginFailure, string>> = {
 
 interface Work {
   readonly onStart?: () => void;
-  readonly commit?: () => void;
+  /** The arguments after the key. */
+  readonly args?: readonly unknown[];
+  /** @returns the result of the query */
+  readonly commit: () => unknown;
 }
 
 export function createScriptOrigin(
@@ -34,7 +38,7 @@ export function createScriptOrigin(
     name: "get" | "set" | "delete",
     key: string,
     options: QueryOptions | undefined,
-    { commit, ...work }: Work,
+    { commit, args = [], ...work }: Work,
   ): Promise<void> {
     const method = `sim.origin.${name}`;
     calls.requireOpen(method);
@@ -43,7 +47,12 @@ export function createScriptOrigin(
     signal?.throwIfAborted();
     const id = `script#${origin().arrivalsUs.length + 1}`;
     const step = loop.begin(`${method}(${shown(key)})`, handle[name]);
+    const ended = calls.announce(step, null, `${method}(${[key, ...args].map(valueText).join(", ")})`);
     return new Promise((resolve, reject) => {
+      function fail(error: Error): void {
+        ended({ error });
+        reject(error);
+      }
       const abandon = origin().submit({
         id,
         ...work,
@@ -52,15 +61,15 @@ export function createScriptOrigin(
           loop.end(step);
           if (loop.isOver) return;
           if (failure !== null)
-            return reject(Object.assign(new Error(`${step.what}: ${REASONS[failure]}`), { code: failure }));
-          commit?.();
+            return fail(Object.assign(new Error(`${step.what}: ${REASONS[failure]}`), { code: failure }));
+          ended({ value: commit() });
           resolve();
         },
       });
       function abort(): void {
         abandon();
         loop.end(step);
-        reject(signal?.reason as Error);
+        fail(signal?.reason as Error);
       }
       signal?.addEventListener("abort", abort, { once: true });
     });
@@ -70,15 +79,15 @@ export function createScriptOrigin(
     data,
     async get<T>(key: string, options?: QueryOptions) {
       let value: unknown;
-      await query("get", key, options, { onStart: () => (value = data.get(key)) });
+      await query("get", key, options, { onStart: () => (value = data.get(key)), commit: () => value });
       return structuredClone(value) as T | undefined;
     },
     async set(key, value, options) {
       const copy = structuredClone(value);
-      await query("set", key, options, { commit: () => data.set(key, copy) });
+      await query("set", key, options, { args: [copy], commit: () => void data.set(key, copy) });
     },
     async delete(key, options) {
-      await query("delete", key, options, { commit: () => data.delete(key) });
+      await query("delete", key, options, { commit: () => void data.delete(key) });
     },
     stats: () => ({ queries: origin().arrivalsUs.length, ...origin().levels() }),
   };

@@ -104,6 +104,7 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
   return {
     options,
     registry,
+    scenario,
     subject: chosen.name,
     seeds,
     required: added.names,

@@ -1,7 +1,6 @@
 /** Runs a script with each of its seeds, and turns a failure into the error of a test. */
 import { missingEvidenceText } from "../testing/verdict.ts";
 import {
-  hasMissedAllFaults,
   mergeEvidence,
   missingEvidence,
   type RunEvidence,
@@ -10,6 +9,7 @@ import {
 import { resolve } from "node:path";
 import { htmlPage } from "../report/html/index.ts";
 import { renderViolation } from "../report/run/certificate.ts";
+import { timelineLines } from "../report/run/script-timeline.ts";
 import { plainPage } from "../report/text/page.ts";
 import { reasonOf } from "../search/findings.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -49,11 +49,15 @@ export async function runScript<Api>(
 ): Promise<void> {
   const { seeds, subject, required, isShipped } = setup;
   let evidence: RunEvidence | undefined;
-  for (let seed = seeds.first; seed <= seeds.last; seed++)
-    evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, unchecked)).evidence);
+  let hasMetFault = false;
+  for (let seed = seeds.first; seed <= seeds.last; seed++) {
+    const notes: ScriptNotes = { failure: null, unchecked };
+    evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, notes)).evidence);
+    hasMetFault ||= notes.hasMetFault === true;
+  }
   const missing = missingEvidence(withRequested(evidence, { invariants: required, isShipped }));
-  if (hasMissedAllFaults(evidence))
-    unchecked.add("the faults of the scenario, because none of them happened");
+  if (setup.scenario.faults.length > 0 && !hasMetFault)
+    unchecked.add("the faults of the scenario, because none of them happened while the script ran");
   if (missing.length === 0) return;
   const error = new Error(missingEvidenceText("The script", subject, missing));
   throw Object.assign(error, { seed: seeds.first, violations: [] });
@@ -63,10 +67,11 @@ async function runSeed<Api>(
   setup: ScriptSetup<Api>,
   script: Script<Api>,
   seed: number,
-  unchecked: Set<string>,
+  notes: ScriptNotes,
 ): Promise<Outcome> {
-  const notes: ScriptNotes = { failure: null, unchecked };
-  const rerun = `Failed with seed ${seed} under ${setup.subject}. To run only this seed, add the option { seed: ${seed} }.`;
+  const rerun =
+    `Failed with seed ${seed} under ${setup.subject}. To run only this seed, add the option { seed: ${seed} }.` +
+    (setup.options.seed === undefined ? `\nOr set CACHE_SIM_SEED=${seed} in the environment.` : "");
   const instance = setup.instantiate();
   const outcome = await run(...runArguments(setup, script, seed, notes, instance)).catch((error: unknown) => {
     const advice =
@@ -78,7 +83,7 @@ async function runSeed<Api>(
   const whyExpected = excusesOf(setup, outcome);
   const violations = outcome.violations.filter((each) => whyExpected(each) === null);
   const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
-  for (const { unchecked: what } of gaps) unchecked.add(what);
+  for (const { unchecked: what } of gaps) notes.unchecked.add(what);
   const [reason] = [
     ...(instance.problems?.(outcome) ?? []),
     ...(setup.options.onUnchecked === undefined ? gaps.flatMap(({ failure }) => failure ?? []) : []),
@@ -92,7 +97,7 @@ async function runSeed<Api>(
   const lines = violations
     .slice(0, VIOLATIONS_SHOWN)
     .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
-  lines.push(rerun);
+  lines.push(...timelineLines(notes.timeline?.rows() ?? []), rerun);
   let report: string | undefined;
   if (setup.options.report !== false && notes.failure?.isTooLong !== true) {
     try {
@@ -119,7 +124,7 @@ function runArguments<Api>(
   return [
     plan,
     { system: instance.system, invariants, required: setup.required },
-    scriptDriver(script, instance, setup.options, notes),
+    scriptDriver(script, instance, setup, notes),
   ];
 }
 
@@ -136,7 +141,7 @@ async function writeReport<Api>(
   setup: ScriptSetup<Api>,
   script: Script<Api>,
   first: Outcome,
-  { failure }: ScriptNotes,
+  { failure, timeline }: ScriptNotes,
   folder: string,
 ): Promise<string> {
   const { seed } = first.plan;
@@ -160,6 +165,7 @@ async function writeReport<Api>(
     },
     {
       command: `simulate({ ...options, seed: ${seed} }, script)`,
+      timeline: timeline?.rows(),
       whyExpected: excusesOf(setup, outcome),
       writer: { code: packageVersion(), node: process.version },
     },

@@ -1,13 +1,17 @@
 /** Every call that a script makes to the system under test passes through here. */
-import { framesOf, type ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import { framesOf, type ScriptLoop, type ScriptStep } from "../../engine/run/script/script-loop.ts";
+import type { ScenarioFaults } from "./scenario-faults.ts";
+import type { Settled, Timeline } from "./timeline.ts";
 
-export type Settled = { readonly value: unknown } | { readonly error: unknown };
+export type { Settled };
 
 export interface ScriptCall {
   /** The machine that receives the call. */
   readonly machine: string;
   /** Describes the call, such as `get("a") on n1`. */
   readonly what: string;
+  /** Describes the call with its arguments, for the timeline. Default: `what`. */
+  readonly details?: string;
   /** The call is made only for its result, so not awaiting it is a mistake. */
   readonly isRead: boolean;
   /** Sends the call and records it in the history. */
@@ -19,9 +23,28 @@ export interface ScriptCall {
 export class ScriptCalls {
   isClosed = false;
   private readonly loop: ScriptLoop;
+  private readonly timeline: Timeline;
+  private readonly faults: ScenarioFaults;
 
-  constructor(loop: ScriptLoop) {
+  constructor(loop: ScriptLoop, timeline: Timeline, faults: ScenarioFaults) {
     this.loop = loop;
+    this.timeline = timeline;
+    this.faults = faults;
+  }
+
+  /**
+   * Adds a call that is about to be sent to the timeline, and lets a fault of the scenario hit it.
+   *
+   * @param machine null for a query of the origin
+   * @returns the function that takes the call's result
+   */
+  announce(step: ScriptStep, machine: string | null, details = step.what): (settled: Settled) => void {
+    const record = this.timeline.call(machine === null ? "query" : "call", details, step);
+    const ended = this.faults.atCall(machine);
+    return (settled) => {
+      record(settled);
+      ended("value" in settled);
+    };
   }
 
   requireOpen(what: string): void {
@@ -38,7 +61,9 @@ export class ScriptCalls {
     return new Promise((resolve, reject) => {
       this.requireOpen(what);
       if (loop.isOver) return;
+      const ended = this.announce(step, request.machine, request.details);
       request.send((settled) => {
+        ended(settled);
         loop.end(step);
         if (loop.isOver) return;
         if ("value" in settled) return resolve(settled.value);

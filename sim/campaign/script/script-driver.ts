@@ -5,14 +5,16 @@ import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import { collectRecord, type Phases } from "../../engine/run/collect.ts";
 import type { RunDriver } from "../../engine/run/driver.ts";
 import { runToRest } from "../../engine/run/rest.ts";
-import { scheduleFaults } from "../../engine/run/schedule-faults.ts";
 import { createScriptFaults } from "../../engine/run/script/script-faults.ts";
-import { type ScriptLimits, ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
 import { createSim } from "./create-sim.ts";
+import { lateTimers, TIMER_LATE_MS_MAX } from "./late-timers.ts";
+import { ScenarioFaults } from "./scenario-faults.ts";
+import { Timeline } from "./timeline.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import type { ScriptNotes } from "./script-gaps.ts";
-import type { ScriptRun, ScriptSystem } from "./script-target.ts";
+import type { ScriptRun, ScriptSetup, ScriptSystem } from "./script-target.ts";
 import type { BaseSim } from "./sim.ts";
 
 export type Script<Api> = (sim: BaseSim & Api) => unknown;
@@ -23,14 +25,20 @@ export const RECOVERY_US = 60_000_000;
 export function scriptDriver<Api>(
   script: Script<Api>,
   system: ScriptSystem<Api>,
-  options: ScriptLimits,
+  { options, scenario }: ScriptSetup,
   notes: ScriptNotes,
 ): RunDriver {
   return async (simulation, { invariants }) => {
     const { plan, kernel } = simulation;
     const loop = new ScriptLoop(kernel, options);
-    const calls = new ScriptCalls(loop);
-    const run: ScriptRun = { simulation, loop, calls, faults: createScriptFaults(simulation, loop) };
+    const faults = createScriptFaults(simulation, loop);
+    const scenarioFaults = new ScenarioFaults(simulation, loop, faults, scenario);
+    const timeline = (notes.timeline = new Timeline(kernel));
+    simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.has(fault));
+    if (scenario.faults.length > 0 || options.timerLateMsMax !== undefined)
+      delayTimers(loop, timeline, plan.seed, options.timerLateMsMax);
+    const calls = new ScriptCalls(loop, timeline, scenarioFaults);
+    const run: ScriptRun = { simulation, loop, calls, faults };
     const target = system.attach(run);
     const { atLeader } = simulation.observed;
     simulation.budget.countCrashes(() => run.faults.all.map((fault) => atLeader.get(fault) ?? fault));
@@ -54,17 +62,18 @@ export function scriptDriver<Api>(
     await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
     setSubstitutes(virtualGlobals(loop));
     try {
-      scheduleFaults(simulation, simulation.gate);
       await target.boot();
+      const startUs = kernel.nowUs;
+      scenarioFaults.begin();
       await loop.run(() => script({ ...createSim(run, target), ...target.api }));
+      timeline.end(loop.failure);
+      notes.hasMetFault = timeline.hasScenarioFaultSince(startUs);
       notes.failure = loop.failure;
       notes.unawaited = loop.unawaited;
       if (loop.failure !== null) return phases(kernel.nowUs / 1000);
 
       loop.schedule(0, () => run.faults.stopWhere(() => true));
-      await kernel.run(
-        plan.faults.reduce((us, { endMs }) => Math.max(us, Math.round(endMs * 1000)), kernel.nowUs),
-      );
+      await scenarioFaults.finish();
       const healMs = kernel.nowUs / 1000;
       await target.recover();
       const settleMs = kernel.nowUs / 1000;
@@ -79,5 +88,19 @@ export function scriptDriver<Api>(
       calls.isClosed = true;
       target.close?.();
     }
+  };
+}
+
+function delayTimers(
+  loop: ScriptLoop,
+  timeline: Timeline,
+  seed: number,
+  lateMsMax = TIMER_LATE_MS_MAX,
+): void {
+  const latenessUs = lateTimers(seed, lateMsMax);
+  loop.latenessUs = (timer) => {
+    const lateUs = latenessUs(timer, loop.kernel.nowUs);
+    if (lateUs > 0) timeline.lateTimer(timer.step, lateUs);
+    return lateUs;
   };
 }

@@ -1,4 +1,5 @@
 /** What the checks could not judge in one run of a script, whichever system it tests. */
+import type { Timeline } from "./timeline.ts";
 import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
 
 export interface Gap {
@@ -16,6 +17,9 @@ export interface ScriptNotes {
   failure: ScriptFailure | null;
   /** What the script left running because of a missing `await`. */
   unawaited?: string | null;
+  timeline?: Timeline;
+  /** Whether a fault of the scenario was active while the script ran. */
+  hasMetFault?: boolean;
   readonly unchecked: Set<string>;
 }
 

@@ -8,11 +8,13 @@ import type { SeedRange } from "../../engine/registry/job.ts";
 import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
 
 export interface ScriptOptions extends ScriptLimits {
-  /** A scenario whose random faults run in the background. Its cluster, network and settings become the defaults. Its workload is not used. */
+  /** A scenario whose faults are placed at the script's calls. Its cluster, network and settings become the defaults. Its workload is not used. */
   readonly scenario?: ScenarioGiven | undefined;
-  /** The number of seeds, from seed 1 on, or a range. Default: 20. */
+  /** How late the timers of code in the script may fire. Default: 2000 if the scenario has faults, and otherwise 0. */
+  readonly timerLateMsMax?: number | undefined;
+  /** The number of seeds, from seed 1 on, or a range. Default: 20. The environment variables `CACHE_SIM_SEED` and `CACHE_SIM_SEEDS` override it. */
   readonly seeds?: number | SeedRange | undefined;
-  /** Runs only this seed, whatever `seeds` says. */
+  /** Runs only this seed, whatever `seeds` and the environment say. */
   readonly seed?: number | undefined;
   /** Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files. */
   readonly invariants?: readonly GivenInvariant[] | undefined;
@@ -24,6 +26,7 @@ export interface ScriptOptions extends ScriptLimits {
 
 const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
   scenario: true,
+  timerLateMsMax: true,
   seeds: true,
   seed: true,
   invariants: true,
@@ -45,7 +48,8 @@ export function checkedOptions<Options extends ScriptOptions>(
     keyof Options,
     true
   >) as Options;
-  for (const name of ["seed", "limitMs", "stepsMax"] as const) requireWholeNumber(name, options[name]);
+  for (const name of ["seed", "limitMs", "stepsMax", "timerLateMsMax"] as const)
+    requireWholeNumber(name, options[name]);
   const { report = false } = options;
   if (report !== false && typeof report !== "string")
     throw new RangeError(`simulate: report: expected a folder or false, got ${shown(report)}`);
@@ -58,5 +62,20 @@ export function requireWholeNumber(name: string, value = 0): void {
 }
 
 export function scriptSeeds({ seed, seeds = SEEDS_USUAL }: ScriptOptions): SeedRange {
-  return seedsOf(seed === undefined ? seeds : { first: seed, last: seed });
+  if (seed !== undefined) return seedsOf({ first: seed, last: seed });
+  const given = seedsOf(seeds);
+  const [one = "", many = ""] = [
+    process.env["CACHE_SIM_SEED"]?.trim(),
+    process.env["CACHE_SIM_SEEDS"]?.trim(),
+  ];
+  if (one !== "") {
+    if (/^\d{1,15}$/.test(one)) return { first: Number(one), last: Number(one) };
+    throw new RangeError(`CACHE_SIM_SEED: expected a whole number, such as 7, got ${shown(one)}`);
+  }
+  if (many === "") return given;
+  const [, first = "1", last] = /^(?:(\d{1,15})\.\.)?(\d{1,15})$/.exec(many) ?? [];
+  if (Number(first) <= Number(last)) return { first: Number(first), last: Number(last) };
+  throw new RangeError(
+    `CACHE_SIM_SEEDS: expected a count or a range, such as 500 or 1000..1999, got ${shown(many)}`,
+  );
 }

@@ -3,6 +3,7 @@ import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
@@ -17,6 +18,8 @@ import type { ScriptOptions } from "./script-options.ts";
 export interface ScriptSetup<Api = unknown> {
   readonly options: ScriptOptions;
   readonly registry: Registry;
+  /** The scenario that the plans are drawn from. */
+  readonly scenario: Scenario;
   /** The name of the policy or machine file, for messages. */
   readonly subject: string;
   readonly seeds: SeedRange;

@@ -9,7 +9,7 @@ export interface Caller {
 /** Node may add many frames of its own, for example when it writes output. */
 const FRAMES_MAX = 50;
 export const OWN_FRAME = /\/kernel\/(?:caller|guards?|tripwire)\.[jt]s[:?]/;
-const PLACE = /\(?((?:node:|file:\/\/|\/|[A-Za-z]:\\).*:\d+:\d+)\)?$/;
+export const PLACE = /\(?((?:node:|file:\/\/|\/|[A-Za-z]:\\).*:\d+:\d+)\)?$/;
 /** Printing returns nothing, and only people read stacks. What these two need cannot change a run. */
 const BYSTANDER = /\(node:internal\/console\/|\bprepareStackTrace\b/;
 

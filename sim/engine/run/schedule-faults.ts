@@ -11,8 +11,12 @@ import type { Simulation } from "./simulation.ts";
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
 /** Schedules every fault of the plan, except those of `aim/` and `terms/`. */
-export function scheduleFaults(simulation: Simulation, gate: FaultGate): void {
-  for (const fault of simulation.plan.faults)
+export function scheduleFaults(
+  simulation: Simulation,
+  gate: FaultGate,
+  faults: readonly Fault[] = simulation.plan.faults,
+): void {
+  for (const fault of faults)
     if (fault.kind !== "aimed" && fault.kind !== "term") scheduleFault(fault, simulation, gate);
 }
 
@@ -22,13 +26,14 @@ export function switchFault(
   to: "start" | "stop",
 ): void {
   kernel.trace(`fault.${to}`, null, { ...fault });
+  observed.onFault?.(fault, to);
   if (to === "start") observed.behaviour.faultStarted(fault.kind);
   else observed.behaviour.faultStopped(fault.kind);
   kindOfFault(fault)[to](world, fault);
 }
 
 /** The machine with the latest claim to the key. Without any claim, the placeholder, or another machine if that one is down. */
-function currentLeader(
+export function currentLeader(
   { kernel, nodes }: Simulation,
   { key, placeholder }: NonNullable<Fault["leader"]>,
 ): string {

@@ -64,6 +64,8 @@ export interface Observations {
   leadership?: RunRecord["leadership"];
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
+  /** Lets a driver follow the faults in a run without a trace. */
+  onFault?: ((fault: Fault, to: "start" | "stop") => void) | undefined;
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }

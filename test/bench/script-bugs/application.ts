@@ -13,10 +13,16 @@ export interface ApplicationBug {
 export const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** The node that a load balancer chooses. */
-export const anyNode = (sim: Sim): Cache => sim.node(sim.nodes[Math.floor(Math.random() * sim.nodes.length)] as string);
+export const anyNode = (sim: Sim): Cache =>
+  sim.node(sim.nodes[Math.floor(Math.random() * sim.nodes.length)] as string);
 
 /** Whether a request ended without an error. */
-export const succeeds = (request: Promise<unknown>): Promise<boolean> => request.then(() => true, () => false);
+export const succeeds = (request: Promise<unknown>): Promise<boolean> =>
+  request.then(
+    () => true,
+    () => false,
+  );
 
 /** Reads a key, and retries while the cluster is unavailable. */
-export const readBack = (sim: Sim, key: string): Promise<unknown> => sim.eventually(() => anyNode(sim).get(key));
+export const readBack = (sim: Sim, key: string): Promise<unknown> =>
+  sim.eventually(() => anyNode(sim).get(key));

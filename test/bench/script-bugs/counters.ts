@@ -11,7 +11,8 @@ export const COUNTER_BUGS: ApplicationBug[] = [
       async function countRequest(): Promise<void> {
         const cache = anyNode(sim);
         if (isFixed) await cache.increment("rate", 1, WINDOW_MS);
-        else if ((await cache.increment("rate")) === 1) await cache.touch("rate", WINDOW_MS);
+        else if ((await cache.increment("rate")) === 1)
+          await cache.update("rate", (count) => count, WINDOW_MS);
       }
       for (let i = 0; i < 3; i++) await succeeds(countRequest());
       await sim.sleep(3 * WINDOW_MS);

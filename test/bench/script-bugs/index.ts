@@ -26,8 +26,15 @@ const SCENARIO: SimulateOptions["scenario"] = {
 
 export async function scriptBugFigures(print: (line: string) => void, args: string[]): Promise<void> {
   const text = { type: "string" } as const;
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options: { "first-seed": text, seeds: text, scenario: text } });
-  const seeds = Array.from({ length: Number(values.seeds ?? 20) }, (_, i) => Number(values["first-seed"] ?? 1) + i);
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: { "first-seed": text, seeds: text, scenario: text },
+  });
+  const seeds = Array.from(
+    { length: Number(values.seeds ?? 20) },
+    (_, i) => Number(values["first-seed"] ?? 1) + i,
+  );
   const options: SimulateOptions = {
     policy: "paxos",
     scenario: values.scenario ?? SCENARIO,
@@ -40,10 +47,12 @@ export async function scriptBugFigures(print: (line: string) => void, args: stri
   async function failingSeeds(bug: ApplicationBug, isFixed: boolean): Promise<number[]> {
     const failing: number[] = [];
     for (const seed of seeds) {
-      await simulate({ ...options, seed }, (sim) => bug.test(sim, isFixed)).catch(({ name, message }: Error) => {
-        if (name !== "AssertionError") print(`  seed ${seed}: ${message.split("\n")[0]}`);
-        if (isFixed || name === "AssertionError") failing.push(seed);
-      });
+      await simulate({ ...options, seed }, (sim) => bug.test(sim, isFixed)).catch(
+        ({ name, message }: Error) => {
+          if (name !== "AssertionError") print(`  seed ${seed}: ${message.split("\n")[0]}`);
+          if (isFixed || name === "AssertionError") failing.push(seed);
+        },
+      );
     }
     return failing;
   }
@@ -54,7 +63,9 @@ export async function scriptBugFigures(print: (line: string) => void, args: stri
     const [broken, fixed] = [await failingSeeds(bug, false), await failingSeeds(bug, true)];
     if (broken.length > 0) found++;
     falseAlarms += fixed.length;
-    print(`${bug.name.padEnd(28)} fails in ${broken.length} of ${seeds.length} seeds, its fix in ${fixed.join(", ") || "none"}  ${bug.source}`);
+    print(
+      `${bug.name.padEnd(28)} fails in ${broken.length} of ${seeds.length} seeds, its fix in ${fixed.join(", ") || "none"}  ${bug.source}`,
+    );
   }
   print(`${found} of ${bugs.length} bugs found, ${falseAlarms} false alarms`);
 }

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import type { Sim } from "../../../sim/cli/entries/index.ts";
 import { anyNode, type ApplicationBug, succeeds } from "./application.ts";
 
-const readThrough = (sim: Sim): Promise<unknown> => anyNode(sim).getOrLoad("price", () => sim.origin.get("price"));
+const readThrough = (sim: Sim): Promise<unknown> =>
+  anyNode(sim).getOrLoad("price", () => sim.origin.get("price"));
 
 async function readAside(sim: Sim): Promise<unknown> {
   const cache = anyNode(sim);

@@ -10,7 +10,8 @@ const JOB_MS = 300;
 async function runWorkers(sim: Sim, tryJob: (cache: Cache) => Promise<boolean>): Promise<void> {
   await Promise.all(
     sim.nodes.map(async (name) => {
-      for (let done = 0; done < 2; await delay(100)) if (await tryJob(sim.node(name)).catch(() => false)) done++;
+      for (let done = 0; done < 2; await delay(100))
+        if (await tryJob(sim.node(name)).catch(() => false)) done++;
     }),
   );
 }

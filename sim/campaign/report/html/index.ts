@@ -6,6 +6,7 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { runChartsSection } from "./charts/run-charts.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
+import { scriptSection, withOriginLanes } from "./script-section.ts";
 import { skeleton } from "./skeleton.ts";
 
 export { type PageOptions } from "./page-payload.ts";
@@ -25,7 +26,14 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
         ...(options.facts ?? []),
         ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
       ];
-  const data = outputText(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })));
+  const timeline = replay.hideSecrets?.(options.timeline) ?? options.timeline ?? [];
+  const content = pagePayload(shown, { ...options, facts, explanation });
+  const data = outputText(JSON.stringify(withOriginLanes(content, timeline, shown.events)));
   const payload = gzipSync(withHostPaths(data), { level: 9 }).toString("base64");
-  return skeleton(`${scenario}, ${policy}, seed ${seed}`, payload, runChartsSection(shown.outcome.record));
+  return skeleton(
+    `${scenario}, ${policy}, seed ${seed}`,
+    payload,
+    runChartsSection(shown.outcome.record),
+    scriptSection(timeline),
+  );
 }

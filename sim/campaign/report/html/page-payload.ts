@@ -23,6 +23,7 @@ import {
 } from "../page/payload.ts";
 import { faultTimes } from "../run/fault-times.ts";
 import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
+import type { TimelineRow } from "../run/script-timeline.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
 import { eventColumns } from "./event-columns.ts";
@@ -39,6 +40,8 @@ export interface PageOptions {
   readonly whyExpected: (violation: Violation) => string | null;
   readonly writer: Writer;
   readonly explanation?: Explanation | undefined;
+  /** The calls and faults of the script that drove the run. */
+  readonly timeline?: readonly TimelineRow[] | undefined;
   /** True if machines were processes, so that no time was virtual. */
   readonly isReal?: boolean | undefined;
   /** Further facts about the run: name and text. */

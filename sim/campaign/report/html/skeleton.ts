@@ -6,8 +6,9 @@ import { escapeHtml, wholePage } from "./document.ts";
  *
  * @param payload in Base64, which needs no escaping
  * @param charts the HTML of the section with charts over time
+ * @param script the HTML of the section with the timeline of a script
  */
-export function skeleton(title: string, payload: string, charts = ""): string {
+export function skeleton(title: string, payload: string, charts = "", script = ""): string {
   const body = `<a class="skip" href="#diagram">Skip to the diagram</a>
 <header id="top">
   <div class="name"><p class="brand">cache-sim</p><h1 id="name">${escapeHtml(title)}</h1></div>
@@ -22,7 +23,7 @@ export function skeleton(title: string, payload: string, charts = ""): string {
     <div class="command"><code id="command" tabindex="0"></code><button id="copy" type="button">Copy</button></div>
     <dl id="facts"></dl>
   </section>
-  <section id="violations" aria-label="Violations"></section>
+  ${script}<section id="violations" aria-label="Violations"></section>
   <section id="calls" class="card calls" aria-labelledby="calls-title" hidden>
     <div><h2 id="calls-title">What happened</h2><div id="call-story"></div></div>
     <div id="call" role="region" aria-label="Selected call" tabindex="0"><p class="quiet">Select a call to see the code that made it.</p></div>

@@ -19,6 +19,7 @@ export function carryOut(
   const traced = { ...fault, machine: fault.on === "receiver" ? victims[0] : injection.machine };
   function begin(): void {
     kernel.trace("fault.start", null, traced);
+    observed.onFault?.(traced, "start");
     observed.behaviour.faultStarted(fault.kind);
     for (const { start } of actions) start?.();
   }
@@ -31,6 +32,7 @@ export function carryOut(
     cause,
     () => {
       kernel.trace("fault.stop", null, traced);
+      observed.onFault?.(traced, "stop");
       observed.behaviour.faultStopped(fault.kind);
       for (const { stop } of actions) stop?.();
     },

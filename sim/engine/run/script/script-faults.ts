@@ -23,17 +23,22 @@ export interface ActiveFault {
 }
 
 export interface ScriptFaults {
-  /** The faults of the plan, and those that the script has started. */
-  readonly all: readonly Fault[];
+  /** The faults that have started, and those that the driver has scheduled for fixed times. */
+  readonly all: Fault[];
+  /** The faults that the script itself has started. */
+  readonly own: ReadonlySet<Fault>;
   /** @throws RangeError */
   parse(method: string, given: ScriptFault): Fault;
   start(...faults: readonly Fault[]): ActiveFault;
+  /** Starts a fault of the scenario, which the script cannot stop. */
+  startInBackground(fault: Fault): void;
   stopWhere(matches: (fault: Fault) => boolean): void;
 }
 
 export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): ScriptFaults {
-  const { plan, kernel, world } = simulation;
-  const all = [...plan.faults];
+  const { kernel, world } = simulation;
+  const all: Fault[] = [];
+  const own = new Set<Fault>();
   /** The events that each active fault has scheduled. */
   const active = new Map<Fault, Scheduled[]>();
 
@@ -60,12 +65,16 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
 
   return {
     all,
+    own,
+    startInBackground: start,
     parse: (method, given) => parseFault(simulation, method, given),
     start(...faults) {
+      for (const fault of faults) own.add(fault);
       if (!loop.isOver) faults.forEach(start);
       return { stop: () => faults.forEach(stop) };
     },
-    stopWhere: (matches) => [...active.keys()].filter(matches).forEach(stop),
+    stopWhere: (matches) =>
+      [...active.keys()].filter((fault) => own.has(fault) && matches(fault)).forEach(stop),
   };
 }
 

@@ -19,6 +19,12 @@ export interface ScriptStep {
   readonly stack?: string;
 }
 
+export interface DueTimer {
+  readonly step: ScriptStep;
+  readonly startUs: number;
+  readonly delayMs: number;
+}
+
 export interface ScriptFailure {
   readonly error: unknown;
   /** The script was stuck, or was stopped at one of its limits. */
@@ -49,6 +55,8 @@ export class ScriptLoop {
   isOver = false;
   /** Called at the start of each event of the script, if the machines need a runtime that the script must not share. */
   beginTurn: (() => void) | undefined;
+  /** Tells how many microseconds a timer that is due must still wait. */
+  latenessUs: ((timer: DueTimer) => number) | undefined;
   /** How many repeated assertions have neither passed nor failed yet. */
   openAssertions = 0;
   /** Describes what the script evidently forgot to await before it returned. */
@@ -144,13 +152,20 @@ export class ScriptLoop {
       if (this.timers.delete(timer)) this.kernel.cancel(timer);
       this.end(step);
     };
-    const timer = this.schedule(delayMs, () => {
+    const fire = (): void => {
       cancel();
       try {
         callback();
       } catch (error) {
         this.fail(error);
       }
+    };
+    const startUs = this.kernel.nowUs;
+    let timer = this.schedule(delayMs, () => {
+      const lateUs = this.latenessUs?.({ step, startUs, delayMs }) ?? 0;
+      if (lateUs === 0) return fire();
+      this.timers.delete(timer);
+      this.timers.add((timer = this.schedule(lateUs / 1000, fire)));
     });
     this.timers.add(timer);
     return cancel;

@@ -1,0 +1,72 @@
+/** Shortens and formats the timeline of a script. */
+import { outputText } from "../../../engine/files/output.ts";
+import { visibleAtMost } from "../text/visible.ts";
+
+export interface TimelineRow {
+  /** A `query` goes to the origin, and a `timer` is one that fired late. */
+  readonly kind: "call" | "query" | "fault" | "timer" | "end";
+  readonly startUs: number;
+  readonly endUs?: number;
+  readonly what: string;
+  readonly result?: string;
+  readonly isOk?: boolean;
+  /** `file:line`, or empty. */
+  readonly source: string;
+}
+
+type Cells = readonly [time: string, step: string, source: string];
+
+const ROWS_IN_MESSAGE = 20;
+const TEXT_LENGTH_MAX = 70;
+const LABELS = { call: "", query: "", fault: "FAULT ", timer: "LATE ", end: "" };
+
+/** Secrets are hidden first, because a part of one would not be recognized. */
+export const shortText = (text: string): string => visibleAtMost(outputText(text), TEXT_LENGTH_MAX);
+
+const millis = (us: number): string => (us / 1000).toFixed(1);
+
+/** Merges repeated calls. If too many rows remain, keeps the first and last ones, and then prefers faults and failed calls. */
+export function timelineCells(rows: readonly TimelineRow[], rowsMax: number): Cells[] {
+  const groups: { first: TimelineRow; last: TimelineRow; count: number }[] = [];
+  for (const row of rows) {
+    const group = groups.at(-1);
+    const isRepeat =
+      row.result !== undefined &&
+      (["what", "result", "source"] as const).every((field) => group?.first[field] === row[field]);
+    if (group !== undefined && isRepeat) Object.assign(group, { last: row, count: group.count + 1 });
+    else groups.push({ first: row, last: row, count: 1 });
+  }
+  const end = groups.findIndex(({ first }) => first.kind === "end");
+  const ranked = groups.map(({ first: { kind, isOk } }, index) => {
+    const isAtEdge = index < 2 || (index <= end && index > end - rowsMax / 3);
+    return { index, rank: isAtEdge ? 3 : kind === "fault" ? 2 : isOk === true ? 0 : 1 };
+  });
+  const kept = new Set(
+    ranked
+      .sort((a, b) => a.rank - b.rank)
+      .slice(-rowsMax)
+      .map(({ index }) => index),
+  );
+  let omitted = 0;
+  return groups.flatMap(
+    ({ first: { kind, startUs, what, result, source }, last: { endUs }, count }, index): Cells[] => {
+      omitted = kept.has(index) ? 0 : omitted + count;
+      if (omitted > 0)
+        return kept.has(index + 1) || index === groups.length - 1 ? [["", `(${omitted} more)`, ""]] : [];
+      const time = millis(startUs) + (endUs === undefined ? "" : ` to ${millis(endUs)}`);
+      const outcome =
+        (result === undefined ? "" : ` -> ${shortText(result)}`) + (count > 1 ? ` (${count} times)` : "");
+      return [[time, LABELS[kind] + shortText(what) + outcome, source]];
+    },
+  );
+}
+
+export function timelineLines(rows: readonly TimelineRow[]): string[] {
+  if (rows.every(({ kind }) => kind === "end")) return [];
+  const cells = timelineCells(rows, ROWS_IN_MESSAGE);
+  const width = (column: 0 | 2): number => Math.max(...cells.map((row) => row[column].length));
+  const lines = cells.map(
+    ([time, step, source]) => `  ${time.padEnd(width(0))}  ${source.padEnd(width(2))}  ${step}`,
+  );
+  return ["Timeline, in virtual milliseconds:", ...lines, ""];
+}

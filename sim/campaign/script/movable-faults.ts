@@ -1,0 +1,84 @@
+/** Decides which of a scenario's faults may move to a script's calls, and whether the fault budget allows one at its new time. */
+import { clusterOf, type Plan } from "../../engine/contract/plan.ts";
+import { withinLimits } from "../../engine/plan/draw/draw-plan-faults.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import { type Fault, kindOfFault, outagesOf } from "../../engine/world/faults/index.ts";
+import { withLeader } from "../../engine/world/faults/leader-faults.ts";
+import { ANYWHERE } from "../../engine/world/network/places.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { waitsForStep } from "../report/run/fault-times.ts";
+
+/** The budget's estimate is quadratic, so it skips faults that ended this long before a machine had to catch up. */
+const RECENT_MS = 60_000;
+
+const downBy = (fault: Fault, plan: Plan): string[] =>
+  outagesOf(kindOfFault(fault), fault, clusterOf(plan)).map(({ machine }) => machine);
+
+/** A fault keeps its time if the user chose that time, or if other parts of the plan were derived from it. */
+export function isMovable(fault: Fault, plan: Plan, { faults, isShipped }: Scenario): boolean {
+  const definition = kindOfFault(fault);
+  if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
+    return false;
+  // Aimed crashes avoid the planned times of the other outages.
+  if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;
+  return !faults.some(({ kind, at, between }) => {
+    const range = at ?? (isShipped === true ? undefined : between);
+    return (
+      kind === fault.kind && range !== undefined && range.min <= fault.startMs && fault.startMs <= range.max
+    );
+  });
+}
+
+export function startingAt(fault: Fault, startMs: number): Fault {
+  const shifted = <Span extends { startMs: number; endMs: number }>(span: Span): Span => ({
+    ...span,
+    startMs: wholeMicros(span.startMs - fault.startMs + startMs),
+    endMs: wholeMicros(span.endMs - fault.startMs + startMs),
+  });
+  return shifted(fault.kind === "swizzle-clog" ? { ...fault, clogs: fault.clogs.map(shifted) } : fault);
+}
+
+/** The machines that suffer from a fault. In a partition, these are the smaller side. */
+export function victimsOf(fault: Fault): readonly string[] {
+  if (fault.kind !== "partition") return kindOfFault(fault).machines(fault);
+  return fault.right.length > 0 && fault.right.length < fault.left.length ? fault.right : fault.left;
+}
+
+/** Swaps the fault's victim for `machine`, unless the scenario says where faults of this kind happen. */
+export function redirected(fault: Fault, machine: string, { faults }: Scenario): Fault {
+  const [placeholder] = victimsOf(fault);
+  const isPlaced =
+    (fault.kind === "partition" && fault.shape === "zone-outage") ||
+    faults.some(
+      ({ kind, among, from, to, sides }) =>
+        kind === fault.kind &&
+        [among, from, to, sides].flat(2).some((place) => place !== undefined && place !== ANYWHERE),
+    );
+  return isPlaced || placeholder === undefined
+    ? fault
+    : withLeader({ ...fault, leader: { key: "", placeholder } }, machine);
+}
+
+/** Applies the rules by which plans are drawn, and also checks which machines really lack their data now. */
+export function fitsBudget(
+  fault: Fault,
+  others: readonly Fault[],
+  { plan, system, world, budget }: Simulation,
+  scenario: Scenario,
+): boolean {
+  if (!downBy(fault, plan).every((machine) => world.machine(machine).isUp)) return false;
+  const { forgetting, mayBeExceeded, catchUpMs } = scenario.budget;
+  const victims = budget.victimsOf(fault);
+  const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
+  if (isKnown && victims.length > 0 && new Set([...budget.lacking(), ...victims]).size > forgetting)
+    return false;
+  const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
+  const allowedCount = (faults: readonly Fault[]): number =>
+    withinLimits(
+      faults.toSorted((a, b) => a.startMs - b.startMs),
+      scenario,
+      plan.forgettingMax !== undefined,
+    ).length;
+  return allowedCount([...recent, fault]) > allowedCount(recent);
+}

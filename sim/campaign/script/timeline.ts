@@ -1,0 +1,123 @@
+/** Records a script's calls, their results and the faults, for the message and the page of a failure. */
+import { relative } from "node:path";
+import { fileURLToPath } from "node:url";
+import { inspect } from "node:util";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { PLACE } from "../../engine/kernel/caller.ts";
+import type { Kernel } from "../../engine/kernel/kernel.ts";
+import type { ScriptStep } from "../../engine/run/script/script-loop.ts";
+import type { Fault } from "../../engine/world/faults/index.ts";
+import { faultText } from "../report/run/plan-summary.ts";
+import type { TimelineRow } from "../report/run/script-timeline.ts";
+
+export type Settled = { readonly value: unknown } | { readonly error: unknown };
+
+/** Formatting a stack is slow, so an entry keeps the object that has it until a run fails. */
+type Entry = Omit<TimelineRow, "source"> & {
+  readonly at?: { readonly stack?: string | undefined } | undefined;
+};
+
+export class Timeline {
+  private readonly kernel: Kernel;
+  private readonly entries: Entry[] = [];
+  private readonly activeFaults = new Map<Fault, Entry>();
+
+  constructor(kernel: Kernel) {
+    this.kernel = kernel;
+  }
+
+  /** @returns the function that records the call's result */
+  call(kind: "call" | "query", what: string, at: ScriptStep): (settled: Settled) => void {
+    const entry = this.add({ kind, what, at, result: "no response" });
+    return (settled) => {
+      const isOk = "value" in settled;
+      const result = isOk ? valueText(settled.value) : errorText(settled.error);
+      Object.assign(entry, { endUs: this.kernel.nowUs, result, isOk });
+    };
+  }
+
+  /** @param isByScript whether the script's code is on the stack */
+  fault(fault: Fault, to: "start" | "stop", isByScript: boolean): void {
+    if (to === "stop") Object.assign(this.activeFaults.get(fault) ?? {}, { endUs: this.kernel.nowUs });
+    else
+      this.activeFaults.set(
+        fault,
+        this.add({ kind: "fault", what: faultText(fault), at: isByScript ? captureCallers() : undefined }),
+      );
+  }
+
+  lateTimer(at: ScriptStep, lateUs: number): void {
+    this.add({ kind: "timer", what: at.what, at, endUs: this.kernel.nowUs + lateUs });
+  }
+
+  end(failure: { readonly error: unknown } | null): void {
+    const at = failure?.error instanceof Error ? failure.error : undefined;
+    this.add({ kind: "end", what: failure === null ? "the script returns" : "the script fails", at });
+  }
+
+  /** Whether a fault of the scenario has been active since that time. */
+  hasScenarioFaultSince(sinceUs: number): boolean {
+    return this.entries.some(
+      ({ kind, at, endUs = Infinity }) => kind === "fault" && at === undefined && endUs >= sinceUs,
+    );
+  }
+
+  rows(): TimelineRow[] {
+    const ownFolders = ["dist/bundle/", "dist/sim/", "dist/src/", "sim/", "src/"].map((folder) =>
+      fileURLToPath(packageFile(folder)),
+    );
+    return this.entries.map(({ at, ...row }) => ({
+      ...row,
+      source: sourceLine(at?.stack ?? "", ownFolders),
+    }));
+  }
+
+  private add(fields: Omit<Entry, "startUs">): Entry {
+    const entry = { startUs: this.kernel.nowUs, ...fields };
+    this.entries.push(entry);
+    return entry;
+  }
+}
+
+function captureCallers(): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 20;
+  const error = new Error("only for its stack");
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
+/** The innermost frame of the user's own code, as `file:line`. */
+function sourceLine(stack: string, ownFolders: readonly string[]): string {
+  for (const frame of stack.split("\n")) {
+    const place = /^\s+at /.test(frame) ? PLACE.exec(frame)?.[1] : undefined;
+    const [, file, line] = /^(?!node:)(.*):(\d+):\d+$/.exec(place ?? "") ?? [];
+    if (file === undefined) continue;
+    const path = file.startsWith("file:") ? fileURLToPath(file) : file;
+    if (!path.includes("node_modules") && !ownFolders.some((folder) => path.startsWith(folder)))
+      return `${relative(".", path)}:${line}`;
+  }
+  return "";
+}
+
+/** Describes a value at once, because the script may change it later. Strings stay whole, so that secrets in them can be found. */
+export function valueText(value: unknown): string {
+  if (typeof value === "string") return `"${value}"`;
+  if (typeof value === "function") return "function";
+  if (typeof value !== "object" || value === null) return String(value);
+  const className = (Object.getPrototypeOf(value) as object | null)?.constructor?.name ?? "Object";
+  if (Object.prototype.toString.call(value) === "[object Response]")
+    return `HTTP ${(value as Response).status}`;
+  if (!["Object", "Array", "Map", "Set", "Date"].includes(className)) return className;
+  return inspect(value, {
+    depth: 1,
+    maxArrayLength: 5,
+    breakLength: Infinity,
+    compact: true,
+    customInspect: false,
+  });
+}
+
+function errorText(error: unknown): string {
+  return error instanceof Error ? `${error.name}: ${error.message}` : `threw ${valueText(error)}`;
+}
