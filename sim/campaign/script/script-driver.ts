@@ -34,7 +34,7 @@ export function scriptDriver<Api>(
     const faults = createScriptFaults(simulation, loop);
     const scenarioFaults = new ScenarioFaults(simulation, loop, faults, scenario);
     const timeline = (notes.timeline = new Timeline(kernel));
-    simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.has(fault));
+    simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.get(fault));
     if (scenario.faults.length > 0 || options.timerLateMsMax !== undefined)
       delayTimers(loop, timeline, plan.seed, options.timerLateMsMax);
     const calls = new ScriptCalls(loop, timeline, scenarioFaults);

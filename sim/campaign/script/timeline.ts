@@ -36,14 +36,10 @@ export class Timeline {
     };
   }
 
-  /** @param isByScript whether the script's code is on the stack */
-  fault(fault: Fault, to: "start" | "stop", isByScript: boolean): void {
+  /** @param at where the script started the fault. Undefined for a fault of the scenario */
+  fault(fault: Fault, to: "start" | "stop", at: Error | undefined): void {
     if (to === "stop") Object.assign(this.activeFaults.get(fault) ?? {}, { endUs: this.kernel.nowUs });
-    else
-      this.activeFaults.set(
-        fault,
-        this.add({ kind: "fault", what: faultText(fault), at: isByScript ? captureCallers() : undefined }),
-      );
+    else this.activeFaults.set(fault, this.add({ kind: "fault", what: faultText(fault), at }));
   }
 
   lateTimer(at: ScriptStep, lateUs: number): void {
@@ -77,14 +73,6 @@ export class Timeline {
     this.entries.push(entry);
     return entry;
   }
-}
-
-function captureCallers(): Error {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 20;
-  const error = new Error("only for its stack");
-  Error.stackTraceLimit = stackTraceLimit;
-  return error;
 }
 
 /** The innermost frame of the user's own code, as `file:line`. */

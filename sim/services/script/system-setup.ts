@@ -9,6 +9,8 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { systemFileOf } from "../../engine/contract/subject-file.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
+import { placedScenario } from "../../engine/registry/placed-scenario.ts";
+import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import { withInvariantFiles, withSubjectFiles } from "../../engine/registry/with-files.ts";
@@ -41,6 +43,7 @@ export async function setUpSystemScript(
   return {
     options,
     registry,
+    scenario: placedScenario(adaptedScenario(job.scenario, system), system),
     subject,
     seeds,
     required: added.names,

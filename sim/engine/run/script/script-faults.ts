@@ -25,8 +25,8 @@ export interface ActiveFault {
 export interface ScriptFaults {
   /** The faults that have started, and those that the driver has scheduled for fixed times. */
   readonly all: Fault[];
-  /** The faults that the script itself has started. */
-  readonly own: ReadonlySet<Fault>;
+  /** The faults that the script itself has started, each with the stack of the code that did. */
+  readonly own: ReadonlyMap<Fault, Error>;
   /** @throws RangeError */
   parse(method: string, given: ScriptFault): Fault;
   start(...faults: readonly Fault[]): ActiveFault;
@@ -38,7 +38,7 @@ export interface ScriptFaults {
 export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): ScriptFaults {
   const { kernel, world } = simulation;
   const all: Fault[] = [];
-  const own = new Set<Fault>();
+  const own = new Map<Fault, Error>();
   /** The events that each active fault has scheduled. */
   const active = new Map<Fault, Scheduled[]>();
 
@@ -69,7 +69,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     startInBackground: start,
     parse: (method, given) => parseFault(simulation, method, given),
     start(...faults) {
-      for (const fault of faults) own.add(fault);
+      for (const fault of faults) own.set(fault, new Error("only for its stack"));
       if (!loop.isOver) faults.forEach(start);
       return { stop: () => faults.forEach(stop) };
     },
