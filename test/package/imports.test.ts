@@ -26,7 +26,7 @@ const CACHE = layers("src", "base wire storage replication policies operations n
 /** The six parts of the simulator, each with its folders in order. */
 const ENGINE = layers(
   "sim/engine",
-  "text wire kernel world contract plan run trace check files threads registry shrink regressions",
+  "text wire kernel nodejs world contract plan run trace check files threads registry shrink regressions",
 );
 const SERVICES = layers(
   "sim/services",

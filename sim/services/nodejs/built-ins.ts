@@ -31,7 +31,7 @@ import { createOs } from "./os.ts";
 import { createNodeSqlite } from "./sqlite/bindings.ts";
 import { monitorEventLoopDelay } from "./time/event-loop-delay.ts";
 import { createEnrolled } from "./time/enrolled.ts";
-import type { InstanceTimers } from "./time/timers.ts";
+import type { Timers } from "../../engine/nodejs/timers.ts";
 import { createTls } from "./tls/tls.ts";
 import { refusal, UnsimulatedError } from "./unsimulated-error.ts";
 import { refusedFunctions } from "./unsimulated-functions.ts";
@@ -41,7 +41,7 @@ import { withLinuxConstants } from "./host/constants.ts";
 import { isWindows } from "./host/paths.ts";
 
 export interface BuiltInParts {
-  readonly timers: InstanceTimers;
+  readonly timers: Timers;
   readonly performance: typeof performance;
   readonly PerformanceObserver: typeof PerformanceObserver;
   readonly randomness: Randomness;

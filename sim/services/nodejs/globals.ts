@@ -14,11 +14,11 @@ import { createModules } from "./program/modules.ts";
 import type { Modules } from "./program/module-access.ts";
 import { machineFiles } from "./program/resolve/module-files.ts";
 import { createScope } from "./program/scope.ts";
-import { createAbortSignal } from "./time/abort-signal.ts";
+import { createAbortSignal } from "../../engine/nodejs/abort-signal.ts";
 import { createDate } from "./time/date.ts";
-import { createPerformance } from "./time/performance.ts";
+import { createPerformance } from "../../engine/nodejs/performance.ts";
 import { createPerformanceObserver } from "./time/performance-observer.ts";
-import { createTimers } from "./time/timers.ts";
+import { createInstanceTimers } from "./time/timers.ts";
 import { SimulatedFinalizationRegistry, SimulatedWeakRef } from "./web/collected.ts";
 import { createWeb, type Web, WEB_CLASSES } from "./web/web.ts";
 import { simulatedWebAssembly } from "./web/web-assembly.ts";
@@ -31,8 +31,9 @@ export function createGlobals(
   process: ProgramProcess,
   { console }: ProgramOutput,
 ): Modules {
-  const { promises, ...timers } = createTimers(instance, (text, kind) => process.emitWarning(text, kind));
-  const performance = createPerformance(instance);
+  const { promises, ...timers } = createInstanceTimers(instance, (text, kind) => process.emitWarning(text, kind));
+  const { wallMs, monoMs } = instance.watch.now();
+  const performance = createPerformance(wallMs, () => instance.watch.look().monoMs - monoMs);
   const PerformanceObserver = createPerformanceObserver(instance, performance);
   const randomness = createRandomness(instance, (work) =>
     afterHold(instance, "thread", () => void timers.setImmediate(work)),

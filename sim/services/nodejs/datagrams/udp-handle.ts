@@ -2,7 +2,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { isIP } from "node:net";
 import type { SocketAddress } from "../../../engine/world/sockets/port.ts";
-import { Hold, Holder } from "../hold.ts";
+import { Hold, Holder } from "../../../engine/nodejs/hold.ts";
 import { type ProgramInstance, rootOf } from "../program-instance.ts";
 import { ANY, ANY_6, describeEnd, type NamedEnd } from "../net/addresses.ts";
 import { statusOf } from "../net/system-errors.ts";

@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { EventEmitter, on } from "node:events";
 import { basename, join } from "node:path/posix";
 import { type Entry, type FileObserver, Folder } from "../../../engine/world/disks/file-tree.ts";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import type { TreeWalk } from "./tree-walk.ts";

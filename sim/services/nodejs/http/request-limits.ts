@@ -5,7 +5,7 @@
 import type http from "node:http";
 import type { Socket } from "node:net";
 import type { ProgramInstance } from "../program-instance.ts";
-import { Timeout } from "../time/timeout.ts";
+import { internalTimeout } from "../time/timers.ts";
 
 /** Node's own, one for each connection. */
 interface Parser {
@@ -68,5 +68,5 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
   const real = inside[checks] as { readonly _onTimeout: () => void; readonly _idleTimeout: number };
   const { _onTimeout: callback, _idleTimeout: delayMs } = real;
   clearInterval(real as unknown as NodeJS.Timeout);
-  inside[checks] = new Timeout(instance, 0, new Map(), { callback, delayMs, isRepeating: true }).unref();
+  inside[checks] = internalTimeout(instance, { callback, delayMs, isRepeating: true });
 }

@@ -9,7 +9,7 @@ import { limitWhenListening } from "../http/http-replacements.ts";
 import { hiddenOf, ownerOf } from "../internals.ts";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { wrapMethod } from "../replacement.ts";
-import { Timeout } from "../time/timeout.ts";
+import { internalTimeout } from "../time/timers.ts";
 import { adoptSession, connectSession, type NativeSession } from "./session.ts";
 
 const UNKNOWN_PROTOCOL_MS = 10_000;
@@ -69,7 +69,7 @@ function limitUnknownProtocols(
       return;
     // Node's listener clears its timer.
     (socket.listeners("close").at(-1) as () => void)();
-    const timer = new Timeout(instance, 0, new Map(), { callback: () => socket.destroy(), delayMs }).unref();
+    const timer = internalTimeout(instance, { callback: () => socket.destroy(), delayMs });
     socket.once("close", () => timer.close());
   });
 }

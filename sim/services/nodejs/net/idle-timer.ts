@@ -1,7 +1,8 @@
 /** The method `setTimeout` of sockets, and of HTTP/2 sessions and streams, on the machine's clock. */
 import { TIMEOUT } from "../internals.ts";
 import { runningInstance } from "../program-instance.ts";
-import { Timeout } from "../time/timeout.ts";
+import { Timeout } from "../../../engine/nodejs/timeout.ts";
+import { internalTimeout } from "../time/timers.ts";
 
 interface Idling {
   _onTimeout(): void;
@@ -26,7 +27,7 @@ export function withMachineTimer(original: SetTimeout): SetTimeout {
         // Node ends and refreshes what is there, whoever has made it.
         clearTimeout(this[TIMEOUT] as NodeJS.Timeout);
         const callback = (): void => this._onTimeout();
-        this[TIMEOUT] = new Timeout(instance, 0, new Map(), { callback, delayMs }).unref();
+        this[TIMEOUT] = internalTimeout(instance, { callback, delayMs });
       }
     }
   };

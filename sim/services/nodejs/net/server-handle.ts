@@ -1,7 +1,7 @@
 /** Listening sockets as `net.Server` asks its operating system for them. */
 import { AsyncResource } from "node:async_hooks";
 import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
-import { Hold, Holder } from "../hold.ts";
+import { Hold, Holder } from "../../../engine/nodejs/hold.ts";
 import { type ProgramInstance, rootOf, emitClosed } from "../program-instance.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { ANY_6, describeEnd, type EndKind, type NamedEnd } from "./addresses.ts";

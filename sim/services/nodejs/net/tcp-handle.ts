@@ -10,7 +10,7 @@ import type {
   SocketAddress,
   SocketProblem,
 } from "../../../engine/world/sockets/port.ts";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { type ProgramInstance, nextTurn, emitClosed } from "../program-instance.ts";
 import {
   createWriteRequest,

@@ -10,14 +10,15 @@ import { fileError } from "../files/file-error.ts";
 import { createTreeWalk } from "../files/tree-walk.ts";
 import { harmlessBinding } from "../internals.ts";
 import type { ProgramInstance } from "../program-instance.ts";
-import { createHrtime } from "../time/performance.ts";
+import { createHrtime } from "../../../engine/nodejs/performance.ts";
 import { refusal } from "../unsimulated-error.ts";
 import { refusedFunctions } from "../unsimulated-functions.ts";
 import { createLoadEnvFile } from "./environment.ts";
 import { identity } from "./identity.ts";
 import { createKill } from "./kill.ts";
 import type { ProgramOutput } from "./output.ts";
-import { createReport, usage } from "./usage.ts";
+import { usage } from "../../../engine/nodejs/usage.ts";
+import { createReport } from "./report.ts";
 import { createEmitWarning, createWarningWriter } from "./warnings.ts";
 import { MACHINE } from "../host/binaries.ts";
 import { simulatedPath } from "../host/paths.ts";
@@ -85,7 +86,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     nextTick(work: () => void, ...given: readonly unknown[]) {
       if (!own._exiting || typeof work !== "function") process.nextTick(work, ...given);
     },
-    hrtime: createHrtime(instance),
+    hrtime: createHrtime(() => instance.watch.look().monoMs),
     uptime: () => (instance.watch.look().monoMs - bornMs) / 1000,
     emitWarning: createEmitWarning(() => own),
     exit(...given: readonly [code?: ExitCode]) {

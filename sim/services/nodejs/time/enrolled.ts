@@ -1,5 +1,5 @@
 /** Functions of `node:timers` from before there were objects for timers, besides `enroll`, which begins none. Some versions of Node still have them. */
-import { Timeout } from "./timeout.ts";
+import { Timeout } from "../../../engine/nodejs/timeout.ts";
 
 interface Item {
   _idleTimeout?: number;

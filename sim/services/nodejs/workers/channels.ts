@@ -1,6 +1,6 @@
 /** `MessageChannel` and `BroadcastChannel` of one instance. A broadcast reaches the threads of its own process. */
 import { codedError } from "../coded-error.ts";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { createChannel } from "./ports.ts";
 

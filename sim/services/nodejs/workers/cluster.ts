@@ -3,7 +3,7 @@ import type { ClusterSettings } from "node:cluster";
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";
 import { resolve } from "node:path/posix";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { clusterWorkers, createSharedPorts } from "../net/shared-ports.ts";
 import { createEnvironment } from "../process/environment.ts";
 import { createKill } from "../process/kill.ts";

@@ -2,7 +2,7 @@
 import type { EventEmitter } from "node:events";
 import { deserialize, serialize } from "node:v8";
 import { codedError } from "../coded-error.ts";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 

@@ -5,7 +5,7 @@
  * lists. No message goes through them: their methods are replaced, and work on the `Endpoint` behind each.
  */
 import { MessageChannel, MessagePort, type Transferable } from "node:worker_threads";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import { symbolOf } from "../internals.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 

@@ -4,7 +4,7 @@ import { isAbsolute, resolve } from "node:path/posix";
 import { Readable, Writable } from "node:stream";
 import { type MessagePort, SHARE_ENV, Worker as RealWorker, type WorkerOptions } from "node:worker_threads";
 import { codedError } from "../coded-error.ts";
-import { Hold } from "../hold.ts";
+import { Hold } from "../../../engine/nodejs/hold.ts";
 import type { Ending } from "../process/ending.ts";
 import { createEnvironment, type Environment } from "../process/environment.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";

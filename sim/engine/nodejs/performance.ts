@@ -1,12 +1,11 @@
 import { performance } from "node:perf_hooks";
-import type { ProgramInstance } from "../program-instance.ts";
 import { createNodeTiming, createTimeline } from "./timeline.ts";
 
-/** Measures time on the machine's monotonic clock, from the beginning of the instance. */
-export function createPerformance(instance: ProgramInstance): typeof performance {
-  const { watch } = instance;
-  const { wallMs, monoMs } = watch.now();
-  const now = (): number => watch.look().monoMs - monoMs;
+/**
+ * @param wallMs the date at which the program started
+ * @param now the monotonic milliseconds since then
+ */
+export function createPerformance(wallMs: number, now: () => number): typeof performance {
   const own = Object.create(performance) as object;
   const nodeTiming = createNodeTiming(now);
   const eventLoopUtilization = (): object => ({ idle: 0, active: 0, utilization: 0 });
@@ -33,8 +32,8 @@ export function createPerformance(instance: ProgramInstance): typeof performance
 }
 
 /** `process.hrtime`, with `bigint`. */
-export function createHrtime(instance: ProgramInstance): NodeJS.HRTime {
-  const nowNs = (): bigint => BigInt(Math.round(instance.watch.look().monoMs * 1000)) * 1000n;
+export function createHrtime(monoMs: () => number): NodeJS.HRTime {
+  const nowNs = (): bigint => BigInt(Math.round(monoMs() * 1000)) * 1000n;
   const hrtime = (since?: readonly [number, number]): [number, number] => {
     const ns = nowNs();
     const seconds = Number(ns / NS_PER_SECOND);

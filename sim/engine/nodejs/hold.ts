@@ -1,14 +1,17 @@
-import type { ProgramInstance } from "./program-instance.ts";
+export interface HoldCounter {
+  /** Counts one more, or one less, of the handles that keep a program running. */
+  hold(count: 1 | -1, kind: string): void;
+}
 
 /** What keeps a program from ending by itself while it is active, unless it is unreferenced: a timer, a connection, a server. */
 export class Hold {
-  private readonly instance: ProgramInstance;
+  private readonly instance: HoldCounter;
   private readonly kind: string;
   private isActive = false;
   private isRefed = true;
 
   /** @param kind as Node calls it */
-  constructor(instance: ProgramInstance, kind: string) {
+  constructor(instance: HoldCounter, kind: string) {
     this.instance = instance;
     this.kind = kind;
   }

@@ -1,10 +1,11 @@
-import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 import { AsyncResource } from "node:async_hooks";
-import { Hold } from "../hold.ts";
-import type { ProgramInstance } from "../program-instance.ts";
-import { timerTap } from "./timer-tap.ts";
+import { Hold, type HoldCounter } from "./hold.ts";
 
-type MachineTimer = ReturnType<MachineEnv["timers"]["start"]>;
+/** The event loop on which a timeout waits: that of a simulated program, or that of a script. */
+export interface TimeoutHost extends HoldCounter {
+  /** Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call */
+  startTimeout(timeout: Timeout, ring: () => void, context: AsyncResource): () => void;
+}
 
 export type Callback = (...args: readonly unknown[]) => unknown;
 
@@ -27,24 +28,24 @@ export class Timeout {
   _destroyed = false;
   _idleTimeout: number;
   _repeat: number | null;
-  private readonly instance: ProgramInstance;
+  private readonly host: TimeoutHost;
   private readonly id: number;
   private readonly named: Map<number, Timeout>;
   private readonly args: readonly unknown[];
   private callback: Callback | null;
   private readonly hold: Hold;
   private readonly context = new AsyncResource("Timeout");
-  private timer: MachineTimer | null = null;
+  private cancel: (() => void) | null = null;
 
   /** @param named those that somebody has turned into a number, by that number */
-  constructor(instance: ProgramInstance, id: number, named: Map<number, Timeout>, options: TimeoutOptions) {
+  constructor(host: TimeoutHost, id: number, named: Map<number, Timeout>, options: TimeoutOptions) {
     const { callback, delayMs, args = [], isRepeating = false } = options;
-    this.instance = instance;
+    this.host = host;
     this.id = id;
     this.named = named;
     this.callback = callback;
     this.args = args;
-    this.hold = new Hold(instance, "Timeout");
+    this.hold = new Hold(host, "Timeout");
     this._idleTimeout =
       delayMs >= DELAY_MS_MIN && delayMs <= DELAY_MS_MAX ? Math.trunc(delayMs) : DELAY_MS_MIN;
     this._repeat = isRepeating ? this._idleTimeout : null;
@@ -99,34 +100,26 @@ export class Timeout {
   }
 
   private arm(): void {
-    const { instance } = this;
-    const { timers } = instance.machine;
     this.hold.begin();
     this._destroyed = false;
-    timerTap.active?.(instance, this, this.id === 0);
-    timerTap.ofPending?.(instance, this, this.id === 0);
-    const dueMs = instance.watch.now().monoMs + this._idleTimeout;
-    this.timer = timers.start("mono", dueMs, () => {
-      this.timer = null;
-      instance.enter(() => this.ring(), this.context);
-    });
+    this.cancel = this.host.startTimeout(this, () => this.ring(), this.context);
   }
 
   private disarm(): void {
-    const { timer, instance } = this;
-    if (timer !== null) instance.machine.timers.stop(timer);
-    this.timer = null;
+    this.cancel?.();
+    this.cancel = null;
     this.hold.end();
   }
 
   private ring(): void {
+    this.cancel = null;
     const { callback } = this;
     if (callback === null) return;
     try {
       Reflect.apply(callback, this, this.args);
     } finally {
       // Unless it was ended or begun anew meanwhile.
-      if (this.timer === null && this.callback !== null) {
+      if (this.cancel === null && this.callback !== null) {
         if (this._repeat !== null && this._idleTimeout >= DELAY_MS_MIN) this.arm();
         else {
           this._destroyed = true;

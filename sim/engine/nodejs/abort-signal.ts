@@ -1,7 +1,7 @@
-import type { InstanceTimers } from "./timers.ts";
+import type { Timers } from "./timers.ts";
 
-/** The class `AbortSignal` of one instance, whose timeouts are the machine's. */
-export function createAbortSignal(timers: Pick<InstanceTimers, "setTimeout">): typeof AbortSignal {
+/** The class `AbortSignal` whose timeouts use the given timers. */
+export function createAbortSignal(timers: Pick<Timers, "setTimeout">): typeof AbortSignal {
   const timeout = (delayMs: number): AbortSignal => {
     // Node says what is wrong, in its own words.
     if (!Number.isInteger(delayMs) || delayMs < 0) return AbortSignal.timeout(delayMs);

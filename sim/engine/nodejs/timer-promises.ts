@@ -1,4 +1,4 @@
-/** `node:timers/promises` of one instance. What its arguments are allowed to be, and how it fails, Node's own functions say. */
+/** `node:timers/promises` on virtual timers. What its arguments are allowed to be, and how it fails, Node's own functions say. */
 import real from "node:timers/promises";
 
 interface WaitOptions {

@@ -1,5 +1,4 @@
 /** What a program learns of its own use of the machine. It is the same at any time: a real one's depends on the garbage collector. */
-import { MACHINE } from "../host/binaries.ts";
 
 const MEMORY = {
   rss: 67_108_864,
@@ -49,25 +48,3 @@ export const usage = {
   resourceUsage: () => ({ ...RESOURCES }),
 };
 
-/** Packages look there for the C library of the system, to choose an addon. */
-export function createReport(): object {
-  const header = {
-    reportVersion: 3,
-    nodejsVersion: process.version,
-    arch: MACHINE.arch,
-    platform: MACHINE.platform,
-    glibcVersionRuntime: "2.36",
-    glibcVersionCompiler: "2.36",
-  };
-  return {
-    reportOnFatalError: false,
-    reportOnSignal: false,
-    reportOnUncaughtException: false,
-    excludeNetwork: false,
-    compact: false,
-    directory: "",
-    filename: "",
-    signal: "SIGUSR2",
-    getReport: () => ({ header: { ...header }, javascriptStack: {}, sharedObjects: [] }),
-  };
-}

@@ -1,0 +1,24 @@
+import { MACHINE } from "../host/binaries.ts";
+
+/** Packages look there for the C library of the system, to choose an addon. */
+export function createReport(): object {
+  const header = {
+    reportVersion: 3,
+    nodejsVersion: process.version,
+    arch: MACHINE.arch,
+    platform: MACHINE.platform,
+    glibcVersionRuntime: "2.36",
+    glibcVersionCompiler: "2.36",
+  };
+  return {
+    reportOnFatalError: false,
+    reportOnSignal: false,
+    reportOnUncaughtException: false,
+    excludeNetwork: false,
+    compact: false,
+    directory: "",
+    filename: "",
+    signal: "SIGUSR2",
+    getReport: () => ({ header: { ...header }, javascriptStack: {}, sharedObjects: [] }),
+  };
+}
