@@ -1,4 +1,6 @@
 /** Carries the calls of a script to their nodes and the results back, and records both. */
+// oxlint-disable-next-line no-restricted-imports -- It only carries the async context of the script.
+import { AsyncResource } from "node:async_hooks";
 import { CacheError, DEFAULT_LIMITS, IndeterminateError } from "../../../src/index.ts";
 import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
 import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
@@ -114,6 +116,7 @@ export class CacheCalls {
         done(settled);
       });
     };
+    const context = new AsyncResource("CacheCall");
     const perform = async (): Promise<void> => {
       try {
         settle({ value: await performCall(target(), method, args, { ...this.recorder, accesses }) });
@@ -125,7 +128,8 @@ export class CacheCalls {
       const { key, input } = operation;
       kernel.trace("client.call", machine, { id, client: client.id, kind: "call", key, f: method, input });
       this.open.set(operation, settle);
-      if (world.machine(machine).isUp) world.machine(machine).enter(() => void perform());
+      if (world.machine(machine).isUp)
+        world.machine(machine).enter(() => void context.runInAsyncScope(perform));
       else void perform();
     });
   }

@@ -2,7 +2,7 @@
 import type { Cache, Policy } from "../../../src/index.ts";
 import { knownNode } from "../../campaign/script/create-sim.ts";
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
-import type { ScriptRun, ScriptSystem } from "../../campaign/script/script-target.ts";
+import type { ScriptSystem } from "../../campaign/script/script-target.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
@@ -12,20 +12,16 @@ import type { NodeOptions } from "../configuration/deployed-options.ts";
 import { needlessEvictions } from "../invariants/needless-evictions.ts";
 import { possibleWrites } from "../specification/commands.ts";
 import { CacheCalls } from "./cache-calls.ts";
+import type { CacheRun } from "./cache-run.ts";
 import { nodeHandle } from "./node-handle.ts";
 import type { Methods } from "./perform-call.ts";
-import { createScriptCluster, type ScriptCluster } from "./script-cluster.ts";
+import { createScriptCluster } from "./script-cluster.ts";
 import { gapsOf } from "./script-gaps.ts";
 import { scriptHistory } from "./script-history.ts";
 import { createScriptOrigin } from "./script-origin.ts";
 import type { Sim } from "./sim.ts";
 
 export type CacheApi = Omit<Sim, keyof BaseSim>;
-
-interface CacheRun extends ScriptRun {
-  readonly cluster: ScriptCluster;
-  readonly cacheCalls: CacheCalls;
-}
 
 const CATCH_UP_MS = 5000;
 const RETRY_MS = 500;
@@ -38,7 +34,7 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
     attach(scriptRun) {
       const { plan, kernel } = scriptRun.simulation;
       const cacheCalls = new CacheCalls(scriptRun, options);
-      const run: CacheRun = { ...scriptRun, cluster, cacheCalls };
+      const run: CacheRun = { ...scriptRun, cluster, cacheCalls, options };
       cluster.onCrash = (name) => cacheCalls.machineCrashed(name);
       return {
         nodes: plan.cluster.machines,
@@ -64,13 +60,13 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
   };
 }
 
-function createApi({ simulation: { plan, world }, loop, calls, cluster, cacheCalls }: CacheRun): CacheApi {
+function createApi(run: CacheRun): CacheApi {
+  const { loop, calls, cluster } = run;
+  const { plan, world } = run.simulation;
   const handles = new Map<string, Cache>();
   return {
     node: (name) =>
-      memoized(handles, knownNode(plan.cluster.machines, "sim.node", name), () =>
-        nodeHandle(name, cluster, cacheCalls),
-      ),
+      memoized(handles, knownNode(plan.cluster.machines, "sim.node", name), () => nodeHandle(name, run)),
     leader(key) {
       if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
       return cluster.leader(key);

@@ -1,10 +1,11 @@
 /** The `Cache` that `sim.node()` returns. It forwards to whichever incarnation of the node is running. */
-import type { Cache } from "../../../src/index.ts";
+import type { Cache, Lock } from "../../../src/index.ts";
 import type { Namespace } from "../../../src/operations/namespace.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
+import type { CacheRun } from "./cache-run.ts";
+import { copyArguments } from "./copy-arguments.ts";
+import { lockHandle } from "./lock-handle.ts";
 import type { Methods } from "./perform-call.ts";
-import type { CacheCalls } from "./cache-calls.ts";
-import type { ScriptCluster } from "./script-cluster.ts";
 
 type SyncMethod = {
   [Name in keyof Cache]: Cache[Name] extends (...args: never[]) => infer Result
@@ -27,16 +28,31 @@ const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   getStateSnapshot: true,
 };
 
-export function nodeHandle(machine: string, cluster: ScriptCluster, calls: CacheCalls): Cache {
+/** The second argument of these methods is a function of the script, whose result the node waits for. */
+const WITH_CALLBACK: ReadonlySet<string> = new Set(["getOrLoad", "lookupOrLoad", "getOrLoadMany", "onAsk"]);
+
+type Callback = (...args: unknown[]) => unknown;
+
+export function nodeHandle(machine: string, run: CacheRun): Cache {
+  const { cluster, cacheCalls, options } = run;
+
   function forward<Api extends object>(namespace: string | null, partOf: (cache: Cache) => Api): Api {
     const target = (): Methods => partOf(cluster.cacheOn(machine)) as Methods;
     const last = (): Api => partOf(cluster.lastCacheOn(machine));
     const handle: Record<string, unknown> = {};
     for (const [method, member] of Object.entries(last())) {
-      const call = (...args: unknown[]): unknown =>
-        Object.hasOwn(SYNCHRONOUS, method)
-          ? target()[method]?.(...args)
-          : calls.call({ machine, namespace, method, args, target }, call);
+      function call(...given: unknown[]): unknown {
+        if (WITH_CALLBACK.has(method) && typeof given[1] === "function")
+          given[1] = returningToNode(given[1] as Callback, machine, run);
+        if (Object.hasOwn(SYNCHRONOUS, method)) return target()[method]?.(...given);
+        const args = copyArguments(method, given, options.serializer);
+        if (method !== "lock") return cacheCalls.call({ machine, namespace, method, args, target }, call);
+        let holder: Cache;
+        const locking = (): Methods => partOf((holder = cluster.cacheOn(machine))) as Methods;
+        return cacheCalls
+          .call({ machine, namespace, method, args, target: locking }, call)
+          .then((lock) => lock && lockHandle(lock as Lock, holder, run));
+      }
       if (typeof member === "function") handle[method] = call;
       else
         Object.defineProperty(handle, method, { enumerable: true, get: () => last()[method as keyof Api] });
@@ -53,4 +69,20 @@ export function nodeHandle(machine: string, cluster: ScriptCluster, calls: Cache
       },
     },
   );
+}
+
+/** The script runs on while a node is paused. The node gets the result of a callback when it resumes, and never if it has crashed. */
+function returningToNode(callback: Callback, machine: string, { simulation }: CacheRun): Callback {
+  const node = simulation.world.machine(machine);
+  return (...args) => {
+    const { incarnation } = node;
+    const result = callback(...args);
+    if (typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then !== "function") return result;
+    return Promise.resolve(result).finally(
+      () =>
+        new Promise<void>((resolve) => {
+          if (node.isUp && node.incarnation === incarnation) node.enter(resolve);
+        }),
+    );
+  };
 }

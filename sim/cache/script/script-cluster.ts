@@ -23,11 +23,13 @@ export interface ScriptCluster {
   /** The same, but for a node that is down, its last incarnation. */
   lastCacheOn(name: string): Cache;
   leader(key: string): string;
+  /** The functions to call when the running incarnation of a node ends. Each incarnation has its own set, and a node that is down has none. */
+  crashListeners(name: string): Set<() => void> | undefined;
 }
 
 export function createScriptCluster(policy: Policy, chosen: NodeOptions): ScriptCluster {
   const caches = new Map<string, Cache>();
-  const up = new Set<string>();
+  const up = new Map<string, Set<() => void>>();
   const policyNodes = new Map<string, PolicyNode>();
   const watched: Policy = {
     ...policy,
@@ -40,7 +42,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
 
   function started(cache: Cache): Cache {
     caches.set(cache.self, cache);
-    up.add(cache.self);
+    up.set(cache.self, new Set());
     return cache;
   }
 
@@ -67,13 +69,16 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
         const node = system.boot(machine, plan);
         function cutOff(): void {
           cluster.onCrash(machine.id);
+          const listeners = up.get(machine.id) ?? [];
           up.delete(machine.id);
           node.cutOff?.();
+          for (const listener of listeners) listener();
         }
         return { ...node, cutOff };
       },
     },
     onCrash() {},
+    crashListeners: (name) => up.get(name),
     isUp: (name) => up.has(name),
     hasCaughtUp: (name) => up.has(name) && cluster.cacheOn(name).getStateSnapshot().catchUp.isDone,
     cacheOn(name) {
@@ -84,7 +89,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
     leader(key) {
       if ([...policyNodes.values()].every(({ termLed }) => termLed === undefined))
         throw new Error(`sim.leader: the policy ${policy.name} has no leaders`);
-      const running = Array.from(up, (name) => [name, policyNodes.get(name) ?? {}] as const);
+      const running = Array.from(up.keys(), (name) => [name, policyNodes.get(name) ?? {}] as const);
       const leader = leaderAmong(running, key);
       if (leader !== undefined) return leader;
       throw new Error(

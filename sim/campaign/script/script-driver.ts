@@ -8,6 +8,7 @@ import { runToRest } from "../../engine/run/rest.ts";
 import { createScriptFaults } from "../../engine/run/script/script-faults.ts";
 import { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
+import { warnOnce } from "../testing/warn-once.ts";
 import { createSim } from "./create-sim.ts";
 import { lateTimers, TIMER_LATE_MS_MAX } from "./late-timers.ts";
 import { ScenarioFaults } from "./scenario-faults.ts";
@@ -70,6 +71,8 @@ export function scriptDriver<Api>(
       notes.hasMetFault = timeline.hasScenarioFaultSince(startUs);
       notes.failure = loop.failure;
       notes.unawaited = loop.unawaited;
+      notes.unsettled = loop.unsettled;
+      for (const warning of loop.warnings) warnOnce(`simulate(): ${warning}.`);
       if (loop.failure !== null) return phases(kernel.nowUs / 1000);
 
       loop.schedule(0, () => run.faults.stopWhere(() => true));

@@ -20,10 +20,12 @@ export interface ScriptNotes {
   timeline?: Timeline;
   /** Whether a fault of the scenario was active while the script ran. */
   hasMetFault?: boolean;
+  /** The calls and timers that were still open when the run stopped waiting for them. */
+  unsettled?: readonly string[];
   readonly unchecked: Set<string>;
 }
 
-export function scriptGaps({ unawaited }: ScriptNotes): Gap[] {
+export function scriptGaps({ unsettled = [], unawaited }: ScriptNotes): Gap[] {
   const gaps: Gap[] = [];
   if (unawaited)
     gaps.push({
@@ -32,5 +34,8 @@ export function scriptGaps({ unawaited }: ScriptNotes): Gap[] {
         `it returned without waiting for ${unawaited}. Look for a missing await, or for forEach with an async function.`,
       ),
     });
+  if (!unawaited)
+    for (const step of unsettled)
+      gaps.push({ unchecked: `the code after ${step}, which the script left running` });
   return gaps;
 }

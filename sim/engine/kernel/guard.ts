@@ -26,11 +26,16 @@ export function setAlarm(next: Alarm | null): void {
 
 type Substitute = (...args: never[]) => unknown;
 
+/** A substitute returns this to leave a call to the alarm. */
+export const FORBIDDEN = Symbol("forbidden");
+
 /** What guards do in place of calling the alarm, by the names that the alarm would get. */
 export interface Substitutes {
   readonly functions: Readonly<Partial<Record<string, Substitute>>>;
   /** For constructors that are called without arguments. */
   readonly defaultArguments: Readonly<Partial<Record<string, () => unknown[]>>>;
+  /** For values that are guarded against reading. */
+  readonly values: Readonly<Record<string, unknown>>;
   /** Uses that go to the original. */
   readonly allowed: RegExp;
 }
@@ -44,15 +49,46 @@ export function setSubstitutes(next: Substitutes | null): void {
 
 const activeSubstitutes = (): Substitutes | null => (alarm === null ? null : substitutes);
 
-export const isSubstituting = (): boolean => activeSubstitutes() !== null;
+let substituteDepth = 0;
 
-/** In a stack, the frames below this function are the guard and then the code that has called it. */
+export const isSubstituting = (): boolean => substituteDepth > 0 || activeSubstitutes() !== null;
+
+/** Runs code of the simulator or of Node.js with the original functions. */
+export function unguarded<T>(work: () => T): T {
+  const before = alarm;
+  alarm = null;
+  try {
+    return work();
+  } finally {
+    alarm = before;
+  }
+}
+
+/**
+ * A substitute may call its original, for example to get the error for an invalid argument.
+ * In a stack, the frames below this function are the guard and then the code that has called it.
+ */
 export function callSubstitute(substitute: Substitute, args: unknown[]): unknown {
-  return substitute(...(args as never[]));
+  substituteDepth++;
+  try {
+    return unguarded(() => substitute(...(args as never[])));
+  } finally {
+    substituteDepth--;
+  }
+}
+
+const ORIGINAL = Symbol("original");
+
+/** The function behind a guard, or the function itself if it is not a guard. */
+export function originalOf(value: object): object {
+  return (value as { [ORIGINAL]?: object })[ORIGINAL] ?? value;
 }
 
 function raise(what: string, isModule: boolean): void {
-  if (substitutes?.allowed.test(what) !== true) alarm?.(what, isModule);
+  if (alarm === null) return;
+  if (substitutes === null) alarm(what, isModule);
+  // Node.js compiles its HTTP parser when a script first uses a class such as `Headers`.
+  else if (!substitutes.allowed.test(what)) alarm(what, isModule || what.startsWith("WebAssembly."));
 }
 
 type Holder = Record<string, unknown>;
@@ -68,7 +104,7 @@ export function guardUse(owner: object | null, property: string, what: string): 
     const value = standIn(
       what,
       function lazy() {},
-      () => read(original, globalThis) as object,
+      () => unguarded(() => read(original, globalThis) as object),
     );
     return {
       ...original,
@@ -85,6 +121,8 @@ export function guardReading(owner: object | null, property: string, what: strin
     configurable: true,
     enumerable: original.enumerable ?? false,
     get(this: unknown) {
+      const value = activeSubstitutes()?.values[what];
+      if (value !== undefined) return value;
       raise(what, false);
       return read(original, this);
     },
@@ -200,7 +238,8 @@ function standIn(what: string, target: object, resolve: () => object, isModule =
   const proxy: object = new Proxy(target, {
     apply(_target, self, args) {
       const substitute = activeSubstitutes()?.functions[what];
-      if (substitute !== undefined) return callSubstitute(substitute, args);
+      const result = substitute === undefined ? FORBIDDEN : callSubstitute(substitute, args);
+      if (result !== FORBIDDEN) return result;
       if (PURE_USES[what]?.(args) !== true) raise(what, isModule);
       return Reflect.apply(resolve() as () => unknown, self, args);
     },
@@ -213,12 +252,14 @@ function standIn(what: string, target: object, resolve: () => object, isModule =
     },
     get(_target, property) {
       const original = resolve();
+      if (property === ORIGINAL) return originalOf(original);
       const member = `${what}.${String(property)}`;
       if (Object.hasOwn(PURE_USES, member) || activeSubstitutes()?.functions[member] !== undefined) {
         const method = Reflect.get(original, property, original) as object;
         return standIn(member, method, () => method);
       }
-      if (!HARMLESS.has(property)) raise(member, isModule);
+      if (!HARMLESS.has(property) && activeSubstitutes()?.functions[what] === undefined)
+        raise(member, isModule);
       return Reflect.get(original, property, original) as unknown;
     },
   });

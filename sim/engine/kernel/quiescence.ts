@@ -18,9 +18,26 @@ const nextTick = process.nextTick.bind(process) as (callback: () => void) => voi
 const setImmediateNow = setImmediate;
 const settled = Promise.resolve();
 
+/** Whether a tick of `queueTick` was queued or has run since the kernel last looked. */
+let hasTicked = false;
+
+/** `process.nextTick` for code in a run. The next event waits for the tick, and for the promise jobs that it starts. */
+export function queueTick(work: () => void): void {
+  hasTicked = true;
+  nextTick(() => {
+    hasTicked = true;
+    work();
+  });
+}
+
 export function createQuiescence(): Quiescence {
   let callback: () => void = () => {};
-  const askForTick = () => nextTick(callback);
+  const askForTick = () => nextTick(look);
+  function look(): void {
+    if (!hasTicked) return callback();
+    hasTicked = false;
+    void settled.then(askForTick);
+  }
   return {
     whenSettled(next) {
       callback = next;

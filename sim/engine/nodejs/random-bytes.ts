@@ -97,7 +97,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
   };
 
   const getRandomValues = <T extends ArrayBufferView>(view: T): T => randomFillSync(view);
-const functions = {
+  const functions = {
     randomBytes,
     pseudoRandomBytes: randomBytes,
     rng: randomBytes,
@@ -108,8 +108,8 @@ const functions = {
     randomUUID,
     ...("randomUUIDv7" in crypto && { randomUUIDv7 }),
     getRandomValues,
-};
-return { draw, functions };
+  };
+  return { draw, functions };
 }
 
 const BYTES_MAX = 2_147_483_647;

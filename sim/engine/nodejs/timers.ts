@@ -29,7 +29,7 @@ export interface Timers {
 }
 
 /** What `setImmediate` returns. */
-class Immediate {
+export class Immediate {
   _destroyed = false;
   private readonly hold: Hold;
   private readonly callOff: () => void;
@@ -90,7 +90,12 @@ export function createTimers(owner: TimerHost, hostOfCaller = (): TimerHost => o
         "TimeoutOverflowWarning",
       );
     }
-    return new Timeout(host, host.nextId(), host.named, { callback, delayMs: Number(delayMs), args, isRepeating });
+    return new Timeout(host, host.nextId(), host.named, {
+      callback,
+      delayMs: Number(delayMs),
+      args,
+      isRepeating,
+    });
   }
 
   function clear(timer: unknown): void {

@@ -47,4 +47,3 @@ export const usage = {
   ...("threadCpuUsage" in process && { threadCpuUsage: noCpuUsage }),
   resourceUsage: () => ({ ...RESOURCES }),
 };
-

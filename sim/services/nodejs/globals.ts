@@ -31,7 +31,9 @@ export function createGlobals(
   process: ProgramProcess,
   { console }: ProgramOutput,
 ): Modules {
-  const { promises, ...timers } = createInstanceTimers(instance, (text, kind) => process.emitWarning(text, kind));
+  const { promises, ...timers } = createInstanceTimers(instance, (text, kind) =>
+    process.emitWarning(text, kind),
+  );
   const { wallMs, monoMs } = instance.watch.now();
   const performance = createPerformance(wallMs, () => instance.watch.look().monoMs - monoMs);
   const PerformanceObserver = createPerformanceObserver(instance, performance);

@@ -62,26 +62,28 @@ test("a key that stays unreadable fails the script, unless onUnchecked accepts t
 });
 
 test.each<[string, (sim: Sim) => unknown]>([
-  ['get("k") on n1', (sim) => void sim.node("n1").get("k")],
+  ['get("k") on n1', (sim) => (sim.pause("n1"), void sim.node("n1").get("k"))],
   [
-    "sim.sleep(5)",
+    "sim.sleep(9000)",
     (sim) =>
       void (async () => {
-        await sim.sleep(5);
+        await sim.sleep(9000);
       })(),
   ],
   [
     "sim.eventually()",
     (sim) => {
-      void sim.eventually(() => false);
+      void sim.eventually(() => false, { timeoutMs: 100_000 });
       return sim.sleep(250);
     },
   ],
-])("a script that does not await %s is untested", async (what, script) => {
+])("a script that does not await %s, which stays open, is untested", async (what, script) => {
   await expect(simulate(ONE, script)).rejects.toThrow(`returned without waiting for ${what}`);
 });
 
 test("background loops, unawaited writes and unused timeouts are no missing await", async () => {
+  const unchecked: string[] = [];
+  vi.spyOn(console, "warn").mockImplementation((text: string) => unchecked.push(text));
   const result = simulate(ONE, async (sim) => {
     void (async () => {
       for (;;) await sim.sleep(50);
@@ -91,7 +93,28 @@ test("background loops, unawaited writes and unused timeouts are no missing awai
     })();
     await sim.sleep(100);
     void sim.node("n1").set("k", 1);
-    await Promise.race([Promise.resolve(), sim.sleep(1000)]);
+    await Promise.race([Promise.resolve(), sim.sleep(60_000).then(() => "late")]);
+    setInterval(() => {}, 10).unref();
   });
   await expect(result).resolves.toBeUndefined();
+  expect(unchecked.sort()).toEqual([
+    expect.stringMatching(/get\("k"\) on n2 at .*false-passes.* left running/),
+    expect.stringMatching(/sim.sleep\(50\) at .*false-passes.* left running/),
+  ]);
+});
+
+test.each<[string, (sim: Sim, check: () => void) => unknown]>([
+  ["a read", (sim, check) => void sim.node("n1").get("k").then(check)],
+  ["a write", (sim, check) => void sim.node("n1").set("k", 1).then(check)],
+  ["a timer", (_, check) => setTimeout(check, 2000)],
+  ["an earlier sleep", (sim, check) => (void sim.sleep(900).then(check), sim.sleep(10))],
+  ["a tick", (sim, check) => process.nextTick(() => void sim.sleep(5).then(check))],
+  ["sim.eventually", (sim, check) => void sim.eventually(check)],
+  ["vi.waitFor", (_, check) => void vi.waitFor(check)],
+])("an assertion that is left to %s still decides the test", async (_, script) => {
+  const options = { ...ONE, onUnchecked: (what: string) => expect.fail(what) };
+  await simulate(options, (sim) => script(sim, () => {}));
+  await expect(simulate(options, (sim) => script(sim, () => expect.fail("it is false")))).rejects.toThrow(
+    "it is false",
+  );
 });

@@ -1,10 +1,13 @@
 /** The timers and open calls of a script. They show what it waits for when it cannot finish. */
+// oxlint-disable-next-line no-restricted-imports -- It only carries the async context of the script.
+import { AsyncResource } from "node:async_hooks";
 import { OWN_FRAME } from "../../kernel/caller.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { site } from "../../kernel/choices.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { runUntil } from "../run-until.ts";
 import { NEXT } from "../schedule-faults.ts";
+import { watchRace } from "./watch-race.ts";
 
 export interface ScriptLimits {
   /** The virtual time that one run of the script may take. Default: an hour more than its longest timer. */
@@ -17,6 +20,13 @@ export interface ScriptLimits {
 export interface ScriptStep {
   readonly what: string;
   readonly stack?: string;
+  /** When a timer fires. */
+  dueUs?: number;
+  isRepeating?: boolean;
+  /** Whether it would let a real process exit, as a timer does after `unref()`. */
+  isBackground?: () => boolean;
+  /** A sleep in `Promise.race` is a timeout, and is meant to be left behind. */
+  isRaced?: boolean;
 }
 
 export interface DueTimer {
@@ -38,15 +48,28 @@ const STEPS_MAX = 20_000;
 /** A script without timers may still wait for an event of the system, such as an expiry. */
 const IDLE_MINUTES_MAX = 10;
 const STEPS_SHOWN = 5;
+/** How long open work may go on after the script has returned. Background loops always reach one of these limits. */
+const SETTLING = { ms: 5000, steps: 100 };
+/** Enough for a repeated assertion to reach its default timeout. */
+const SETTLING_ASSERTIONS = { ms: 65_000, steps: 3000 };
+const SETTLING_STEPS_PER_OPEN_STEP = 10;
+/** Frames of Node.js, and of the setter in `adopt-timers.ts`. */
+const INTERNAL_FRAME = /[( ]node:|at (?:Timeout|Immediate)\.set /;
 const RANDOM = site("random/script");
 
-export const framesOf = ({ stack = "" }: ScriptStep): string[] =>
+export const framesOf = ({ stack = "" }: Pick<ScriptStep, "stack">): string[] =>
   stack
     .split("\n")
     .slice(1)
     .filter((frame) => !OWN_FRAME.test(frame));
 
-const describe = (step: ScriptStep): string => `  ${step.what} ${framesOf(step)[0]?.trim() ?? ""}`;
+/** The frame that started a step, such as `at load (file:1:2)`. */
+export const placeOf = (step: Pick<ScriptStep, "stack">): string =>
+  framesOf(step)
+    .find((frame) => !INTERNAL_FRAME.test(frame))
+    ?.trim() ?? "";
+
+const describe = (step: ScriptStep): string => `  ${step.what} ${placeOf(step)}`;
 
 export class ScriptLoop {
   readonly kernel: Kernel;
@@ -59,8 +82,19 @@ export class ScriptLoop {
   latenessUs: ((timer: DueTimer) => number) | undefined;
   /** How many repeated assertions have neither passed nor failed yet. */
   openAssertions = 0;
-  /** Describes what the script evidently forgot to await before it returned. */
+  /** Describes what the script evidently forgot to await, if its open work did not settle. */
   unawaited: string | null = null;
+  /** Describes the calls and timers that were still open at the end. */
+  unsettled: string[] = [];
+  readonly warnings = new Set<string>();
+  /** Each is called before the script starts, and returns a function that undoes it at the end. */
+  readonly setups: (() => () => void)[] = [];
+  /** Set once the script has returned. */
+  private settling: {
+    readonly untilUs: number;
+    readonly stepsMax: number;
+    readonly forgotten: ScriptStep[];
+  } | null = null;
   /** Steps that are useless unless awaited, started since the script last woke up. Older ones may be deliberate background work. */
   private readonly toAwait = new Set<ScriptStep>();
   private readonly limits: ScriptLimits;
@@ -78,26 +112,29 @@ export class ScriptLoop {
     this.limits = limits;
   }
 
-  /** Advances virtual time until the script has returned, has failed, or cannot finish. Its remaining timers never fire. */
+  /** Advances virtual time until the script and its open work have ended, have failed, or cannot finish. */
   async run(script: () => unknown): Promise<void> {
     const startUs = (this.lastStepUs = this.kernel.nowUs);
     const main = async (): Promise<void> => {
       try {
         await script();
-        const [step] = this.toAwait;
-        if (this.openAssertions > 0) this.unawaited = "sim.eventually()";
-        else if (step !== undefined) this.unawaited = describe(step).trim();
-        this.finish();
+        this.beginSettling();
       } catch (error) {
         this.fail(error);
       }
     };
-    this.schedule(0, () => void main());
+    // An async test runs in a promise job, which decides the order of its ticks.
+    this.schedule(0, () => void Promise.resolve().then(main));
     const hasEnded = (): boolean => {
-      if (!this.isOver) this.checkProgress(startUs);
+      if (!this.isOver && this.settling === null) this.checkProgress(startUs);
       return this.isOver;
     };
-    await runUntil(this.kernel, hasEnded, Infinity);
+    const teardowns = this.setups.map((setUp) => setUp());
+    try {
+      await runUntil(this.kernel, hasEnded, Infinity);
+    } finally {
+      for (const tearDown of teardowns) tearDown();
+    }
   }
 
   random(): number {
@@ -122,9 +159,14 @@ export class ScriptLoop {
   begin(what: string, callee: Callee): ScriptStep {
     const step = { what };
     Error.captureStackTrace(step, callee);
+    return this.reopen(step);
+  }
+
+  /** Counts a step once more, as for each period of an interval. */
+  reopen(step: ScriptStep): ScriptStep {
     this.open.add(step);
     const { stepsMax = STEPS_MAX } = this.limits;
-    if (++this.stepCount > stepsMax)
+    if (++this.stepCount > stepsMax && this.settling === null)
       this.giveUp(`did not finish within ${stepsMax} calls and timers. If it needs more, raise stepsMax.`);
     return step;
   }
@@ -138,14 +180,16 @@ export class ScriptLoop {
     this.toAwait.clear();
     this.lastStep = step;
     this.lastStepUs = this.kernel.nowUs;
+    if (this.settling !== null && !this.isOver) this.schedule(0, () => this.checkSettled());
   }
 
   /** @returns a function that cancels the timer */
   setTimer(what: string, callee: Callee, delayMs: number, callback: () => void): () => void {
-    return this.startTimer(this.begin(what, callee), delayMs, callback);
+    const context = new AsyncResource("Timeout");
+    return this.startTimer(this.begin(what, callee), delayMs, () => context.runInAsyncScope(callback));
   }
 
-  private startTimer(step: ScriptStep, delayMs: number, callback: () => void): () => void {
+  startTimer(step: ScriptStep, delayMs: number, callback: () => void): () => void {
     if (this.isOver) return () => {};
     this.longestTimerMs = Math.max(this.longestTimerMs, delayMs);
     const cancel = (): void => {
@@ -154,11 +198,7 @@ export class ScriptLoop {
     };
     const fire = (): void => {
       cancel();
-      try {
-        callback();
-      } catch (error) {
-        this.fail(error);
-      }
+      this.attempt(callback);
     };
     const startUs = this.kernel.nowUs;
     let timer = this.schedule(delayMs, () => {
@@ -167,6 +207,7 @@ export class ScriptLoop {
       this.timers.delete(timer);
       this.timers.add((timer = this.schedule(lateUs / 1000, fire)));
     });
+    step.dueUs = timer.due;
     this.timers.add(timer);
     return cancel;
   }
@@ -175,18 +216,51 @@ export class ScriptLoop {
     const step = this.begin(what, callee);
     const slept = new Promise<void>((resolve) => void this.startTimer(step, delayMs, resolve));
     this.expectAwait(step);
-    // A timeout in `Promise.race` is meant to be left behind. The race calls `then`, which `await` does not.
-    const then = slept.then.bind(slept);
-    // oxlint-disable-next-line unicorn/no-thenable -- It is a promise already.
-    slept.then = (onValue, onError) => {
+    return watchRace(slept, (isRaced) => {
       this.toAwait.delete(step);
-      return then(onValue, onError);
-    };
-    return slept;
+      step.isRaced ||= isRaced;
+    });
+  }
+
+  /** Runs a callback of the script, whose error fails the script. */
+  attempt(callback: () => unknown): void {
+    try {
+      callback();
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   fail(error: unknown, isTooLong = false): void {
     if (!this.isOver) this.failure = { error, isTooLong };
+    this.finish();
+  }
+
+  /** As in Node.js, open calls and timers go on after the script returns, so the assertions that follow them still run. */
+  private beginSettling(): void {
+    if (this.isOver) return;
+    const { ms, steps } = this.openAssertions > 0 ? SETTLING_ASSERTIONS : SETTLING;
+    this.settling = {
+      untilUs: this.kernel.nowUs + ms * 1000,
+      stepsMax: this.stepCount + steps + SETTLING_STEPS_PER_OPEN_STEP * this.open.size,
+      forgotten: [...this.toAwait],
+    };
+    for (const delayMs of [0, ms]) this.timers.add(this.schedule(delayMs, () => this.checkSettled()));
+  }
+
+  private checkSettled(): void {
+    if (this.isOver || this.settling === null) return;
+    const { untilUs, stepsMax, forgotten } = this.settling;
+    if (this.kernel.nowUs < untilUs && this.stepCount <= stepsMax) {
+      for (const { isBackground, isRepeating, dueUs = 0 } of this.open)
+        if (!isBackground?.() && !isRepeating && dueUs <= untilUs) return;
+    }
+    const left = [...this.open].filter(({ isBackground, isRaced }) => !isBackground?.() && !isRaced);
+    this.unsettled = left.slice(0, STEPS_SHOWN).map((step) => describe(step).trim());
+    const suspect =
+      left.length > 0 ? (forgotten.find((step) => this.open.has(step)) ?? forgotten[0]) : undefined;
+    if (this.openAssertions > 0) this.unawaited = "sim.eventually()";
+    else if (suspect !== undefined) this.unawaited = describe(suspect).trim();
     this.finish();
   }
 

@@ -2,122 +2,104 @@
  * Virtual time and randomness for application code in a script. The guards call these functions in place of the real ones, and only
  * while the kernel runs events. So a test runner, or another test in the same file, never sees them.
  */
+/* oxlint-disable no-restricted-globals, no-restricted-imports -- This file replaces them. */
+import { scheduler } from "node:timers/promises";
 import { type Clock, createClock, type Millis, type Track } from "@phyxius/clock";
-import { callSubstitute, type Substitutes } from "../../kernel/guard.ts";
+import { guardUse, type Substitutes } from "../../kernel/guard.ts";
+import { createAbortSignal } from "../../nodejs/abort-signal.ts";
+import { adoptRealTimers } from "../../nodejs/adopt-timers.ts";
+import { createHrtime, createPerformance } from "../../nodejs/performance.ts";
+import { createRandomBytes } from "../../nodejs/random-bytes.ts";
+import { standardOutput } from "../../nodejs/standard-output.ts";
+import { Timeout } from "../../nodejs/timeout.ts";
+import { Immediate, type Timers } from "../../nodejs/timers.ts";
+import { usage } from "../../nodejs/usage.ts";
 import { WALL_START_MS } from "../../world/clocks/machine-clock.ts";
+import { blockRealRequests, isFetchStubbed } from "./fetch-stub.ts";
+import { watchRandomState } from "./random-state.ts";
 import type { ScriptLoop } from "./script-loop.ts";
+import { scriptNextTick, scriptTimers } from "./script-timers.ts";
 
-type Callback = (...args: unknown[]) => void;
-type Abortable = { readonly signal?: AbortSignal } | undefined;
+type Functions = Substitutes["functions"];
 
-// oxlint-disable-next-line no-restricted-globals -- They only format a virtual time, and clear timers from before the run.
-const [RealDate, clearRealTimer] = [Date, clearTimeout];
-const DELAY_MS_MAX = 2_147_483_647;
-/** These depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
+const [RealDate, clearRealTimeout, clearRealImmediate] = [Date, clearTimeout, clearImmediate];
+/** These do no I/O, though some depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
 const ALLOWED =
-  /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|process\.p?pid)/;
+  /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|Request\b|Response\b|process\.p?pid|os\.hostname)/;
+const ALLOWED_WITH_FETCH = new RegExp(`${ALLOWED.source}|^fetch\\b`);
+/** Only scripts need guards for these methods of `performance`, since nothing else can make entries. */
+const TIMELINE = ["clearMarks", "clearMeasures", "getEntries", "getEntriesByName", "getEntriesByType"];
 
 export function virtualGlobals(loop: ScriptLoop): Substitutes {
-  const { kernel } = loop;
-  const now = (): number => WALL_START_MS + Math.floor(kernel.nowUs / 1000);
-  const hex = (length: number): string =>
-    Array.from({ length }, () => Math.floor(loop.random() * 16).toString(16)).join("");
-  const timers = virtualTimers(loop);
+  const monoMs = (): number => loop.kernel.nowUs / 1000;
+  const wallMs = (): number => WALL_START_MS + Math.floor(monoMs());
+  const random = (): number => loop.random();
+  const timers = scriptTimers(loop);
+  const nextTick = scriptNextTick(loop);
+  const hrtime = createHrtime(monoMs);
+  const { functions: bytes } = createRandomBytes({ random, wallMs, later: timers.setImmediate, nextTick });
+  const hasStub = isFetchStubbed();
+  loop.setups.push(() => adoptRealTimers(timers), guardMethods);
+  if (hasStub) loop.setups.push(() => blockRealRequests(loop));
   return {
-    allowed: ALLOWED,
+    allowed: hasStub ? ALLOWED_WITH_FETCH : ALLOWED,
     functions: {
-      ...timers,
-      ...Object.fromEntries(Object.entries(timers).map(([name, each]) => [`timers.${name}`, each])),
-      "timers/promises.setTimeout": (ms: number, value: unknown, options: Abortable) =>
-        wait(loop, delayOf(ms), value, options),
-      "timers/promises.setImmediate": (value: unknown, options: Abortable) =>
-        wait(loop, 0.001, value, options),
-      "setTimeout.Symbol(nodejs.util.promisify.custom)": (ms: number, value: unknown) =>
-        wait(loop, delayOf(ms), value),
-      "AbortSignal.timeout"(ms: number) {
-        const controller = new AbortController();
-        const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
-        timers.setTimeout(() => controller.abort(reason), ms);
-        return controller.signal;
-      },
-      "process.nextTick": (callback: Callback, ...args: unknown[]) =>
-        void Promise.resolve().then(() => callback(...args)),
-      Date: () => new RealDate(now()).toString(),
-      "Date.now": now,
-      "performance.now": () => kernel.nowUs / 1000,
-      "process.hrtime.bigint": () => BigInt(kernel.nowUs) * 1000n,
-      "Math.random": () => loop.random(),
-      "crypto.randomUUID": () => `${hex(8)}-${hex(4)}-4${hex(3)}-8${hex(3)}-${hex(12)}`,
+      ...timerFunctions(timers),
+      ...standardOutput(nextTick),
+      ...methodsOf("performance", createPerformance(WALL_START_MS, monoMs)),
+      ...methodsOf("process", { ...usage, nextTick, hrtime, uptime: () => monoMs() / 1000 }),
+      "process.hrtime.bigint": () => hrtime.bigint(),
+      "process.memoryUsage.rss": usage.memoryUsage.rss,
+      ...methodsOf("crypto", bytes),
+      "crypto.getRandomValues": watchRandomState(loop, bytes.getRandomValues),
+      "crypto.randomFillSync": watchRandomState(loop, bytes.randomFillSync),
+      "Math.random": random,
+      Date: () => new RealDate(wallMs()).toString(),
+      "Date.now": wallMs,
     },
-    defaultArguments: { "new Date": () => [now()] },
+    values: { "performance.timeOrigin": WALL_START_MS },
+    defaultArguments: { "new Date": () => [wallMs()] },
   };
 }
 
-/** As in Node.js, an invalid delay is one millisecond. */
-const delayOf = (ms: unknown): number => (Number(ms) >= 1 && Number(ms) <= DELAY_MS_MAX ? Number(ms) : 1);
+/** The functions of an object, by the names that their guards have. */
+function methodsOf(prefix: string, owner: object): Functions {
+  const entries = Object.getOwnPropertyNames(owner).map((name): [string, unknown] => [
+    `${prefix}.${name}`,
+    Reflect.get(owner, name),
+  ]);
+  return Object.fromEntries(entries.filter(([, value]) => typeof value === "function")) as Functions;
+}
 
-function virtualTimers(loop: ScriptLoop) {
-  const cancels = new Map<number, () => void>();
-  let lastId = 0;
-
-  function start(name: string, callback: Callback, delayMs: number, args: unknown[]): object {
-    if (typeof callback !== "function") throw new TypeError(`${name}: the callback must be a function`);
-    // Real timers have positive ids.
-    const id = --lastId;
-    function fire(): void {
-      if (name === "setInterval") arm();
-      callback(...args);
-    }
-    function arm(): object {
-      cancels.get(id)?.();
-      cancels.set(id, loop.setTimer(`${name}(${delayMs} ms)`, callSubstitute, delayMs, fire));
-      return handle;
-    }
-    const handle: object = {
-      ref: () => handle,
-      unref: () => handle,
-      hasRef: () => true,
-      refresh: () => (cancels.has(id) ? arm() : handle),
-      close: () => clear(id),
-      [Symbol.dispose]: () => clear(id),
-      [Symbol.toPrimitive]: () => id,
-    };
-    return arm();
+function timerFunctions({ promises, ...timers }: Timers): Functions {
+  // A script may also clear real timers, such as those from before the run.
+  function clear(timer: Timeout | number): void {
+    timers.clearTimeout(timer);
+    if (!(timer instanceof Timeout)) clearRealTimeout(timer);
   }
-
-  function clear(handle: number | NodeJS.Timeout | undefined): void {
-    const id = Number(handle);
-    if (id > 0) clearRealTimer(handle);
-    cancels.get(id)?.();
-    cancels.delete(id);
-  }
-
-  return {
-    setTimeout: (callback: Callback, ms?: number, ...args: unknown[]) =>
-      start("setTimeout", callback, delayOf(ms), args),
-    setInterval: (callback: Callback, ms?: number, ...args: unknown[]) =>
-      start("setInterval", callback, delayOf(ms), args),
-    setImmediate: (callback: Callback, ...args: unknown[]) => start("setImmediate", callback, 0.001, args),
+  const globals = {
+    ...timers,
     clearTimeout: clear,
     clearInterval: clear,
-    clearImmediate: clear,
+    clearImmediate: (immediate: Immediate | NodeJS.Immediate) =>
+      immediate instanceof Immediate ? immediate.cancel() : clearRealImmediate(immediate),
+  };
+  return {
+    ...globals,
+    ...methodsOf("timers", globals),
+    ...methodsOf("timers/promises", promises),
+    ...methodsOf("scheduler", promises.scheduler),
+    "AbortSignal.timeout": (delayMs: number) => createAbortSignal(timers).timeout(delayMs),
   };
 }
 
-function wait(loop: ScriptLoop, ms: number, value: unknown, { signal }: Abortable = {}): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const cancel = loop.setTimer(`setTimeout(${ms} ms)`, callSubstitute, ms, () => {
-      signal?.removeEventListener("abort", abort);
-      resolve(value);
-    });
-    function abort(): void {
-      cancel();
-      const error = new Error("The operation was aborted", { cause: signal?.reason });
-      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
-    }
-    if (signal?.aborted === true) abort();
-    else signal?.addEventListener("abort", abort, { once: true });
-  });
+function guardMethods(): () => void {
+  const guards = [
+    ...TIMELINE.map((name) => guardUse(performance, name, `performance.${name}`)),
+    ...["wait", "yield"].map((name) => guardUse(scheduler, name, `scheduler.${name}`)),
+  ];
+  for (const guard of guards) guard.install();
+  return () => guards.forEach((guard) => guard.remove());
 }
 
 /** A clock that shows the true virtual time, whatever faults do to the clocks of machines. */

@@ -22,8 +22,12 @@ export interface Randomness {
 }
 
 export function createRandomness(instance: ProgramInstance, later: (work: () => void) => void): Randomness {
-const { draw, functions } = createRandomBytes({
-random: () => instance.machine.random(), wallMs: () => instance.watch.look().wallMs, later, nextTick: (work) => process.nextTick(work) });
+  const { draw, functions } = createRandomBytes({
+    random: () => instance.machine.random(),
+    wallMs: () => instance.watch.look().wallMs,
+    later,
+    nextTick: (work) => process.nextTick(work),
+  });
   const keys = createKeys(draw);
   const own = { ...keys, ...createSignatures(draw), ...createExchanges(draw), ...createDerivations() };
 
@@ -33,7 +37,7 @@ random: () => instance.machine.random(), wallMs: () => instance.watch.look().wal
     randomUUID: { value: functions.randomUUID },
   }) as typeof globalThis.crypto;
   const parts = {
-...functions,
+    ...functions,
     webcrypto: webCrypto,
     subtle: webCrypto.subtle,
     ...own,
@@ -41,4 +45,3 @@ random: () => instance.machine.random(), wallMs: () => instance.watch.look().wal
   };
   return { crypto: changedModule(crypto, parts), webCrypto };
 }
-

@@ -1,0 +1,50 @@
+/** Runs the timers and ticks of Node.js on the loop of a script. */
+import { callSubstitute } from "../../kernel/guard.ts";
+import { queueTick } from "../../kernel/quiescence.ts";
+import type { Callback, Timeout } from "../../nodejs/timeout.ts";
+import { createTimers, type Timers } from "../../nodejs/timers.ts";
+import type { ScriptLoop, ScriptStep } from "./script-loop.ts";
+
+/** A script may also clear a real timer by its number, so the two ranges must not overlap. */
+const FIRST_ID = 2_000_000_000;
+/** Time passes with each immediate, so that a loop of them can wait for something. */
+const IMMEDIATE_MS = 0.001;
+/** After this many, each takes longer, so that such a loop does not use up the steps of the script. */
+const BUSY = { immediates: 1000, immediateMs: 0.1 };
+
+export function scriptTimers(loop: ScriptLoop): Timers {
+  const firstSteps = new WeakMap<Timeout, ScriptStep>();
+  let immediateCount = 0;
+  let lastId = FIRST_ID;
+  return createTimers({
+    named: new Map(),
+    nextId: () => ++lastId,
+    hold() {},
+    isIdle: () => false,
+    warn: (text, kind) => process.emitWarning(text, kind),
+    nextTurn(work) {
+      const delayMs = ++immediateCount > BUSY.immediates ? BUSY.immediateMs : IMMEDIATE_MS;
+      return loop.setTimer("setImmediate()", callSubstitute, delayMs, work);
+    },
+    startTimeout(timeout, ring, context) {
+      const { _idleTimeout: delayMs, _repeat: repeatMs } = timeout;
+      const first = firstSteps.get(timeout);
+      const step =
+        first === undefined
+          ? loop.begin(`${repeatMs === null ? "setTimeout" : "setInterval"}(${delayMs} ms)`, callSubstitute)
+          : loop.reopen(first);
+      firstSteps.set(timeout, step);
+      step.isRepeating = repeatMs !== null;
+      step.isBackground = () => !timeout.hasRef();
+      return loop.startTimer(step, delayMs, () => context.runInAsyncScope(ring));
+    },
+  });
+}
+
+export function scriptNextTick(loop: ScriptLoop): (callback: Callback, ...args: unknown[]) => void {
+  return (callback, ...args) => {
+    // oxlint-disable-next-line no-restricted-properties -- Node.js throws its own error.
+    if (typeof callback !== "function") process.nextTick(callback);
+    queueTick(() => loop.attempt(() => callback(...args)));
+  };
+}

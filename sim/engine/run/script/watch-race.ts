@@ -1,0 +1,15 @@
+/** Finds out how a script uses a promise. Combinators such as `Promise.race` call `then`, which `await` does not. */
+
+const RACE_FRAME = /^.*\n\s+at (?:\w+\.)?(?:race|any) \(<anonymous>/;
+
+/** @param onThen called for each `then` of the promise, or of a promise that is derived from it */
+export function watchRace<T>(promise: Promise<T>, onThen: (isRaced: boolean) => void): Promise<T> {
+  const original = promise.then.bind(promise);
+  const then: Promise<T>["then"] = (onValue, onError) => {
+    const call = { stack: "" };
+    if (onValue && onError) Error.captureStackTrace(call, then);
+    onThen(RACE_FRAME.test(call.stack));
+    return watchRace(original(onValue, onError), onThen);
+  };
+  return Object.assign(promise, { then });
+}
