@@ -1,4 +1,5 @@
 import { createQuiescence } from "../kernel/quiescence.ts";
+import { MachineStopped } from "../world/machines/hooks.ts";
 
 /**
  * Detects promises that were rejected and never handled. Node reports them only when the queues of ticks and
@@ -17,4 +18,18 @@ export function watchRejections(onRejection: (reason: unknown) => void): () => P
     process.off("unhandledRejection", onRejection);
     for (const listener of others) process.on("unhandledRejection", listener);
   };
+}
+
+/** The reasons of the promises that were rejected during `work` and never handled. The run's own watcher sees them too. */
+export async function rejectionsDuring(work: () => Promise<unknown>): Promise<unknown[]> {
+  const reasons: unknown[] = [];
+  const listener = (reason: unknown): void => void reasons.push(reason);
+  process.on("unhandledRejection", listener);
+  try {
+    await work();
+    await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
+  } finally {
+    process.off("unhandledRejection", listener);
+  }
+  return reasons.filter((reason) => !(reason instanceof MachineStopped));
 }

@@ -5,6 +5,7 @@ import { OWN_FRAME } from "../../kernel/caller.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { site } from "../../kernel/choices.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
+import { rejectionsDuring } from "../rejections.ts";
 import { runUntil } from "../run-until.ts";
 import { NEXT } from "../schedule-faults.ts";
 import { watchRace } from "./watch-race.ts";
@@ -131,7 +132,9 @@ export class ScriptLoop {
     };
     const teardowns = this.setups.map((setUp) => setUp());
     try {
-      await runUntil(this.kernel, hasEnded, Infinity);
+const [error] = await rejectionsDuring(() => runUntil(this.kernel, hasEnded, Infinity));
+// An assertion that nobody awaits fails with its own diff and line.
+if (error !== undefined) this.failure ??= { error, isTooLong: false };
     } finally {
       for (const tearDown of teardowns) tearDown();
     }
