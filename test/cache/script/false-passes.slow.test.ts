@@ -53,8 +53,15 @@ test("a node must not evict below its limit in bytes, in a script or in a plan",
 });
 
 test("a key that stays unreadable fails the script, unless onUnchecked accepts that", async () => {
-const policy = brokenPaxos((node) => ({ get: (...args) => args[0].key === "k" ? Promise.reject(new UnavailableError("recovering")) : node.get(...args) }));
-const script = (sim: Sim): Promise<unknown> => sim.node("n1").setMany([["k", 1], ["readable", 1]]);
+  const policy = brokenPaxos((node) => ({
+    get: (...args) =>
+      args[0].key === "k" ? Promise.reject(new UnavailableError("recovering")) : node.get(...args),
+  }));
+  const script = (sim: Sim): Promise<unknown> =>
+    sim.node("n1").setMany([
+      ["k", 1],
+      ["readable", 1],
+    ]);
   await expect(simulate({ ...ONE, policy }, script)).rejects.toThrow(/did not recover.*"k".*recovering/);
   const unchecked: string[] = [];
   await simulate({ ...ONE, policy, onUnchecked: (what) => unchecked.push(what) }, script);
@@ -114,5 +121,7 @@ test.each<[string, (sim: Sim, check: () => void) => unknown]>([
 ])("an assertion that is left to %s still decides the test", async (_, script) => {
   const options = { ...ONE, onUnchecked: (what: string) => expect.fail(what) };
   await simulate(options, (sim) => script(sim, () => {}));
-  await expect(simulate(options, (sim) => script(sim, () => expect.fail("it is false")))).rejects.toThrow(/^it is false/);
+  await expect(simulate(options, (sim) => script(sim, () => expect.fail("it is false")))).rejects.toThrow(
+    /^it is false/,
+  );
 });

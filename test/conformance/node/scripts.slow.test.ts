@@ -24,7 +24,10 @@ const conversations = Object.entries({ ...timerConversations, ...waitingConversa
 
 afterEach(() => void vi.restoreAllMocks());
 
-describe.each([["the cache", { nodes: 1 }]])("a script for %s", (_, options) => {
+describe.each<[string, object]>([
+  ["the cache", { nodes: 1 }],
+  ["programs", { system: "./test/fixtures/idle/idle.sim.ts" }],
+])("a script for %s", (_, options) => {
   async function inScript(snippet: () => unknown, seed = 1): Promise<unknown> {
     let result: unknown;
     await simulate({ ...options, seed, report: false }, async () => void (result = await snippet()));

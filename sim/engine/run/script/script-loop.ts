@@ -132,9 +132,9 @@ export class ScriptLoop {
     };
     const teardowns = this.setups.map((setUp) => setUp());
     try {
-const [error] = await rejectionsDuring(() => runUntil(this.kernel, hasEnded, Infinity));
-// An assertion that nobody awaits fails with its own diff and line.
-if (error !== undefined) this.failure ??= { error, isTooLong: false };
+      const [error] = await rejectionsDuring(() => runUntil(this.kernel, hasEnded, Infinity));
+      // An assertion that nobody awaits fails with its own diff and line.
+      if (error !== undefined) this.failure ??= { error, isTooLong: false };
     } finally {
       for (const tearDown of teardowns) tearDown();
     }
