@@ -48,6 +48,7 @@ const COSTLY = new Set([
     "recorded",
     "reports",
     "running",
+    "service-scripts",
     "services",
     "sockets",
     "studies",
@@ -114,6 +115,7 @@ function addShopTest(folder: string, page: string): void {
 /** Adds the reader's own files, which a page describes but does not list. */
 function addReaderFiles(folder: string, page: string): void {
   if (page === "README.md" || page === "docs/simulator/reports.md") addBackend(folder);
+  if (page === "README.md") cpSync(join(root, "examples/lease"), join(folder, "lease"), { recursive: true });
   if (page === "docs/simulator/test-runners.md") addShopTest(folder, page);
   const service = join(root, "test/docs/projects", basename(page, ".md"));
   if (page.startsWith("docs/simulator/") && existsSync(service)) {

@@ -60,19 +60,18 @@ export function createCall(
       what,
       isRead: f === definition.services.audit,
       isSystemError: (error) => error instanceof Error,
-      send: (done) =>
-        clients.send(
-          simulation.clients,
-          { ...target, f, input },
-          ({ result, error, output = null }) =>
-            void loop.schedule(RESPONSE_MS, () =>
-              done(
-                result === "ok"
-                  ? { value: structuredClone(output) }
-                  : { error: new Error(`${what} failed: ${error}`) },
-              ),
+      send(done) {
+        clients.send(simulation.clients, { ...target, f, input }, ({ result, error, output = null }) => {
+          const problem = result === "ok" ? whySkipped(definition, f, output) : `failed: ${error}`;
+          loop.schedule(RESPONSE_MS, () =>
+            done(
+              problem === null
+                ? { value: structuredClone(output) }
+                : { error: new Error(`${what} ${problem}`) },
             ),
-        ),
+          );
+        });
+      },
     };
     return calls.call(request, call) as Promise<Output>;
   };
@@ -94,4 +93,11 @@ function operationNamed({ services: { operations }, deployment }: Definition, na
       names.map((f) => labels?.get(f) ?? f),
     )}`,
   );
+}
+
+/** A generated operation sends no request if it lacks a value that it needs. That must not look like a success. */
+function whySkipped({ services }: Definition, f: string, output: Data): string | null {
+  const { skipped } = Object(output) as { readonly skipped?: unknown };
+  const isGenerated = services.operations[f]?.run === undefined;
+  return isGenerated && typeof skipped === "string" ? `was not sent: ${skipped}` : null;
 }

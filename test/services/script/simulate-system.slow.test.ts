@@ -1,0 +1,219 @@
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { describe, expect, test } from "vitest";
+import {
+  simulate,
+  type SimulateSystemOptions,
+  type SimulationFailure,
+  type SystemSim,
+} from "../../../sim/cli/entries/index.ts";
+import { isFull } from "../../support/depth.ts";
+import { createServiceFiles } from "../../support/service-files.ts";
+
+const { fileOf } = createServiceFiles();
+let fileCount = 0;
+const systemWith = (fields: string): string =>
+  fileOf(
+    `system-${++fileCount}.sim.mjs`,
+    `import { defineSystem, program, recorded } from "cache-sim/node";
+    export const system = defineSystem({ ${fields} });`,
+  );
+
+fileOf(
+  "api.mjs",
+  `import fs from "node:fs";
+  import { createServer } from "node:http";
+  if (fs.existsSync("poison")) { console.error("the data is damaged"); process.exit(1); }
+  Array.prototype.patched = true;
+  let total = 0;
+  const routes = {
+    add: (_, response) => response.end(String(++total)),
+    total: (_, response) => response.end(String(total)),
+    echo: (request, response) => request.pipe(response.writeHead(503, "Busy", { "set-cookie": ["a=1", "b=2"], seen: request.headers.sent })),
+    moved: (_, response) => response.writeHead(302, { location: "/total" }).end(),
+    empty: (_, response) => response.writeHead(204).end(),
+    events: (_, response) => response.on("close", () => total--).write("first"),
+    hang() {},
+    throw() { throw new Error("a bug in the handler"); },
+    poison(_, response) { fs.writeFileSync("poison", ""); response.end(() => process.exit(1)); },
+  };
+  createServer().listen(9000);
+  setTimeout(() => createServer((request, response) => routes[request.url.slice(1)](request, response)).listen(80), 3000);`,
+);
+fileOf("idle.mjs", "setInterval(() => {}, 5000);");
+const bare = systemWith(`machines: { api: program("./api.mjs"), idle: program("./idle.mjs") }`);
+const counter = systemWith(`
+  machines: { api: program("./api.mjs") },
+  operations: {
+    add: { run: () => fetch("http://api/add") },
+    total: { run: () => fetch("http://api/total") },
+    echo: { input: (_, id) => id, run: ({ input, key }) => [input, key] },
+  },
+  audit: "total",
+  invariants: {
+    "adds-survive": ({ history }) =>
+      Number(history.at(-1).output.body) < history.filter(({ f, result }) => f === "add" && result === "ok").length ? "an add was lost" : undefined,
+  }`);
+
+const once = (
+  system: string | URL,
+  script: (sim: SystemSim) => unknown,
+  options?: Partial<SimulateSystemOptions>,
+): Promise<void> => simulate({ system, seeds: 1, report: false, ...options }, script);
+const textAt = async (sim: SystemSim, path: string): Promise<string> =>
+  (await sim.fetch(`http://api/${path}`)).text();
+
+describe("sim.fetch", () => {
+  test("carries bodies, headers and redirects, once the last port is open", () =>
+    once(pathToFileURL(bare), async (sim) => {
+      expect(sim.nodes).toEqual(["api", "idle"]);
+      const body = new Uint8Array(200_000).map((_, index) => index);
+      const echo = await sim.fetch("http://api/echo", { method: "PUT", headers: { sent: "yes" }, body });
+      expect(echo).toBeInstanceOf(Response);
+      expect([echo.status, echo.statusText, echo.ok, echo.headers.get("seen")]).toEqual([
+        503,
+        "Busy",
+        false,
+        "yes",
+      ]);
+      expect(echo.headers.getSetCookie()).toEqual(["a=1", "b=2"]);
+      expect(Buffer.from(await echo.arrayBuffer()).equals(body)).toBe(true);
+      const moved = (await sim.fetch(new URL("http://api/moved"))).clone();
+      expect([moved.url, moved.redirected, await moved.json()]).toEqual(["http://api/total", true, 0]);
+      expect((await sim.fetch("http://api/moved", { redirect: "manual" })).status).toBe(302);
+      expect((await sim.fetch("http://api/empty")).body).toBeNull();
+    }));
+
+  test("streams, cancels and aborts", () =>
+    once(bare, async (sim) => {
+      const reader = (await sim.fetch("http://api/events")).body?.getReader();
+      expect(new TextDecoder().decode((await reader?.read())?.value as Uint8Array)).toBe("first");
+      await reader?.cancel();
+      await sim.eventually(async () => expect(await textAt(sim, "total")).toBe("-1"));
+      const startMs = sim.now();
+      await expect(sim.fetch("http://api/hang", { signal: AbortSignal.timeout(2000) })).rejects.toMatchObject(
+        { name: "TimeoutError" },
+      );
+      expect(sim.now() - startMs).toBeCloseTo(2000, -1);
+    }));
+
+  test("fails during a crash or a partition, and works after a restart", () =>
+    once(bare, async (sim) => {
+      await textAt(sim, "add");
+      const open = await sim.fetch("http://api/events");
+      sim.crash("api");
+      await expect(open.text()).rejects.toThrow("terminated");
+      await expect(textAt(sim, "total")).rejects.toThrow("fetch failed");
+      await sim.restart("api");
+      expect(await textAt(sim, "add")).toBe("1");
+      await sim.restart("api");
+      sim.partition(["api"]);
+      expect(await textAt(sim, "total")).toBe("0");
+      sim.partition(["api"], ["clients"]);
+      await expect(textAt(sim, "total")).rejects.toThrow("fetch failed");
+    }));
+});
+
+test("sim.call passes or generates the input, and rejects on a failure", () =>
+  once(counter, async (sim) => {
+    expect(await sim.call("echo")).toEqual(["c1#1", "k1"]);
+    expect(await sim.call("echo", { a: 1 }, { key: "x" })).toEqual([{ a: 1 }, "x"]);
+    expect(await sim.call("add")).toEqual({ status: 200, body: "1" });
+    sim.pause("api");
+    await expect(sim.call("total", null, { timeoutMs: 100 })).rejects.toThrow("no answer within 100 ms");
+  }));
+
+test("the script has virtual time and seeded randomness, and sees no patch of a program", async () => {
+  const seen: number[][] = [];
+  for (const seed of [1, 2, 1])
+    await once(
+      bare,
+      async (sim) => {
+        await textAt(sim, "add");
+        expect("patched" in []).toBe(false);
+        const startMs = Date.now();
+        await new Promise((done) => setTimeout(done, 60_000));
+        expect(Date.now() - startMs).toBeCloseTo(60_000, -1);
+        seen.push([sim.now(), Math.random()]);
+      },
+      { seed },
+    );
+  expect(seen[2]).toEqual(seen[0]);
+  expect(seen[1]).not.toEqual(seen[0]);
+});
+
+test("a violated invariant of the file fails with a seed and a report", async () => {
+  const script = (sim: SystemSim) => sim.call("add").then(() => sim.crash("api"));
+  const failure = (await once(counter, script, { report: `${counter}.reports` }).catch(
+    (error: unknown) => error,
+  )) as SimulationFailure;
+  expect(failure).toMatchObject({ seed: 1, violations: [{ invariant: "adds-survive" }] });
+  expect(readFileSync(failure.report ?? "", "utf8")).toMatch(/^<!doctype html>/i);
+});
+
+test.each<[string, (sim: SystemSim) => unknown]>([
+  ["api did not catch 1 error: Error: a bug in the handler", (sim) => textAt(sim, "throw").catch(() => {})],
+  ["it ended with code 1: the data is damaged", (sim) => textAt(sim, "poison").catch(() => {})],
+  [
+    "nobody handles this",
+    (sim) => textAt(sim, "add").then(() => void Promise.reject(new Error("nobody handles this"))),
+  ],
+  ["cannot do real I/O", () => readFileSync(bare)],
+  ['did you mean "api"', (sim) => expect(sim.fetch("http://apii/")).rejects.toThrow(Error)],
+  ["has no operations to call", (sim) => sim.call("fetch")],
+])("fails with: %s", (message, script) => expect(once(bare, script)).rejects.toThrow(message));
+
+test("names a file or a program that cannot be used", async () => {
+  const broken = fileOf("broken.mjs", 'console.error("PORT is not set"); process.exit(2);');
+  await expect(once(systemWith('machines: { api: program("./broken.mjs") }'), () => {})).rejects.toThrow(
+    "api did not start: it ended with code 2: PORT is not set",
+  );
+  await expect(once(broken, () => {})).rejects.toThrow("is not a machine file");
+  await expect(once("./missing.sim.ts", () => {})).rejects.toThrow("does not exist");
+});
+
+describe.runIf(isFull)("other kinds of machine files", () => {
+  test("a recording's final check finds the data that a crash lost", async () => {
+    const club = (bug: string): string =>
+      systemWith(`
+        machines: { api: program("${resolve("test/fixtures/recorded/club.mjs")}", { env: { PORT: 3000, BUG: "${bug}" } }) },
+        operations: recorded("${resolve("test/fixtures/recorded/session.har")}")`);
+    async function script(sim: SystemSim): Promise<void> {
+      await sim.call("POST /api/coupons");
+      sim.fault({ kind: "crash", machine: "api", keepsDisk: true, keepsKernel: true });
+    }
+    await once(club(""), script);
+    await expect(once(club("forgets"), script)).rejects.toThrow("created-stays-readable");
+  });
+
+  test("a cluster of cache() is checked against the file's model", () =>
+    once("./examples/services/cache.sim.ts", async (sim) => {
+      await sim.call("set", "v", { key: "a" });
+      sim.crash("cache-1");
+      expect(await sim.eventually(() => sim.call("get", null, { key: "a" }))).toBe("v");
+    }));
+
+  test("an installed PostgreSQL keeps its rows through a crash", () =>
+    once("./test/fixtures/installed/postgres.sim.mjs", async (sim) => {
+      await sim.call("move", 1);
+      await sim.restart("db");
+      await sim.call("look"); // Uses up the pool's dead connection.
+      expect(JSON.stringify(await sim.call("move", 1))).toContain('"n":2');
+    }));
+
+  test("programs that embed the cache keep a write when one crashes", async () => {
+    fileOf(
+      "embeds.mjs",
+      `import { createServer } from "node:http";
+      import { joinCluster } from "cache-sim";
+      const cache = await joinCluster({ listen: "0.0.0.0:7400", members: "app:7400", secret: "0123456789abcdef0123456789abcdef" });
+      createServer(async (_, response) => response.end(String(await cache.increment("n").catch(String)))).listen(80);`,
+    );
+    await once(systemWith('machines: { app: program("./embeds.mjs", { count: 3 }) }'), async (sim) => {
+      expect(await (await sim.fetch("http://app-1/")).text()).toBe("1");
+      sim.crash("app-1");
+      expect(await (await sim.fetch("http://app-2/")).text()).toBe("2");
+    });
+  });
+});
