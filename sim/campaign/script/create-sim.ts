@@ -89,7 +89,7 @@ export function createSim(
     nodes,
     now,
     random: () => loop.random(),
-    clock: virtualClock(loop),
+    clock: virtualClock(loop, simulation.system.wallStartMs),
     sleep,
     async eventually(check, options) {
       loop.openAssertions++;

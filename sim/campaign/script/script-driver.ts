@@ -61,7 +61,7 @@ export function scriptDriver<Api>(
 
     // Promise jobs of other tests may be queued. They must finish before time becomes virtual.
     await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
-    setSubstitutes(virtualGlobals(loop));
+    setSubstitutes(virtualGlobals(loop, simulation.system.wallStartMs, target.fetch));
     try {
       await target.boot();
       const startUs = kernel.nowUs;

@@ -57,6 +57,8 @@ export interface ScriptTarget<Api> {
   /** The machines that faults can hit. */
   readonly nodes: readonly string[];
   readonly api: Api;
+  /** Serves the global `fetch` inside the script. */
+  readonly fetch?: typeof globalThis.fetch;
   /** Advances time until the script can begin. */
   boot(): Promise<void>;
   /** Whether `sim.restart` can resolve. */

@@ -30,8 +30,7 @@ export function createFetch(run: ScriptRun, clients: ScriptClients): typeof fetc
     const call: ScriptCall = {
       machine,
       what: `${request.method} ${request.url}`,
-      // A GET may start work that the script leaves running on purpose.
-      isRead: false,
+      isRead: request.method === "GET",
       isSystemError: (error) => error instanceof TypeError,
       send: (done) => void new Exchange(run, request, done).start(clients, machine),
     };

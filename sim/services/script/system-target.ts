@@ -73,9 +73,11 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
       return nodes.filter((name) => !isReady(name));
     }
+    const fetch = createFetch(run, this.clients);
     return {
       nodes,
-      api: { fetch: createFetch(run, this.clients), call: createCall(run, system.definition, this.clients) },
+      fetch,
+      api: { fetch, call: createCall(run, system.definition, this.clients) },
       boot: async () => {
         await kernel.run(1000 * startupMs[hasRule(simulation.plan, "after-first-start") ? "later" : "first"]);
         const [late] = await waitForMachines(STARTUP_MS * 1000);

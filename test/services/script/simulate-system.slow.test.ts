@@ -42,7 +42,9 @@ fileOf(
   setTimeout(() => createServer((request, response) => routes[request.url.slice(1)](request, response)).listen(80), 3000);`,
 );
 fileOf("idle.mjs", "setInterval(() => {}, 5000);");
-const bare = systemWith(`machines: { api: program("./api.mjs"), idle: program("./idle.mjs") }`);
+const bare = systemWith(
+  `startsAt: "2030-05-01T00:00:00Z", machines: { api: program("./api.mjs"), idle: program("./idle.mjs") }`,
+);
 const counter = systemWith(`
   machines: { api: program("./api.mjs") },
   operations: {
@@ -82,7 +84,7 @@ describe("sim.fetch", () => {
       const moved = (await sim.fetch(new URL("http://api/moved"))).clone();
       expect([moved.url, moved.redirected, await moved.json()]).toEqual(["http://api/total", true, 0]);
       expect((await sim.fetch("http://api/moved", { redirect: "manual" })).status).toBe(302);
-      expect((await sim.fetch("http://api/empty")).body).toBeNull();
+      expect((await fetch(new Request("http://api/empty"))).body).toBeNull();
     }));
 
   test("streams, cancels and aborts", () =>
@@ -132,6 +134,7 @@ test("the script has virtual time and seeded randomness, and sees no patch of a 
       async (sim) => {
         await textAt(sim, "add");
         expect("patched" in []).toBe(false);
+        expect(new Date().toISOString()).toMatch(/^2030-05-01/);
         const startMs = Date.now();
         await new Promise((done) => setTimeout(done, 60_000));
         expect(Date.now() - startMs).toBeCloseTo(60_000, -1);
@@ -159,6 +162,8 @@ test.each<[string, (sim: SystemSim) => unknown]>([
     "nobody handles this",
     (sim) => textAt(sim, "add").then(() => void Promise.reject(new Error("nobody handles this"))),
   ],
+  ["expected '0' to be '7'", (sim) => void textAt(sim, "total").then((text) => expect(text).toBe("7"))],
+  ["without waiting for GET http://api/hang", (sim) => void textAt(sim, "hang")],
   ["cannot do real I/O", () => readFileSync(bare)],
   ['did you mean "api"', (sim) => expect(sim.fetch("http://apii/")).rejects.toThrow(Error)],
   ["has no operations to call", (sim) => sim.call("fetch")],

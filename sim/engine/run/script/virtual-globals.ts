@@ -30,9 +30,14 @@ const ALLOWED_WITH_FETCH = new RegExp(`${ALLOWED.source}|^fetch\\b`);
 /** Only scripts need guards for these methods of `performance`, since nothing else can make entries. */
 const TIMELINE = ["clearMarks", "clearMeasures", "getEntries", "getEntriesByName", "getEntriesByType"];
 
-export function virtualGlobals(loop: ScriptLoop): Substitutes {
+/** @param fetch replaces the global `fetch`, unless the test has stubbed that */
+export function virtualGlobals(
+  loop: ScriptLoop,
+  wallStartMs = WALL_START_MS,
+  fetch?: Functions[string],
+): Substitutes {
   const monoMs = (): number => loop.kernel.nowUs / 1000;
-  const wallMs = (): number => WALL_START_MS + Math.floor(monoMs());
+  const wallMs = (): number => wallStartMs + Math.floor(monoMs());
   const random = (): number => loop.random();
   const timers = scriptTimers(loop);
   const nextTick = scriptNextTick(loop);
@@ -46,18 +51,19 @@ export function virtualGlobals(loop: ScriptLoop): Substitutes {
     functions: {
       ...timerFunctions(timers),
       ...standardOutput(nextTick),
-      ...methodsOf("performance", createPerformance(WALL_START_MS, monoMs)),
+      ...methodsOf("performance", createPerformance(wallStartMs, monoMs)),
       ...methodsOf("process", { ...usage, nextTick, hrtime, uptime: () => monoMs() / 1000 }),
       "process.hrtime.bigint": () => hrtime.bigint(),
       "process.memoryUsage.rss": usage.memoryUsage.rss,
       ...methodsOf("crypto", bytes),
       "crypto.getRandomValues": watchRandomState(loop, bytes.getRandomValues),
       "crypto.randomFillSync": watchRandomState(loop, bytes.randomFillSync),
+      ...(!hasStub && fetch && { fetch }),
       "Math.random": random,
       Date: () => new RealDate(wallMs()).toString(),
       "Date.now": wallMs,
     },
-    values: { "performance.timeOrigin": WALL_START_MS },
+    values: { "performance.timeOrigin": wallStartMs },
     defaultArguments: { "new Date": () => [wallMs()] },
   };
 }
@@ -103,15 +109,15 @@ function guardMethods(): () => void {
 }
 
 /** A clock that shows the true virtual time, whatever faults do to the clocks of machines. */
-export function virtualClock(loop: ScriptLoop): Clock {
+export function virtualClock(loop: ScriptLoop, wallStartMs = WALL_START_MS): Clock {
   const nowMs = (): number => loop.kernel.nowUs / 1000;
   function arm(track: Track, atMs: number, ring: () => void): () => void {
-    const delayMs = atMs - nowMs() - (track === "wall" ? WALL_START_MS : 0);
+    const delayMs = atMs - nowMs() - (track === "wall" ? wallStartMs : 0);
     return loop.setTimer("a timer of sim.clock", arm, delayMs, ring);
   }
   return createClock<{ ring: () => void; cancel: () => void }>(
     {
-      now: () => ({ wallMs: (WALL_START_MS + nowMs()) as Millis, monoMs: nowMs() as Millis }),
+      now: () => ({ wallMs: (wallStartMs + nowMs()) as Millis, monoMs: nowMs() as Millis }),
       start: (track, atMs, ring) => ({ ring, cancel: arm(track, atMs, ring) }),
       restart: (timer, atMs) => void (timer.cancel = arm("mono", atMs, timer.ring)),
       stop: (timer) => timer.cancel(),
