@@ -147,6 +147,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/workers/thread-timers.ts pending": "weak, and by the instance",
   "sim/services/nodejs/workers/worker.ts threads": "weak, and by the instance",
   "sim/services/nodejs/workers/worker.ts lastIds": "weak, and by the instance",
+  "sim/engine/kernel/guards.ts areInstalled": "false again when nobody holds the guards",
   "sim/engine/run/turn.ts last": "only makes runs wait for each other",
   "sim/engine/world/quantities/byte-quantity.ts UNIT_MEANT": "filled once, when it is made",
   "src/base/records/packing.ts float": "written before it is read, each time",

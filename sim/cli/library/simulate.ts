@@ -34,7 +34,21 @@ export async function simulate(
       "simulate: expected options and a script, as in simulate({ nodes: 3 }, async (sim) => { ... })",
     );
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
-  const setup = await setUp(options);
+  if ("system" in Object(options))
+    return inQueue(async () => runSeeds(await setUpSystem(options as SimulateSystemOptions), script));
+  return runSeeds(await inQueue(() => setUpScript(registry, options)), script);
+}
+
+let lastInQueue: Promise<unknown> = Promise.resolve();
+
+/** While programs run, `process.cwd()` and other parts of Node.js are theirs, so a concurrent test must not load its files then. */
+function inQueue<Result>(task: () => Promise<Result>): Promise<Result> {
+  const result = lastInQueue.then(task);
+  lastInQueue = result.catch(() => {});
+  return result;
+}
+
+async function runSeeds(setup: ScriptSetup, script: (sim: never) => unknown): Promise<void> {
   for (const note of setup.notes) warnOnce(`simulate(): ${note}.`);
   const unchecked = new Set<string>();
   await runScript(setup, script as (sim: unknown) => unknown, unchecked);
@@ -42,9 +56,8 @@ export async function simulate(
   for (const calls of unchecked) onUnchecked(calls);
 }
 
-async function setUp(options: SimulateOptions | SimulateSystemOptions): Promise<ScriptSetup> {
-  if (!("system" in Object(options))) return setUpScript(registry, options);
+async function setUpSystem(options: SimulateSystemOptions): Promise<ScriptSetup> {
   // These modules keep references to Node's own globals, so they must not load during the run of a concurrent test.
   const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
-  return setUpSystemScript(registry, options as SimulateSystemOptions);
+  return setUpSystemScript(registry, options);
 }

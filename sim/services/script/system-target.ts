@@ -35,6 +35,8 @@ export interface PreparedSystem {
 
 /** Stands for a time that has not come yet. It is short enough for a timer of Node.js. */
 const LATER_MS = 2_000_000_000;
+/** A database server opens its port before it has replayed its log, and rejects clients until then. */
+const WARM_UP_MS = 1000;
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
   readonly system: System;
@@ -68,6 +70,9 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     const { system, portCounts, startupMs, hasTrouble } = this.prepared;
     loop.beginTurn = this.turns?.beginTurn;
     const nodes = [...portCounts.keys()];
+    const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
+      file === null ? name : [],
+    );
     const isReady = (name: string): boolean => portCountOf(world, name) >= (portCounts.get(name) ?? 0);
     async function waitForMachines(limitUs: number): Promise<string[]> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
@@ -83,9 +88,12 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         const [late] = await waitForMachines(STARTUP_MS * 1000);
         if (late !== undefined)
           throw new Error(`${late} did not start within ${STARTUP_MS} ms${this.lastWordsOf(late)}`);
+        if (backends.length > 0) await kernel.run(kernel.nowUs + WARM_UP_MS * 1000);
         this.isTroubled = hasTrouble;
       },
-      hasRestarted: (name, waitedMs) => isReady(name) || waitedMs * 1000 >= RECOVERY_US,
+      hasRestarted: (name, waitedMs) =>
+        (isReady(name) && (waitedMs >= WARM_UP_MS || !backends.includes(name))) ||
+        waitedMs * 1000 >= RECOVERY_US,
       recover: async () => {
         this.isTroubled = false;
         this.phases.healMs = kernel.nowUs / 1000;

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
 import {
@@ -143,7 +144,7 @@ test("the script has virtual time and seeded randomness, and sees no patch of a 
       { seed },
     );
   expect(seen[2]).toEqual(seen[0]);
-  expect(seen[1]).not.toEqual(seen[0]);
+  expect(new Set(seen.map(String)).size).toBe(2);
 });
 
 test("a violated invariant of the file fails with a seed and a report", async () => {
@@ -168,6 +169,15 @@ test.each<[string, (sim: SystemSim) => unknown]>([
   ['did you mean "api"', (sim) => expect(sim.fetch("http://apii/")).rejects.toThrow(Error)],
   ["has no operations to call", (sim) => sim.call("fetch")],
 ])("fails with: %s", (message, script) => expect(once(bare, script)).rejects.toThrow(message));
+
+test("a concurrent test finds its file while programs run", async () => {
+  const other = systemWith('machines: { api: program("./api.mjs") }');
+  const home = process.cwd();
+  const first = once(bare, (sim) => textAt(sim, "add"));
+  // Unlike setImmediate, a timer does not keep the run waiting.
+  while (process.cwd() === home) await sleep(1);
+  await Promise.all([first, once(other, async (sim) => expect(await textAt(sim, "add")).toBe("1"))]);
+});
 
 test("names a file or a program that cannot be used", async () => {
   const broken = fileOf("broken.mjs", 'console.error("PORT is not set"); process.exit(2);');
