@@ -42,6 +42,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/kernel/quiescence.ts hasTicked": "at worst, the next run waits for one more tick",
   "sim/engine/run/script/random-state.ts firstRuns": "weak, and only for a warning",
   "sim/engine/kernel/guard.ts substituteDepth": "0 again when each synchronous call returns",
+  "sim/engine/run/script/random-state.ts randomJob": "only its class is used",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/check/decisive-reads.ts readsByRun": "weak, and by the record of one run",

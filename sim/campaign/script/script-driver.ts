@@ -59,9 +59,10 @@ export function scriptDriver<Api>(
       return { performed: { plan: performed, history } };
     }
 
+    const globals = await virtualGlobals(loop, simulation.system.wallStartMs, target.fetch);
     // Promise jobs of other tests may be queued. They must finish before time becomes virtual.
     await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
-    setSubstitutes(virtualGlobals(loop, simulation.system.wallStartMs, target.fetch));
+    setSubstitutes(globals);
     try {
       await target.boot();
       const startUs = kernel.nowUs;

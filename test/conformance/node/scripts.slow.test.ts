@@ -47,6 +47,17 @@ describe.each<[string, object]>([
     );
   });
 
+  test("ticks take no time after a test runner has assigned the real nextTick", async () => {
+    const real: unknown = Reflect.get(process, "nextTick");
+    const tookMs = await inScript(async () => {
+      Reflect.set(process, "nextTick", real);
+      const startMs = performance.now();
+      for (let count = 0; count < 20; count++) await new Promise((resolve) => process.nextTick(resolve));
+      return performance.now() - startMs;
+    });
+    expect(tookMs).toBe(0);
+  });
+
   test("random ids depend only on the seed", async () => {
     const ids = (): string =>
       [randomBytes(8).toString("hex"), randomInt(1e9), crypto.getRandomValues(new Uint8Array(8))].join();
@@ -81,4 +92,14 @@ test("a pool of random bytes, and a buffer that seeds share, each get a warning"
   });
   const warning: unknown = expect.stringMatching(/scripts.slow.test.ts.* other ids/);
   expect(warn.mock.calls).toEqual([[warning], [warning]]);
+});
+
+test("real random bytes from a stored function get a warning", async () => {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  const stored = randomBytes;
+  // Node.js 26 makes bytes without a job unless there is a callback.
+  await simulate({ nodes: 1, seed: 1 }, () => [stored(8, () => {}), randomBytes(8)]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringMatching(/scripts.slow.test.ts.* do not come from the seed/)],
+  ]);
 });

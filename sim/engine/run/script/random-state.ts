@@ -1,8 +1,10 @@
 /**
- * Notices id generators that keep state between seeds, such as the pool of nanoid. A script's modules are loaded only once, so
- * that state cannot be reset, and the user is warned instead.
+ * Notices random ids that do not depend on the seed alone. A script's modules are loaded only once, before the guards. So the state
+ * and the functions that they keep cannot be replaced, and the user is warned instead.
  */
-import { callSubstitute } from "../../kernel/guard.ts";
+// oxlint-disable-next-line no-restricted-imports -- Its bytes are not used.
+import { randomFill } from "node:crypto";
+import { callSubstitute, FORBIDDEN } from "../../kernel/guard.ts";
 import { placeOf, type ScriptLoop } from "./script-loop.ts";
 
 /** More than any single id or key needs. */
@@ -13,7 +15,7 @@ const firstRuns = new WeakMap<object, symbol>();
 
 type Fill = (buffer: ArrayBufferView, ...rest: never[]) => unknown;
 
-/** Wraps a function that fills a buffer of its caller with random bytes. */
+/** Wraps a function that fills a buffer of its caller with random bytes, such as the pool of nanoid. */
 export function watchRandomState(loop: ScriptLoop, fill: Fill): Fill {
   const run = Symbol("run");
   const reported = new WeakSet<object>();
@@ -23,12 +25,36 @@ export function watchRandomState(loop: ScriptLoop, fill: Fill): Fill {
     if (reported.has(buffer) || (firstRuns.get(buffer) === run && buffer.byteLength < POOL_BYTES_MIN))
       return result;
     reported.add(buffer);
-    const call = {};
-    Error.captureStackTrace(call, callSubstitute);
     loop.warnings.add(
-      `the code ${placeOf(call)} seems to keep random state between seeds, so a seed may get other ids when it runs alone. ` +
+      `the code ${callerPlace()} seems to keep random state between seeds, so a seed may get other ids when it runs alone. ` +
         "To repeat a failure exactly, run the same tests and seeds again, or make ids with crypto.randomUUID()",
     );
     return result;
   };
+}
+
+/** The substitute for `run` of the native job. It warns, and leaves the call to the original. */
+export function warnOfRealBytes(loop: ScriptLoop): typeof FORBIDDEN {
+  loop.warnings.add(
+    `the code ${callerPlace()} stored a function of node:crypto before the script, so its random bytes do not come from the seed, ` +
+      "and a failure may not repeat. Call the function through its module, as in crypto.randomBytes(16)",
+  );
+  return FORBIDDEN;
+}
+
+function callerPlace(): string {
+  const call = {};
+  Error.captureStackTrace(call, callSubstitute);
+  return placeOf(call);
+}
+
+let randomJob: Promise<object | null> | undefined;
+
+/** One of the native jobs with which Node.js makes real random bytes. Only a callback of such a job can see it. */
+export function findRandomJob(): Promise<object | null> {
+  return (randomJob ??= new Promise((resolve) => {
+    randomFill(new Uint8Array(1), function filled(this: object | undefined) {
+      resolve(this ?? null);
+    });
+  }));
 }

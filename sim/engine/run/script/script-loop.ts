@@ -55,7 +55,7 @@ const SETTLING = { ms: 5000, steps: 100 };
 const SETTLING_ASSERTIONS = { ms: 65_000, steps: 3000 };
 const SETTLING_STEPS_PER_OPEN_STEP = 10;
 /** Frames of Node.js, and of the setter in `adopt-timers.ts`. */
-const INTERNAL_FRAME = /[( ]node:|at (?:Timeout|Immediate)\.set /;
+const INTERNAL_FRAME = /[( ]node:|\(<anonymous>\)|at (?:Timeout|Immediate)\.set /;
 const RANDOM = site("random/script");
 
 export const framesOf = ({ stack = "" }: Pick<ScriptStep, "stack">): string[] =>

@@ -1,5 +1,5 @@
 /** Runs the timers and ticks of Node.js on the loop of a script. */
-import { callSubstitute } from "../../kernel/guard.ts";
+import { callSubstitute, guardUse } from "../../kernel/guard.ts";
 import { queueTick } from "../../kernel/quiescence.ts";
 import type { Callback, Timeout } from "../../nodejs/timeout.ts";
 import { createTimers, type Timers } from "../../nodejs/timers.ts";
@@ -47,4 +47,18 @@ export function scriptNextTick(loop: ScriptLoop): (callback: Callback, ...args: 
     if (typeof callback !== "function") process.nextTick(callback);
     queueTick(() => loop.attempt(() => callback(...args)));
   };
+}
+
+/**
+ * Vitest assigns the real `process.nextTick` whenever it reports to its main process, and restores the guard late or never. The kernel
+ * would not wait for ticks then, so assignments are ignored during a script.
+ *
+ * @returns a function that allows them again
+ */
+export function pinNextTick(): () => void {
+  const before = Object.getOwnPropertyDescriptor(process, "nextTick") as PropertyDescriptor;
+  const nextTick: unknown = Reflect.get(process, "nextTick");
+  Object.defineProperty(process, "nextTick", { get: () => nextTick, set() {} });
+  guardUse(process, "nextTick", "process.nextTick").install();
+  return () => void Object.defineProperty(process, "nextTick", before);
 }

@@ -16,26 +16,27 @@ import { Immediate, type Timers } from "../../nodejs/timers.ts";
 import { usage } from "../../nodejs/usage.ts";
 import { WALL_START_MS } from "../../world/clocks/machine-clock.ts";
 import { blockRealRequests, isFetchStubbed } from "./fetch-stub.ts";
-import { watchRandomState } from "./random-state.ts";
+import { findRandomJob, warnOfRealBytes, watchRandomState } from "./random-state.ts";
 import type { ScriptLoop } from "./script-loop.ts";
-import { scriptNextTick, scriptTimers } from "./script-timers.ts";
+import { pinNextTick, scriptNextTick, scriptTimers } from "./script-timers.ts";
 
 type Functions = Substitutes["functions"];
 
 const [RealDate, clearRealTimeout, clearRealImmediate] = [Date, clearTimeout, clearImmediate];
 /** These do no I/O, though some depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
 const ALLOWED =
-  /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|Request\b|Response\b|process\.p?pid|os\.hostname)/;
+  /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|RandomBytesJob#|Request\b|Response\b|process\.p?pid|os\.hostname)/;
 const ALLOWED_WITH_FETCH = new RegExp(`${ALLOWED.source}|^fetch\\b`);
 /** Only scripts need guards for these methods of `performance`, since nothing else can make entries. */
 const TIMELINE = ["clearMarks", "clearMeasures", "getEntries", "getEntriesByName", "getEntriesByType"];
 
 /** @param fetch replaces the global `fetch`, unless the test has stubbed that */
-export function virtualGlobals(
+export async function virtualGlobals(
   loop: ScriptLoop,
   wallStartMs = WALL_START_MS,
   fetch?: Functions[string],
-): Substitutes {
+): Promise<Substitutes> {
+  const randomJob = await findRandomJob();
   const monoMs = (): number => loop.kernel.nowUs / 1000;
   const wallMs = (): number => wallStartMs + Math.floor(monoMs());
   const random = (): number => loop.random();
@@ -44,7 +45,11 @@ export function virtualGlobals(
   const hrtime = createHrtime(monoMs);
   const { functions: bytes } = createRandomBytes({ random, wallMs, later: timers.setImmediate, nextTick });
   const hasStub = isFetchStubbed();
-  loop.setups.push(() => adoptRealTimers(timers), guardMethods);
+  loop.setups.push(
+    () => adoptRealTimers(timers),
+    pinNextTick,
+    () => guardMethods(randomJob),
+  );
   if (hasStub) loop.setups.push(() => blockRealRequests(loop));
   return {
     allowed: hasStub ? ALLOWED_WITH_FETCH : ALLOWED,
@@ -59,6 +64,7 @@ export function virtualGlobals(
       "crypto.getRandomValues": watchRandomState(loop, bytes.getRandomValues),
       "crypto.randomFillSync": watchRandomState(loop, bytes.randomFillSync),
       ...(!hasStub && fetch && { fetch }),
+      "RandomBytesJob#run": () => warnOfRealBytes(loop),
       "Math.random": random,
       Date: () => new RealDate(wallMs()).toString(),
       "Date.now": wallMs,
@@ -99,8 +105,9 @@ function timerFunctions({ promises, ...timers }: Timers): Functions {
   };
 }
 
-function guardMethods(): () => void {
+function guardMethods(randomJob: object | null): () => void {
   const guards = [
+    guardUse(randomJob, "run", "RandomBytesJob#run"),
     ...TIMELINE.map((name) => guardUse(performance, name, `performance.${name}`)),
     ...["wait", "yield"].map((name) => guardUse(scheduler, name, `scheduler.${name}`)),
   ];
