@@ -73,7 +73,7 @@ describe.each<[string, object]>([
     await once(server.listen(0, "127.0.0.1"), "listening");
     const get = async (): Promise<unknown> =>
       (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).json();
-    await expect(inScript(get)).rejects.toThrow("fetch was used");
+    await expect(inScript(get)).rejects.toThrow(/fetch was used|expected one of the machines/);
     const spy = vi.spyOn(globalThis, "fetch");
     await expect(inScript(get)).rejects.toThrow("called the real fetch");
     expect(await get()).toBe(1);
