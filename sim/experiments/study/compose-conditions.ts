@@ -43,6 +43,8 @@ export function composeConditions(
         // Detours and missing faults would distort the costs of a policy.
         swarm: false,
         detours: { share: 0 },
+        // Monitors that scan the store change no figure, and can take most of a run's time.
+        monitors: "basic",
         ...set(set(scenario, clusterPart), settingPart),
         name,
         story,

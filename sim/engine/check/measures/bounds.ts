@@ -20,7 +20,7 @@ export interface Ending {
 }
 
 const FORM =
-  /^\s*(?<measure>[a-z][a-z0-9.-]*)\s*(?<operator><=|>=|<|>|=)\s*(?<number>\d+(?:\.\d+)?)\s*(?<unit>ms|s|%)?(?:\s+(?<word>in|for)\s+(?<within>\S+))?\s*$/;
+  /^\s*(?<measure>[a-z][a-z0-9.-]*)\s*(?<operator><=|>=|<|>|=)\s*(?<number>\d+(?:\.\d+)?)\s*(?<unit>ms|s|%|\/s)?(?:\s+(?<word>in|for)\s+(?<within>\S+))?\s*$/;
 
 /**
  * The bound, or what is wrong with its text.
@@ -40,7 +40,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
   if (measure === undefined) {
     return { problem: unknownName("measures", name, names) };
   }
-  const wanted = measure.unit === "ms" ? ["ms", "s"] : measure.unit === "share" ? ["%"] : [];
+  const wanted = suffixesOf(measure.unit);
   const isZero = Number(number) === 0;
   if (unit === undefined ? measure.unit === "ms" && !isZero : !wanted.includes(unit)) {
     const expected = wanted.length === 0 ? "a plain number" : `a number with ${wanted.join(" or ")}`;
@@ -64,6 +64,12 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
     limit: Number(`${number}e${exponent}`),
     within,
   };
+}
+
+function suffixesOf(unit: string): string[] {
+  if (unit === "ms") return ["ms", "s"];
+  if (unit === "share") return ["%"];
+  return unit.endsWith("/s") ? ["/s"] : [];
 }
 
 /**
