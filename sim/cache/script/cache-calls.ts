@@ -85,13 +85,13 @@ export class CacheCalls {
       what: `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`,
       details: `${machine}.${namespace === null ? "" : `namespace("${namespace}").`}${method}(${args.map(valueText).join(", ")})`,
       isRead: READS.has(method),
-      send: (done) => this.send(request, done),
+      send: (done, beforeResponse) => this.send(request, done, beforeResponse),
       isSystemError: (error) => error instanceof CacheError,
     };
     return this.calls.call(call, callee);
   }
 
-  send(request: CallRequest, done: (settled: Settled) => void): void {
+  send(request: CallRequest, done: (settled: Settled) => void, beforeResponse?: () => boolean): void {
     const { kernel, world } = this.simulation;
     const { machine, namespace, method, args, target } = request;
     let client = this.loop.isOver ? this.finalReader : this.clients.find(({ isBusy }) => !isBusy);
@@ -119,7 +119,11 @@ export class CacheCalls {
     const context = new AsyncResource("CacheCall");
     const perform = async (): Promise<void> => {
       try {
-        settle({ value: await performCall(target(), method, args, { ...this.recorder, accesses }) });
+        const value = await performCall(target(), method, args, { ...this.recorder, accesses });
+        if (beforeResponse?.() !== true) return settle({ value });
+        kernel.schedule(kernel.nowUs, 0, WORLD_LANE, operationCause(id), () => {
+          if (this.open.has(operation)) world.machine(machine).enter(() => settle({ value }));
+        });
       } catch (error) {
         settle({ error });
       }

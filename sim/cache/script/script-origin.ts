@@ -47,7 +47,7 @@ export function createScriptOrigin(
     signal?.throwIfAborted();
     const id = `script#${origin().arrivalsUs.length + 1}`;
     const step = loop.begin(`${method}(${shown(key)})`, handle[name]);
-    const ended = calls.announce(step, null, `${method}(${[key, ...args].map(valueText).join(", ")})`);
+    const { ended } = calls.announce(step, null, `${method}(${[key, ...args].map(valueText).join(", ")})`);
     return new Promise((resolve, reject) => {
       function fail(error: Error): void {
         ended({ error });

@@ -7,7 +7,7 @@ import type { DueTimer } from "../../engine/run/script/script-loop.ts";
 
 export const TIMER_LATE_MS_MAX = 2000;
 /** Each seed has one of these chances that a timer is late. */
-const CHANCES = [0, 0.1, 0.25, 0.5];
+const CHANCES = [0, 0.1, 0.25, 0.5, 0.5];
 /** The parts of the maximum up to which a timer is late. */
 const SCALES = [0.01, 0.1, 1, 1];
 

@@ -15,15 +15,26 @@ import { withLeader } from "../../engine/world/faults/leader-faults.ts";
 import { fitsBudget, isMovable, redirected, startingAt, victimsOf } from "./movable-faults.ts";
 
 /** Each seed has one of these chances that a call takes a fault. Low ones save the faults for the later calls of a long script. */
-const CHANCES = [0.5, 0.5, 0.5, 0.25, 0.25, 0.05];
+const CHANCES = [0.75, 0.75, 0.5, 0.5, 0.5, 0.5, 0.25, 0.25, 0.05];
 /** Each active fault divides the chance, so that the retries during one fault do not use up the others. */
 const OVERLAP_DIVISOR = 5;
 /** The share of faults that go to the called machine. The others hit the machines that it depends on. */
 const DIRECT_SHARE = 0.75;
-const MOMENTS = ["before", "during", "during", "after"] as const;
+/** The share of calls that take the longest fault, which is the most likely to outlast a timeout or a lease. */
+const LONGEST_SHARE = 0.5;
+/** `response` is the moment at which a call has taken effect, but its caller does not know yet. */
+const MOMENTS = ["before", "before", "during", "response", "response", "after"] as const;
 /** Guesses for the duration of a call, until one has succeeded. */
 const GUESSES_MS = [2, 10, 10, 100, 1000];
 const CAUSE = backgroundCause("script/fault");
+
+export interface CallProgress {
+  /** The machine is about to respond. @returns whether a fault begins in the next event, which the response must wait for */
+  readonly beforeResponse: () => boolean;
+  readonly ended: (isOk: boolean) => void;
+}
+
+const UNDISTURBED: CallProgress = { beforeResponse: () => false, ended() {} };
 
 export class ScenarioFaults {
   private readonly simulation: Simulation;
@@ -74,51 +85,58 @@ export class ScenarioFaults {
     await runTo(this.faults.all.reduce((ms, { endMs }) => Math.max(ms, endMs), 0));
   }
 
-  /**
-   * @param machine null for a query of the origin
-   * @returns the function to call when the call has ended
-   */
-  atCall(machine: string | null): (isOk: boolean) => void {
-    if (this.movable.length === 0) return () => {};
+  /** @param machine null for a query of the origin */
+  atCall(machine: string | null): CallProgress {
+    if (this.movable.length === 0) return UNDISTURBED;
     const callMs = this.nowMs;
     const draw = this.draw.at(this.callCount++);
     const chance = this.started.reduce(
       (share, { endMs }) => (endMs > callMs ? share / OVERLAP_DIVISOR : share),
       this.draw.pick("chance", CHANCES),
     );
-    let isPending = draw.uniform("hit") < chance;
-    const strike = (): void => {
-      if (isPending && !this.loop.isOver) this.startOne(machine, draw);
+    // Unless the origin has faults of its own, its queries leave the faults to the calls that they can disturb.
+    const canHit = machine !== null || this.movable.some((fault) => kindOfFault(fault).needsOrigin === true);
+    let isPending = canHit && draw.uniform("hit") < chance;
+    const strike = (isResponding: boolean) => (): void => {
+      if (isPending && !this.loop.isOver) this.startOne(machine, draw, isResponding);
       isPending = false;
     };
     const moment = isPending ? draw.pick("moment", MOMENTS) : null;
-    if (moment === "before") this.schedule(0, strike);
-    if (moment === "during") {
+    if (moment === "before") this.schedule(0, strike(false));
+    // Programs and the origin do not tell when they are about to respond.
+    if (moment === "during" || (moment === "response" && (machine === null || this.hasPrograms))) {
       const expectedMs = draw.pick("duration", this.durationsMs.length > 0 ? this.durationsMs : GUESSES_MS);
-      this.schedule(draw.between("offset", 0, expectedMs), strike);
+      this.schedule(draw.between("offset", 0, expectedMs), strike(false));
     }
-    return (isOk) => {
-      if (isOk) this.durationsMs.push(this.nowMs - callMs);
-      if (isPending) this.schedule(0, strike);
+    return {
+      beforeResponse: () => {
+        if (!isPending || moment === "after") return false;
+        this.schedule(0, strike(true));
+        return true;
+      },
+      ended: (isOk) => {
+        if (isOk) this.durationsMs.push(this.nowMs - callMs);
+        if (isPending) this.schedule(0, strike(false));
+      },
     };
   }
 
-  private startOne(machine: string | null, draw: Draw): void {
+  /** @param isResponding whether the call has taken effect, so that only a crash or a pause can still disturb it */
+  private startOne(machine: string | null, draw: Draw, isResponding: boolean): void {
     if (this.nowMs > this.refillAtMs) {
       this.unused = new Set(this.movable);
       this.refillAtMs = this.nowMs + this.scenario.phases.safetyMs;
     }
     const isDirect = draw.uniform("direct") < DIRECT_SHARE;
     // Machines that run different programs cannot trade faults: one may lose its disk, and another must not.
-    const canRedirect = isDirect && machine !== null && this.simulation.system.machines === undefined;
-    const isAtCall = (fault: Fault): boolean =>
-      machine === null ? kindOfFault(fault).needsOrigin === true : victimsOf(fault).includes(machine);
-    const candidates = draw.shuffle("fault", [...this.unused]).map((planned) => ({
-      planned,
-      fault: canRedirect ? redirected(planned, machine, this.scenario) : planned,
-    }));
-    if (isDirect && !canRedirect)
-      candidates.sort((a, b) => Number(isAtCall(b.fault)) - Number(isAtCall(a.fault)));
+    const canRedirect = isDirect && machine !== null && !this.hasPrograms;
+const candidates = draw.shuffle("fault", [...this.unused]).map((planned) => ({ planned, fault: canRedirect ? redirected(planned, machine, this.scenario) : planned }));
+    const prefer = (score: (fault: Fault) => number | boolean): unknown => candidates.sort((a, b) => Number(score(b.fault)) - Number(score(a.fault)));
+    // Sorting is stable, so each preference overrides the ones before it.
+    if (draw.uniform("longest") < LONGEST_SHARE) prefer(({ startMs, endMs }) => endMs - startMs);
+    if (isResponding) prefer((fault) => fault.kind === "pause" || kindOfFault(fault).isOneCrash === true);
+    if (isDirect && machine === null) prefer((fault) => kindOfFault(fault).needsOrigin === true);
+    if (isDirect && machine !== null && this.hasPrograms) prefer((fault) => victimsOf(fault).includes(machine));
     const taken = candidates.find(({ fault }) => this.tryStart(fault));
     if (taken !== undefined) this.unused.delete(taken.planned);
   }
@@ -140,6 +158,10 @@ export class ScenarioFaults {
   private schedule(delayMs: number, work: () => void): void {
     const { kernel } = this.simulation;
     kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), NEXT, WORLD_LANE, CAUSE, work);
+  }
+
+  private get hasPrograms(): boolean {
+    return this.simulation.system.machines !== undefined;
   }
 
   private get nowMs(): number {

@@ -1,6 +1,6 @@
 /** Every call that a script makes to the system under test passes through here. */
 import { framesOf, type ScriptLoop, type ScriptStep } from "../../engine/run/script/script-loop.ts";
-import type { ScenarioFaults } from "./scenario-faults.ts";
+import type { CallProgress, ScenarioFaults } from "./scenario-faults.ts";
 import type { Settled, Timeline } from "./timeline.ts";
 
 export type { Settled };
@@ -15,7 +15,7 @@ export interface ScriptCall {
   /** The call is made only for its result, so not awaiting it is a mistake. */
   readonly isRead: boolean;
   /** Sends the call and records it in the history. */
-  send(done: (settled: Settled) => void): void;
+  send(done: (settled: Settled) => void, beforeResponse: CallProgress["beforeResponse"]): void;
   /** Whether the system made this error, as opposed to a callback of the script. */
   isSystemError(error: unknown): error is Error;
 }
@@ -36,14 +36,20 @@ export class ScriptCalls {
    * Adds a call that is about to be sent to the timeline, and lets a fault of the scenario hit it.
    *
    * @param machine null for a query of the origin
-   * @returns the function that takes the call's result
    */
-  announce(step: ScriptStep, machine: string | null, details = step.what): (settled: Settled) => void {
+  announce(
+    step: ScriptStep,
+    machine: string | null,
+    details = step.what,
+  ): Pick<CallProgress, "beforeResponse"> & { readonly ended: (settled: Settled) => void } {
     const record = this.timeline.call(machine === null ? "query" : "call", details, step);
-    const ended = this.faults.atCall(machine);
-    return (settled) => {
-      record(settled);
-      ended("value" in settled);
+    const { beforeResponse, ended } = this.faults.atCall(machine);
+    return {
+      beforeResponse,
+      ended(settled) {
+        record(settled);
+        ended("value" in settled);
+      },
     };
   }
 
@@ -61,7 +67,7 @@ export class ScriptCalls {
     return new Promise((resolve, reject) => {
       this.requireOpen(what);
       if (loop.isOver) return;
-      const ended = this.announce(step, request.machine, request.details);
+      const { beforeResponse, ended } = this.announce(step, request.machine, request.details);
       request.send((settled) => {
         ended(settled);
         loop.end(step);
@@ -71,7 +77,7 @@ export class ScriptCalls {
         // The error's own stack ends in the kernel, and would not show which line of the script failed.
         if (request.isSystemError(error)) error.stack = [String(error), ...framesOf(step)].join("\n");
         reject(error);
-      });
+      }, beforeResponse);
     });
   }
 }
