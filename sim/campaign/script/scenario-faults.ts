@@ -130,13 +130,20 @@ export class ScenarioFaults {
     const isDirect = draw.uniform("direct") < DIRECT_SHARE;
     // Machines that run different programs cannot trade faults: one may lose its disk, and another must not.
     const canRedirect = isDirect && machine !== null && !this.hasPrograms;
-const candidates = draw.shuffle("fault", [...this.unused]).map((planned) => ({ planned, fault: canRedirect ? redirected(planned, machine, this.scenario) : planned }));
-    const prefer = (score: (fault: Fault) => number | boolean): unknown => candidates.sort((a, b) => Number(score(b.fault)) - Number(score(a.fault)));
+    const candidates = draw
+      .shuffle("fault", [...this.unused])
+      .map((planned) => ({
+        planned,
+        fault: canRedirect ? redirected(planned, machine, this.scenario) : planned,
+      }));
+    const prefer = (score: (fault: Fault) => number | boolean): unknown =>
+      candidates.sort((a, b) => Number(score(b.fault)) - Number(score(a.fault)));
     // Sorting is stable, so each preference overrides the ones before it.
     if (draw.uniform("longest") < LONGEST_SHARE) prefer(({ startMs, endMs }) => endMs - startMs);
     if (isResponding) prefer((fault) => fault.kind === "pause" || kindOfFault(fault).isOneCrash === true);
     if (isDirect && machine === null) prefer((fault) => kindOfFault(fault).needsOrigin === true);
-    if (isDirect && machine !== null && this.hasPrograms) prefer((fault) => victimsOf(fault).includes(machine));
+    if (isDirect && machine !== null && this.hasPrograms)
+      prefer((fault) => victimsOf(fault).includes(machine));
     const taken = candidates.find(({ fault }) => this.tryStart(fault));
     if (taken !== undefined) this.unused.delete(taken.planned);
   }

@@ -3,15 +3,29 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import type { PagePayload } from "../../../sim/campaign/report/page/payload.ts";
-import { type Sim, simulate, type SimulateOptions, type SimulationFailure } from "../../../sim/cli/entries/index.ts";
+import {
+  type Sim,
+  simulate,
+  type SimulateOptions,
+  type SimulationFailure,
+} from "../../../sim/cli/entries/index.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { defined } from "../../support/defined.ts";
 
-const scenarioWith = (fault: object) => ({ name: "own", story: "One kind of fault.", faults: [fault] }) as SimulateOptions["scenario"];
-const failureOf = (run: Promise<void>) => run.then(() => assert.fail("the script passed"), (error: SimulationFailure) => error);
+const scenarioWith = (fault: object) =>
+  ({ name: "own", story: "One kind of fault.", faults: [fault] }) as SimulateOptions["scenario"];
+const failureOf = (run: Promise<void>) =>
+  run.then(
+    () => assert.fail("the script passed"),
+    (error: SimulationFailure) => error,
+  );
 
 async function writeEverywhere(sim: Sim): Promise<void> {
-  for (const name of sim.nodes) await sim.node(name).set("k", name).catch(() => {});
+  for (const name of sim.nodes)
+    await sim
+      .node(name)
+      .set("k", name)
+      .catch(() => {});
 }
 
 /** The faults that happened in each seed, and when the script ended. */
@@ -21,17 +35,22 @@ async function observe(options: SimulateOptions, script = writeEverywhere) {
   let endMs = 0;
   const check = ({ plan }: { plan: Plan }) => (runs.push({ plan, endMs }), []);
   const invariants = [{ name: "watch", description: "Collects the faults.", check }];
-  await simulate({ seeds: 6, invariants, onUnchecked: (what) => warnings.push(what), ...options }, async (sim) => {
-    await script(sim);
-    endMs = sim.now();
-  });
+  await simulate(
+    { seeds: 6, invariants, onUnchecked: (what) => warnings.push(what), ...options },
+    async (sim) => {
+      await script(sim);
+      endMs = sim.now();
+    },
+  );
   return { runs, warnings, faults: runs.flatMap(({ plan }) => plan.faults) };
 }
 
 test("crashes meet a short script, and leave each node two seconds to catch up before another crashes", async () => {
   const { runs, warnings } = await observe({ scenario: "crash-restart" });
   expect(warnings).toEqual([]);
-  expect(runs.filter(({ plan, endMs }) => plan.faults.some(({ startMs }) => startMs < endMs)).length).toBeGreaterThanOrEqual(3);
+  expect(
+    runs.filter(({ plan, endMs }) => plan.faults.some(({ startMs }) => startMs < endMs)).length,
+  ).toBeGreaterThanOrEqual(3);
   for (const { plan } of runs) {
     const crashes = plan.faults.filter((fault) => fault.kind === "crash");
     for (const [index, next] of crashes.slice(1).entries()) {
@@ -58,7 +77,9 @@ test("a fault keeps the time that the scenario names, and a script that ends ear
 });
 
 test("faults still meet calls after the safety phase", async () => {
-  const { faults } = await observe({ scenario: "pause-primary", seeds: 3 }, (sim) => sim.sleep(20_000).then(() => writeEverywhere(sim)));
+  const { faults } = await observe({ scenario: "pause-primary", seeds: 3 }, (sim) =>
+    sim.sleep(20_000).then(() => writeEverywhere(sim)),
+  );
   expect(faults.some(({ startMs }) => startMs > 20_000)).toBe(true);
 });
 
@@ -68,7 +89,9 @@ test("a retried increment counts twice, and the timeline shows the lost response
       assert.equal(await sim.eventually(() => sim.node("n1").increment("visits")), 1);
     }),
   );
-  expect(message).toMatch(/slow.test.ts:\d+ +n1.increment\("visits"\) -> IndeterminateError.*\n.*FAULT crash machine n1/);
+  expect(message).toMatch(
+    /slow.test.ts:\d+ +n1.increment\("visits"\) -> IndeterminateError.*\n.*FAULT crash machine n1/,
+  );
   expect(message).toContain('n1.increment("visits") -> 2');
   expect(report).toMatch(/\.html$/);
 });
@@ -95,6 +118,11 @@ test("the page opens with the timeline, and has a lane for the origin", async ()
   expect(page).toMatch(/id="script".*sim\.origin\.get.*slow\.test\.ts:\d+.*id="violations"/s);
   expect(page).not.toContain("<b>");
   const [packed] = defined(/H4sI[\w+/=]+/.exec(page));
-  const { clients, operations } = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as PagePayload;
-  expect(operations.filter(({ client }) => clients[client] === "origin")).toMatchObject([{ request: 'set("k", "<b>")' }, { request: 'get("k")', answer: '"<b>"' }]);
+  const { clients, operations } = JSON.parse(
+    gunzipSync(Buffer.from(packed, "base64")).toString(),
+  ) as PagePayload;
+  expect(operations.filter(({ client }) => clients[client] === "origin")).toMatchObject([
+    { request: 'set("k", "<b>")' },
+    { request: 'get("k")', answer: '"<b>"' },
+  ]);
 });

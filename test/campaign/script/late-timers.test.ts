@@ -9,7 +9,9 @@ test.each([
 ])("late timers %s keep their order", (_, timerAt) => {
   const runs = [1, 2, 3, 4, 5].map((seed) => {
     const latenessUs = lateTimers(seed, 500);
-    return DUE_MS.map((ms) => ms + latenessUs({ step: { what: "setTimeout()" }, ...timerAt(ms) }, ms * 1000) / 1000);
+    return DUE_MS.map(
+      (ms) => ms + latenessUs({ step: { what: "setTimeout()" }, ...timerAt(ms) }, ms * 1000) / 1000,
+    );
   });
   for (const firedMs of runs) expect(firedMs).toEqual(firedMs.toSorted((a, b) => a - b));
   expect(Math.max(...runs.flat())).toBeGreaterThan(100);

@@ -1,15 +1,33 @@
 import { expect, test } from "vitest";
 import { timelineCells, type TimelineRow } from "../../../sim/campaign/report/run/script-timeline.ts";
 
-const call = (ms: number, what = `call ${ms}`): TimelineRow => ({ kind: "call", startUs: ms * 1000, endUs: ms * 1000 + 500, what, result: "1", isOk: true, source: "a.ts:1" });
+const call = (ms: number, what = `call ${ms}`): TimelineRow => ({
+  kind: "call",
+  startUs: ms * 1000,
+  endUs: ms * 1000 + 500,
+  what,
+  result: "1",
+  isOk: true,
+  source: "a.ts:1",
+});
 
 test("repeated calls share a row", () => {
-  expect(timelineCells([call(1, "get"), call(2, "get")], 6)).toEqual([["1.0 to 2.5", "get -> 1 (2 times)", "a.ts:1"]]);
+  expect(timelineCells([call(1, "get"), call(2, "get")], 6)).toEqual([
+    ["1.0 to 2.5", "get -> 1 (2 times)", "a.ts:1"],
+  ]);
 });
 
 test("a long timeline keeps its start, its faults and its end, and counts the rest", () => {
   const rows = Array.from({ length: 100 }, (_, ms) => call(ms));
   rows[50] = { kind: "fault", startUs: 50_000, what: "crash", source: "" };
   rows[99] = { kind: "end", startUs: 99_000, what: "end", source: "" };
-  expect(timelineCells(rows, 5).map(([, step]) => step)).toEqual(["call 0 -> 1", "call 1 -> 1", "(48 more)", "FAULT crash", "(47 more)", "call 98 -> 1", "end"]);
+  expect(timelineCells(rows, 5).map(([, step]) => step)).toEqual([
+    "call 0 -> 1",
+    "call 1 -> 1",
+    "(48 more)",
+    "FAULT crash",
+    "(47 more)",
+    "call 98 -> 1",
+    "end",
+  ]);
 });
