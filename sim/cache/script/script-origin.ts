@@ -63,7 +63,9 @@ export function createScriptOrigin(
           if (failure !== null)
             return fail(Object.assign(new Error(`${step.what}: ${REASONS[failure]}`), { code: failure }));
           ended({ value: commit() });
-          resolve();
+          const lateUs = loop.latenessUs?.({ step, startUs: loop.kernel.nowUs, delayMs: null }) ?? 0;
+          if (lateUs === 0) resolve();
+          else loop.setTimer(step.what, handle[name], lateUs / 1000, resolve);
         },
       });
       function abort(): void {

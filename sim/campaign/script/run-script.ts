@@ -71,7 +71,7 @@ async function runSeed<Api>(
 ): Promise<Outcome> {
   const rerun =
     `Failed with seed ${seed} under ${setup.subject}. To run only this seed, add the option { seed: ${seed} }.` +
-    (setup.options.seed === undefined ? ` Or set CACHE_SIM_SEED=${seed}.` : "");
+    (setup.options.seed === undefined ? `\nOr set CACHE_SIM_SEED=${seed} in the environment.` : "");
   const instance = setup.instantiate();
   const outcome = await run(...runArguments(setup, script, seed, notes, instance)).catch((error: unknown) => {
     const advice =

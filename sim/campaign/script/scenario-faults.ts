@@ -8,7 +8,7 @@ import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { currentLeader, NEXT, scheduleFaults } from "../../engine/run/schedule-faults.ts";
 import type { ScriptFaults } from "../../engine/run/script/script-faults.ts";
-import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { DueTimer, ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
@@ -19,11 +19,21 @@ const CHANCES = [0.75, 0.75, 0.5, 0.5, 0.5, 0.5, 0.25, 0.25, 0.05];
 /** Each active fault divides the chance, so that the retries during one fault do not use up the others. */
 const OVERLAP_DIVISOR = 5;
 /** The share of faults that go to the called machine. The others hit the machines that it depends on. */
-const DIRECT_SHARE = 0.75;
+const DIRECT_SHARE = 0.85;
 /** The share of calls that take the longest fault, which is the most likely to outlast a timeout or a lease. */
 const LONGEST_SHARE = 0.5;
 /** `response` is the moment at which a call has taken effect, but its caller does not know yet. */
-const MOMENTS = ["before", "before", "during", "response", "response", "after"] as const;
+const MOMENTS = [
+  "before",
+  "before",
+  "before",
+  "during",
+  "during",
+  "response",
+  "response",
+  "response",
+  "after",
+] as const;
 /** Guesses for the duration of a call, until one has succeeded. */
 const GUESSES_MS = [2, 10, 10, 100, 1000];
 const CAUSE = backgroundCause("script/fault");
@@ -45,6 +55,8 @@ export class ScenarioFaults {
   private readonly movable: readonly Fault[];
   private readonly started: Fault[] = [];
   private readonly durationsMs: number[] = [];
+  /** By time in microseconds: the machine whose response the script received then. */
+  private readonly responders = new Map<number, string>();
   private unused: Set<Fault>;
   private lastDueMs = 0;
   /** A script that outlasts the safety phase gets the same faults again. */
@@ -115,10 +127,20 @@ export class ScenarioFaults {
         return true;
       },
       ended: (isOk) => {
+        if (machine !== null) this.responders.set(this.simulation.kernel.nowUs, machine);
         if (isOk) this.durationsMs.push(this.nowMs - callMs);
         if (isPending) this.schedule(0, strike(false));
       },
     };
+  }
+
+  /** When the faults of a timer's machine end, or 0. A timer belongs to the machine whose response led the script to set it. */
+  faultEndUs({ startUs }: DueTimer): number {
+    const machine = this.responders.get(startUs) ?? "";
+    return this.started.reduce(
+      (us, fault) => (victimsOf(fault).includes(machine) ? Math.max(us, 1000 * fault.endMs) : us),
+      0,
+    );
   }
 
   /** @param isResponding whether the call has taken effect, so that only a crash or a pause can still disturb it */
@@ -130,12 +152,10 @@ export class ScenarioFaults {
     const isDirect = draw.uniform("direct") < DIRECT_SHARE;
     // Machines that run different programs cannot trade faults: one may lose its disk, and another must not.
     const canRedirect = isDirect && machine !== null && !this.hasPrograms;
-    const candidates = draw
-      .shuffle("fault", [...this.unused])
-      .map((planned) => ({
-        planned,
-        fault: canRedirect ? redirected(planned, machine, this.scenario) : planned,
-      }));
+    const candidates = draw.shuffle("fault", [...this.unused]).map((planned) => ({
+      planned,
+      fault: canRedirect ? redirected(planned, machine, this.scenario) : planned,
+    }));
     const prefer = (score: (fault: Fault) => number | boolean): unknown =>
       candidates.sort((a, b) => Number(score(b.fault)) - Number(score(a.fault)));
     // Sorting is stable, so each preference overrides the ones before it.

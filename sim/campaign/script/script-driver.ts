@@ -37,7 +37,7 @@ export function scriptDriver<Api>(
     const timeline = (notes.timeline = new Timeline(kernel));
     simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.get(fault));
     if (scenario.faults.length > 0 || options.timerLateMsMax !== undefined)
-      delayTimers(loop, timeline, plan.seed, options.timerLateMsMax);
+      delayTimers(loop, timeline, scenarioFaults, plan.seed, options.timerLateMsMax);
     const calls = new ScriptCalls(loop, timeline, scenarioFaults);
     const run: ScriptRun = { simulation, loop, calls, faults };
     const target = system.attach(run);
@@ -68,8 +68,8 @@ export function scriptDriver<Api>(
       const startUs = kernel.nowUs;
       scenarioFaults.begin();
       await loop.run(() => script({ ...createSim(run, target), ...target.api }));
-      timeline.end(loop.failure);
-      notes.hasMetFault = timeline.hasScenarioFaultSince(startUs);
+      timeline.end(loop.endUs, loop.failure);
+      notes.hasMetFault = timeline.hasScenarioFault(startUs, loop.endUs);
       notes.failure = loop.failure;
       notes.unawaited = loop.unawaited;
       notes.unsettled = loop.unsettled;
@@ -98,10 +98,11 @@ export function scriptDriver<Api>(
 function delayTimers(
   loop: ScriptLoop,
   timeline: Timeline,
+  faults: ScenarioFaults,
   seed: number,
   lateMsMax = TIMER_LATE_MS_MAX,
 ): void {
-  const latenessUs = lateTimers(seed, lateMsMax);
+  const latenessUs = lateTimers(seed, lateMsMax, (timer) => faults.faultEndUs(timer));
   loop.latenessUs = (timer) => {
     const lateUs = latenessUs(timer, loop.kernel.nowUs);
     if (lateUs > 0) timeline.lateTimer(timer.step, lateUs);

@@ -46,15 +46,24 @@ export class Timeline {
     this.add({ kind: "timer", what: at.what, at, endUs: this.kernel.nowUs + lateUs });
   }
 
-  end(failure: { readonly error: unknown } | null): void {
+  end(atUs: number, failure: { readonly error: unknown } | null): void {
     const at = failure?.error instanceof Error ? failure.error : undefined;
-    this.add({ kind: "end", what: failure === null ? "the script returns" : "the script fails", at });
+    const later = this.entries.splice(this.entries.findLastIndex(({ startUs }) => startUs <= atUs) + 1);
+    this.entries.push({
+      kind: "end",
+      startUs: atUs,
+      what: failure === null ? "the script returns" : "the script fails",
+      at,
+    });
+    // Later faults can explain a failure of the final reads, but not one of the script.
+    if (failure === null) this.entries.push(...later);
   }
 
-  /** Whether a fault of the scenario has been active since that time. */
-  hasScenarioFaultSince(sinceUs: number): boolean {
+  /** Whether a fault of the scenario was active in this period. */
+  hasScenarioFault(fromUs: number, toUs: number): boolean {
     return this.entries.some(
-      ({ kind, at, endUs = Infinity }) => kind === "fault" && at === undefined && endUs >= sinceUs,
+      ({ kind, at, startUs, endUs = Infinity }) =>
+        kind === "fault" && at === undefined && startUs < toUs && endUs >= fromUs,
     );
   }
 

@@ -70,6 +70,7 @@ test("a fault keeps the time that the scenario names, and a script that ends ear
   const { faults, warnings } = await observe({ scenario, seeds: 2 }, async (sim) => {
     sim.pause("n1", 1);
     await writeEverywhere(sim);
+    await sim.sleep(2999 - sim.now());
   });
   expect(faults.filter(({ startMs }) => startMs === 3000)).toHaveLength(2);
   expect(warnings).toEqual([expect.stringContaining("none of them happened while the script ran")]);

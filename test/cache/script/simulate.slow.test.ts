@@ -174,7 +174,9 @@ describe("failures", () => {
       assert.notEqual(sim.seed, 3);
     });
     expect(error).toMatchObject({ code: "ERR_ASSERTION", actual: 3, seed: 3 });
-    expect(error.stack).toMatch(/\{ seed: 3 \}.*\nReport: .*\n.*simulate.slow.test.ts/);
+    expect(error.stack).toMatch(
+      /\{ seed: 3 \}.*\nOr set CACHE_SIM_SEED=3 .*\nReport: .*\n.*simulate.slow.test.ts/,
+    );
     const [packed] = defined(/H4sI[\w+/=]+/.exec(readFileSync(defined(error.report), "utf8")));
     expect(JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as PagePayload).toMatchObject({
       operations: [{ request: expect.stringContaining("set k") as string }, { request: "get k" }],

@@ -33,7 +33,8 @@ export interface ScriptStep {
 export interface DueTimer {
   readonly step: ScriptStep;
   readonly startUs: number;
-  readonly delayMs: number;
+  /** Null for the callback of a query, which a busy machine delays like a timer. */
+  readonly delayMs: number | null;
 }
 
 export interface ScriptFailure {
@@ -77,6 +78,8 @@ export class ScriptLoop {
   /** The first error of the script or of one of its timers. */
   failure: ScriptFailure | null = null;
   isOver = false;
+  /** When the script ended. The kernel runs in slices, so `run` may return later. */
+  endUs = Infinity;
   /** Called at the start of each event of the script, if the machines need a runtime that the script must not share. */
   beginTurn: (() => void) | undefined;
   /** Tells how many microseconds a timer that is due must still wait. */
@@ -209,6 +212,7 @@ export class ScriptLoop {
       if (lateUs === 0) return fire();
       this.timers.delete(timer);
       this.timers.add((timer = this.schedule(lateUs / 1000, fire)));
+      step.dueUs = timer.due;
     });
     step.dueUs = timer.due;
     this.timers.add(timer);
@@ -269,6 +273,7 @@ export class ScriptLoop {
 
   private finish(): void {
     this.isOver = true;
+    this.endUs = Math.min(this.endUs, this.kernel.nowUs);
     for (const timer of this.timers) this.kernel.cancel(timer);
     this.timers.clear();
   }
