@@ -36,7 +36,6 @@ const MOMENTS = [
 ] as const;
 /** Guesses for the duration of a call, until one has succeeded. */
 const GUESSES_MS = [2, 10, 10, 100, 1000];
-const CAUSE = backgroundCause("script/fault");
 
 export interface CallProgress {
   /** The machine is about to respond. @returns whether a fault begins in the next event, which the response must wait for */
@@ -51,6 +50,7 @@ export class ScenarioFaults {
   private readonly loop: ScriptLoop;
   private readonly faults: ScriptFaults;
   private readonly scenario: Scenario;
+  private readonly cause = backgroundCause("script/fault");
   private readonly draw: Draw;
   private readonly movable: readonly Fault[];
   private readonly started: Fault[] = [];
@@ -184,7 +184,7 @@ export class ScenarioFaults {
 
   private schedule(delayMs: number, work: () => void): void {
     const { kernel } = this.simulation;
-    kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), NEXT, WORLD_LANE, CAUSE, work);
+    kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), NEXT, WORLD_LANE, this.cause, work);
   }
 
   private get hasPrograms(): boolean {
