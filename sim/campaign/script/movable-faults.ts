@@ -71,8 +71,9 @@ export function fitsBudget(
   const { forgetting, mayBeExceeded, catchUpMs } = scenario.budget;
   const victims = budget.victimsOf(fault);
   const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
-  if (isKnown && victims.length > 0 && new Set([...budget.lacking(), ...victims]).size > forgetting)
-    return false;
+  const lacking = isKnown && victims.length > 0 ? budget.lacking() : [];
+  // A rolling restart has more victims than the budget allows at once, so it needs a cluster that lacks nothing.
+  if (lacking.length > 0 && new Set([...lacking, ...victims]).size > forgetting) return false;
   const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
   const allowedCount = (faults: readonly Fault[]): number =>
     withinLimits(

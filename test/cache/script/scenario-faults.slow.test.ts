@@ -60,6 +60,11 @@ test("crashes meet a short script, and leave each node two seconds to catch up b
   }
 });
 
+test("the budget allows a rolling restart, which erases the nodes in turn", async () => {
+  const { faults } = await observe({ scenario: "rolling-restart", seeds: 1 });
+  expect(faults.map(({ kind }) => kind)).toContain("rolling-restart");
+});
+
 test("a fault keeps the machine that the scenario names", async () => {
   const { faults } = await observe({ scenario: scenarioWith({ kind: "pause", among: ["n2"] }) });
   expect(new Set(faults.map((fault) => "machine" in fault && fault.machine))).toEqual(new Set(["n2"]));
