@@ -33,12 +33,18 @@ const readAside: Steps = (attempt) =>
 const writeAndInvalidate: Steps = (attempt) =>
   attempt.queryOrigin("write", () => attempt.callCache("delete", attempt.end));
 
-export const ACCESS_PATTERNS: Readonly<Record<ApplicationSettings["reads"], { read: Steps; write: Steps }>> =
-  {
-    "cache-aside": { read: readAside, write: writeAndInvalidate },
-    getOrLoad: { read: (attempt) => attempt.callCache("getOrLoad", attempt.end), write: writeAndInvalidate },
-    direct: {
-      read: (attempt) => attempt.queryOrigin("read", () => attempt.end(DONE)),
-      write: (attempt) => attempt.queryOrigin("write", () => attempt.end(DONE)),
-    },
-  };
+const ACCESS_PATTERNS: Readonly<Record<ApplicationSettings["reads"], { read: Steps; write: Steps }>> = {
+  "cache-aside": { read: readAside, write: writeAndInvalidate },
+  getOrLoad: { read: (attempt) => attempt.callCache("getOrLoad", attempt.end), write: writeAndInvalidate },
+  direct: {
+    read: (attempt) => attempt.queryOrigin("read", () => attempt.end(DONE)),
+    write: (attempt) => attempt.queryOrigin("write", () => attempt.end(DONE)),
+  },
+};
+
+/** @param reads null without an origin, where a request is a single cache call */
+export function stepsOf(reads: ApplicationSettings["reads"] | null, f: string): Steps {
+  const isRead = f === "get" || f === "getOrLoad";
+  if (reads !== null) return ACCESS_PATTERNS[reads][isRead ? "read" : "write"];
+  return (attempt) => attempt.callCache(isRead ? "get" : f === "delete" ? f : "set", attempt.end);
+}

@@ -9,9 +9,8 @@ import { backgroundCause, operationCause } from "../../engine/kernel/cause.ts";
 import { memoized, type Mutable } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
-import type { Origin } from "../../engine/world/origin/origin.ts";
 import type { World } from "../../engine/world/world.ts";
-import { ACCESS_PATTERNS, type Attempt, type CacheResponse } from "./access-patterns.ts";
+import { type Attempt, type CacheResponse, stepsOf } from "./access-patterns.ts";
 import { createNodeLoads } from "./node-loads.ts";
 import { createOriginData } from "./origin-data.ts";
 import { createRetryPolicy, type RetryPolicy } from "./retry-policy.ts";
@@ -28,19 +27,23 @@ export function createApplication(
 ): Application | undefined {
   const settings = plan.application;
   if (settings === undefined) return undefined;
-  const origin = world.origin as Origin;
-  const { timeoutMs, ttlMs, waitForOthersMs, retries, valueLength = 0 } = settings;
-  const pattern = ACCESS_PATTERNS[settings.reads];
+  const { origin } = world;
+  const { timeoutMs, ttlMs, staleMs, waitForOthersMs, retries, valueLength = 0 } = settings;
+  const reads = origin === undefined ? null : settings.reads;
   const requestUsMax = Math.round(requestMsMax(settings) * 1000);
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
   const retryDraw = createDraw(plan.seed).at("retries");
   const retryPolicies = new Map<string, RetryPolicy>();
   const data = createOriginData();
-  const loads = createNodeLoads(world, origin);
+  const loads = origin && createNodeLoads(world, origin);
   const requests: OpenRequest[] = [];
   const setOptions = { ...(ttlMs !== undefined && { ttlMs }) };
-  const loadOptions = { ...setOptions, ...(waitForOthersMs !== undefined && { waitForOthersMs }) };
+  const loadOptions = {
+    ...setOptions,
+    ...(staleMs !== undefined && { staleMs }),
+    ...(waitForOthersMs !== undefined && { waitForOthersMs }),
+  };
   let openCount = 0;
 
   function sendToCache(operation: LoadingOperation, then: (response: CacheResponse) => void): void {
@@ -77,7 +80,7 @@ export function createApplication(
       callCache(f, then) {
         const operation: LoadingOperation = { id: `${id}/${f}`, client, atMs: kernel.nowUs / 1000, f, key };
         if (f === "set") operation.input = { value, ...setOptions };
-        if (f === "getOrLoad") {
+        if (f === "getOrLoad" && loads !== undefined) {
           operation.input = { value, ...loadOptions };
           operation.deadlineMs = timeoutMs;
           operation.load = (machine) => loads.load(machine, { id, onStart });
@@ -89,7 +92,7 @@ export function createApplication(
       queryOrigin(kind, then) {
         // A cache call that used the whole timeout leaves no time for a query.
         if (kernel.nowUs >= timesOutUs) return;
-        abandonQuery = origin.submit({
+        abandonQuery = origin?.submit({
           id,
           ...(kind === "read" && { onStart }),
           onEnd(failure) {
@@ -136,7 +139,7 @@ export function createApplication(
 
   /** A backlog of loads may last for minutes. Once no request waits for it, it is dropped, so that the final checks see a cache at rest. */
   function dropBacklog(): void {
-    origin.impose(plan, "down");
+    origin?.impose(plan, "down");
   }
 
   return {
@@ -153,7 +156,7 @@ export function createApplication(
       const policy =
         retries && memoized(retryPolicies, planned.client, () => createRetryPolicy(retries, retryDraw));
       policy?.noteRequest();
-      const steps = request.kind === "get" ? pattern.read : pattern.write;
+      const steps = stepsOf(reads, planned.f);
       const attempt = (): void => steps(createAttempt(request, onEnd));
       function onEnd(response: CacheResponse): void {
         const pauseUs =
@@ -166,7 +169,7 @@ export function createApplication(
       attempt();
     },
     isIdle: () => openCount === 0,
-    machineCrashed: loads.machineCrashed,
-    record: () => ({ requests, arrivalsUs: origin.arrivalsUs }),
+    machineCrashed: (machine) => loads?.machineCrashed(machine),
+    record: () => ({ requests, arrivalsUs: origin?.arrivalsUs ?? [] }),
   };
 }

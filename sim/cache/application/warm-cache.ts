@@ -19,27 +19,34 @@ export function warmCache(
   settings: ApplicationSettings,
   call: MeasuredCall,
 ): void {
-  const { warm, ttlMs, valueLength = 0 } = settings;
+  const { warm, ttlMs, staleMs, valueLength = 0 } = settings;
   if (warm === undefined) return;
-  const { keys, untilMs } = warm;
+  const { keys, untilMs, remainingMs } = warm;
   const draw = createDraw(plan.seed).at("warm");
+  // Only a load can store a value with a stale period.
+  const f = staleMs === undefined ? "set" : "getOrLoad";
+  // The node's jitter shortens these TTLs too, on average to this share. `remainingMs` already allows for jitter.
+  const keptShare = remainingMs === undefined ? 1 : 1 - (plan.nodeOptions?.ttlJitter ?? 0) / 2;
   let storedCount = 0;
+
+  function lifetimeOf(index: number, atMs: number): Record<string, number> {
+    if (ttlMs === undefined) return {};
+    const freshMs = untilMs - atMs + (remainingMs?.[index] ?? ttlMs * draw.at(index).uniform("age"));
+    return {
+      ttlMs: Math.max(1, Math.ceil(freshMs / keptShare)),
+      ...(staleMs !== undefined && { staleMs: Math.max(0, staleMs + Math.min(0, Math.ceil(freshMs))) }),
+    };
+  }
 
   function store(index: number): void {
     const [key, client] = [keys[index], plan.clients[index % plan.clients.length]?.id];
     if (key === undefined || client === undefined) return;
     const id = `warm#${index + 1}`;
     const atMs = untilMs * (PERIOD.from + (PERIOD.length * index) / keys.length);
-    // In a cache that has run for a while, values have all ages. Equal ones would expire together.
-    const input = {
-      value: id.padEnd(valueLength, "."),
-      ...(ttlMs !== undefined && {
-        ttlMs: Math.ceil(untilMs - atMs + ttlMs * draw.at(index).uniform("age")),
-      }),
-    };
+    const input = { value: id.padEnd(valueLength, "."), ...lifetimeOf(index, atMs) };
     kernel.schedule(Math.round(atMs * 1000), 0, WORLD_LANE, operationCause(id), () => {
       store(index + 1);
-      call({ id, client, atMs, f: "set", key, input }, ({ result }) => {
+      call({ id, client, atMs, f, key, input }, ({ result }) => {
         if (result === "ok") storedCount++;
       });
     });

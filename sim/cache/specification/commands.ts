@@ -17,10 +17,10 @@ export function createCommandReader({
   const loaders = new Map(loads.map((load) => [load.operation, load]));
   const { ttlJitter = 0 } = plan.nodeOptions ?? {};
   // The loaders of real processes run outside the simulator.
-  const loaderOf = ({ id, effect }: Operation): Loader | undefined =>
+  const loaderOf = ({ id, startedBy, effect }: Operation): Loader | undefined =>
     keyEvents === undefined
       ? UNKNOWN_LOADER
-      : (loaders.get(id) ?? (effect === "wrote" ? UNKNOWN_LOADER : undefined));
+      : (loaders.get(startedBy ?? id) ?? (effect === "wrote" ? UNKNOWN_LOADER : undefined));
   return (operation) => operation.commands ?? plannedCommands(operation, loaderOf(operation), ttlJitter);
 }
 

@@ -48,6 +48,7 @@ export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): 
   // The allowance of a run includes the jitter of its longest TTL, whereas each command has its own.
   const isForJitter =
     plan.nodeOptions?.ttlJitter !== undefined &&
+    plan.application?.staleMs === undefined &&
     plan.cluster.ttlMode !== "relative" &&
     run.keyEvents !== undefined;
   const allowanceUs = expiryAllowanceUs(isForJitter ? { plan } : run);

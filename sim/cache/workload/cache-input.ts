@@ -43,7 +43,10 @@ export const EDGE_INPUT = API_INPUT.extend({ check: z.enum(FUZZER_NAMES).optiona
 
 export type EdgeInput = z.infer<typeof EDGE_INPUT>;
 export type CacheOperation = keyof typeof INPUTS;
-export type CacheInput = Partial<z.infer<typeof INPUTS.getOrLoad> & z.infer<typeof INPUTS.compareAndSet>>;
+/** Only an application passes `staleMs`. */
+export type CacheInput = Partial<
+  { staleMs: number } & z.infer<typeof INPUTS.getOrLoad> & z.infer<typeof INPUTS.compareAndSet>
+>;
 
 /** The input of an operation that has been checked. */
 export function inputOf({ input }: Pick<PlanOperation, "input">): CacheInput {
@@ -79,6 +82,7 @@ export interface Loader {
   readonly query?: (() => Promise<void>) | undefined;
   /** How long the system may wait for a load of the key on another machine. 0 for not at all. */
   readonly waitForOthersMs?: number | undefined;
+  readonly staleMs?: number | undefined;
   /** Call these when the loader begins and ends, so that the run records the interval. */
   readonly began: () => void;
   readonly ended: () => void;

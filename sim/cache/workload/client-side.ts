@@ -1,4 +1,4 @@
-import type { Data, OperationKind, RegisterView } from "../../engine/contract/history.ts";
+import type { Operation, Data, OperationKind, RegisterView } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { ClientSide, LoadingOperation } from "../../engine/contract/workload.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
@@ -69,7 +69,7 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
       const results = (request as CacheRequest | null)?.results?.(answer.error === "crashed");
       if (results !== undefined) return { kind, value: null, ttlMs: null, output: results };
       if (kind === "call") return plainClientSide.recorded(operation, answer, request);
-      const { value = null, ttlMs = null } = inputOf(operation);
+      const { value = null, ttlMs = null, staleMs = 0 } = inputOf(operation);
       const {
         output,
         value: found = typeof output === "string" ? output : null,
@@ -79,7 +79,7 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
         output: null,
         kind,
         value: kind === "get" ? found : value,
-        ttlMs,
+        ttlMs: ttlMs === null ? null : ttlMs + staleMs,
       };
       if (kind === "compareAndSet") view.expected = (request as CacheRequest | null)?.replaces ?? null;
       if ((request as CacheRequest | null)?.expectsAbsent === true) view.expectsAbsent = true;
@@ -89,7 +89,28 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
       return view;
     },
     loads: () => loadLog.loads(),
+    backgroundOperations: (calls) => refreshesOf(calls, loadLog.loads()),
   };
+}
+
+/** A getOrLoad that returns a stale value may reload it in the background. No client learns whether the new value was stored. */
+function refreshesOf(calls: readonly Operation[], loads: readonly Load[]): Operation[] {
+  if (loads.length === 0) return [];
+  const loading = new Set(loads.map(({ operation }) => operation));
+  return calls
+    .filter((call) => call.effect === "found" && loading.has(call.id) && inputOf(call).staleMs !== undefined)
+    .map(({ effect: _effect, found: _found, ...call }) => {
+      const id = `${call.id}/refresh`;
+      return {
+        ...call,
+        id,
+        client: id,
+        startedBy: call.id,
+        output: null,
+        result: "indeterminate",
+        error: "background",
+      };
+    });
 }
 
 function kindOf({ f }: PlanOperation): OperationKind {
@@ -173,12 +194,13 @@ function createLoadLog(nowUs: () => number): LoadLog {
   return {
     loaderFor(planned, machine, onBegan) {
       const { id, key, load: query } = planned;
-      const { loadMs = 0, waitForOthersMs } = inputOf(planned);
+      const { loadMs = 0, waitForOthersMs, staleMs } = inputOf(planned);
       let load: Mutable<Load> | null = null;
       return {
         lastsMs: loadMs,
         query: query && (() => query(machine)),
         waitForOthersMs,
+        staleMs,
         began() {
           if (load !== null) throw new Error(`the loader of ${id} was called twice`);
           load = { operation: id, machine, key, fromUs: nowUs(), untilUs: Number.POSITIVE_INFINITY };

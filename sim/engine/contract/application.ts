@@ -21,13 +21,20 @@ export const applicationSchema = z.strictObject({
   /** The limit for each attempt. */
   timeoutMs: millis.min(1),
   ttlMs: positiveMillis.optional(),
+  /** How long after its TTL getOrLoad still returns a value, while it loads a new one. */
+  staleMs: positiveMillis.optional(),
   /** Cached values are padded to this length. */
   valueLength: z.int().min(0).max(65_536).optional(),
   waitForOthersMs: millis.optional(),
   retries: retriesSchema.optional(),
   /** The keys that are stored before the first request, which is due at `untilMs` or later. */
   warm: z
-    .strictObject({ keys: z.array(z.string().min(1).max(1024)).max(1_000_000), untilMs: millis })
+    .strictObject({
+      keys: z.array(z.string().min(1).max(1024)).max(1_000_000),
+      untilMs: millis,
+      /** For each key, the rest of its TTL at `untilMs`, which is negative for a stale value. Default: a random share of the TTL. */
+      remainingMs: z.array(z.number()).max(1_000_000).optional(),
+    })
     .optional(),
 });
 

@@ -80,6 +80,8 @@ export interface Operation extends RegisterView {
   };
   /** In a measurement, set if a getOrLoad had to wait for a loader, even for that of another client. */
   readonly isLoaded?: true;
+  /** For background work that no client waits for: the id of the call that started it. */
+  readonly startedBy?: string;
   /** In a script: all that the call has done to this key. The fields of `RegisterView` show only a part of that. */
   readonly commands?: readonly KeyCommand[];
   /** In a script: how outdated the result may be, because a near copy may have answered. */

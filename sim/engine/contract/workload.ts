@@ -130,6 +130,8 @@ export interface OperationProblem {
 
 /** The clients of a system that remember answers, or that machines call back. */
 export interface ClientSide {
+  /** Operations that the given calls started without waiting for them. The history includes these too. */
+  backgroundOperations?(calls: readonly Operation[]): Operation[];
   /**
    * Returns the request that an operation sends to a machine.
    *

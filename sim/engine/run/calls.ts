@@ -244,7 +244,9 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
       }
       open.fill(null);
       overlapping.clear();
-      return finished.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
+      const background = side.backgroundOperations?.(finished) ?? [];
+      const all: Operation[] = background.length === 0 ? finished : [...finished, ...background];
+      return all.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
     },
     lateAnswersUs,
     tieRanks,

@@ -75,16 +75,18 @@ function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): P
 
 /** How early values may expire, if that does not follow from the clock skew alone. */
 function earlyExpiryOf(
-  { nodeOptions, clockSkewMs = 0 }: Plan,
+  { nodeOptions, application, clockSkewMs = 0 }: Plan,
   history: RunRecord["history"],
   measuredUs: number | undefined,
 ): Pick<RunRecord, "expiryAllowanceUs"> {
-  if (nodeOptions?.ttlJitter === undefined)
+  // The history counts the stale period as part of the TTL, but a plain get misses during it.
+  const { staleMs = 0 } = application ?? {};
+  if (nodeOptions?.ttlJitter === undefined && staleMs === 0)
     return measuredUs === undefined ? {} : { expiryAllowanceUs: measuredUs };
   const longestMs = history.reduce((ms, { ttlMs }) => Math.max(ms, ttlMs ?? 0), 0);
   return {
     expiryAllowanceUs: Math.ceil(
-      (measuredUs ?? 2000 * clockSkewMs) + 1000 * nodeOptions.ttlJitter * longestMs,
+      (measuredUs ?? 2000 * clockSkewMs) + 1000 * (nodeOptions?.ttlJitter ?? 0) * longestMs + 1000 * staleMs,
     ),
   };
 }

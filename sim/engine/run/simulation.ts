@@ -115,7 +115,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     (system.host !== undefined || system.workload.createApplication === undefined)
   ) {
     throw new RangeError(
-      `${plan.scenario}: "origin" does not apply to your own systems or to real processes; take it out`,
+      `${plan.scenario}: "${plan.origin === undefined ? "application" : "origin"}" does not apply to your own systems or to real processes; take it out`,
     );
   }
   const host = system.host?.(plan, options.calls, options);

@@ -16,6 +16,7 @@ import {
   type Study,
 } from "./study.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
+import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
 import { latencyByRegion } from "./regions.ts";
 import { timelineOf } from "../../engine/check/measures/timeline.ts";
@@ -236,6 +237,8 @@ function reportOf(
     const scenario = scenarios.get(setting) as Scenario;
     const { phases } = scenario;
     const unsupported = unsupportedIn(cell);
+    const overTime = cell.runs.flatMap((run) => run.timeCounts ?? []);
+    const drifts = findDrifts(overTime, study.measures, scenario.workload.rate);
     const regions = latencyByRegion(cell.runs.flatMap((run) => run.regions ?? []));
     return {
       condition: conditionName(cell.condition),
@@ -259,7 +262,8 @@ function reportOf(
       ...(sampledChecksOf(scenario).length > 0 && { sampledChecks: sampledChecksOf(scenario) }),
       ...tallyFaults(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
-      timeline: timelineOf(cell.runs.flatMap(({ timeCounts }) => timeCounts ?? [])),
+      timeline: timelineOf(overTime),
+      ...(drifts.length > 0 && { drifts }),
       durationMs: phases.safetyMs + phases.settleMs,
       ...(regions.length > 0 && { regions }),
       readMs: latencies(figures(cell, names.indexOf("read-p50"))),

@@ -3,6 +3,7 @@ import type { Timeline } from "../../engine/check/measures/timeline.ts";
 import type { SafeLoad } from "./safe-load.ts";
 import type { Arrivals } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
+import type { Drift } from "./drift.ts";
 import type { Estimate } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { ConditionParts } from "./study.ts";
@@ -39,6 +40,8 @@ export interface StudyRow {
   readonly overBudgetCount?: number;
   /** The number of runs that lack a fault which the study asks for, by reason. Left out if there are none. */
   readonly droppedFaults?: readonly { readonly reason: string; readonly runCount: number }[];
+  /** The quantities that still changed before the first fault. Left out if there are none. */
+  readonly drifts?: readonly Drift[];
   readonly curves: Curves;
   /** The time that `curves` cover. Older reports lack it. */
   readonly durationMs?: number;

@@ -10,7 +10,9 @@ import { known } from "./known-names.ts";
 const load = (text: string) => valueOf(loadScenario(`name: x\nstory: y\n${text}`, "s.yaml", known));
 
 test.each([
-  ["application: { warm: true }", /:3:.*needs an origin/],
+  ["application: { reads: getOrLoad }", /:3:.*needs an origin/],
+  ["origin: {}\napplication: { ttl: 1s, stale: 1s }", /only applies to getOrLoad/],
+  ["origin: {}\napplication: { reads: getOrLoad, stale: 1s }", /add application.ttl/],
   ["faults: [{ kind: slow-origin }]", /slow-origin needs an origin/],
   ["origin: { concurrency: 0 }", /origin.concurrency: expected/],
   ["origin: { serviceTime: 10 }", /origin.serviceTime: .*unit/],
@@ -31,7 +33,7 @@ test.each([
 
 test("a plan with an origin can be loaded, and leaves time for the last request's retries", () => {
   const scenario = load(
-    "origin: {}\napplication: { warm: 2, timeout: 3s, retries: { count: 2, backoff: 1s } }",
+    "origin: {}\nworkload: { mix: { get: 1 } }\napplication: { warm: 2, timeout: 3s, retries: { count: 2, backoff: 1s } }",
   );
   const plan = drawPlan(scenario, { seed: 1, system: plainCache, policy: "abd", invariants: [] });
   expect(checkPlan(planSchema.parse(JSON.parse(JSON.stringify(plan))), known)).toEqual([]);

@@ -99,10 +99,7 @@ export function hitRatio({ record }: Outcome): Figure {
   const reads = workloadOperations(record).filter(isRead);
   const answered = reads.filter(isAnswered);
   // With an origin, it is the misses that fail under overload. Leaving them out would raise the ratio during a collapse.
-  return ratio(
-    answered.filter(isHit).length,
-    (record.plan.application === undefined ? answered : reads).length,
-  );
+  return ratio(answered.filter(isHit).length, (record.plan.origin === undefined ? answered : reads).length);
 }
 
 /** Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success. */

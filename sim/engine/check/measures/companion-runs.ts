@@ -31,7 +31,8 @@ export async function withCompanionRuns(
 function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
   if (application === undefined) return outcome;
-  const operations = outcome.record.history.map((call) => {
+  const calls = outcome.record.history.filter(({ startedBy }) => startedBy === undefined);
+  const operations = calls.map((call) => {
     const { id, client, kind, key, input } = call;
     return { id, client: client.replace(/\+\d+$/, ""), atMs: dueUsOf(call) / 1000, f: kind, key, input };
   });

@@ -19,7 +19,7 @@ export function goodput({ record }: Outcome): Figure {
 }
 
 export function originLoad({ record }: Outcome): Figure {
-  if (record.origin === undefined) return ratio(0, 0);
+  if (record.origin === undefined || record.plan.origin === undefined) return ratio(0, 0);
   const { fromUs, untilUs, seconds } = windowOf(record);
   return ratio(record.origin.arrivalsUs.filter((atUs) => atUs >= fromUs && atUs <= untilUs).length, seconds);
 }
@@ -27,7 +27,7 @@ export function originLoad({ record }: Outcome): Figure {
 /** The most queries in any one second. Null if the window is shorter. */
 export function peakOriginLoad({ record }: Outcome): Figure {
   const { fromUs, seconds } = windowOf(record);
-  if (record.origin === undefined || seconds < 1) return value(null);
+  if (record.origin === undefined || record.plan.origin === undefined || seconds < 1) return value(null);
   const arrivalsUs = record.origin.arrivalsUs.filter((atUs) => atUs >= fromUs);
   let [first, peak] = [0, 0];
   for (const [last, atUs] of arrivalsUs.entries()) {
@@ -78,6 +78,7 @@ export function neverRecovers(outcome: Outcome): boolean {
 }
 
 function successfulReads({ record: { origin, plan } }: Outcome): readonly ApplicationRequest[] {
+  if (plan.origin === undefined) return [];
   return inWindow(origin?.requests ?? [], plan).filter((each) => isRead(each) && isAnswered(each));
 }
 

@@ -152,6 +152,28 @@ export function createKeyPicker(popularity: Popularity | undefined, count: numbe
   }
 }
 
+/** The probability with which `createKeyPicker` picks each key. */
+export function keyShares(popularity: Popularity | undefined, count: number): number[] {
+  const weights = Array.from({ length: count }, (_, index) => keyWeight(popularity, count, index));
+  const sum = weights.reduce((total, weight) => total + weight, 0);
+  return weights.map((weight) => weight / sum);
+}
+
+function keyWeight(popularity: Popularity | undefined, count: number, index: number): number {
+  switch (popularity?.kind) {
+    case "zipf":
+      return Math.exp(-popularity.exponent * Math.log(index + 1));
+    case "hot": {
+      const { keys: hot, share } = popularity;
+      if (hot >= count) return 1;
+      return index < hot ? share / hot : (1 - share) / (count - hot);
+    }
+    case "uniform":
+    case undefined:
+      return 1;
+  }
+}
+
 /**
  * Draws from Zipf's law over a finite number of keys, with any exponent, by the inverse of the cumulative
  * distribution. This is exact and takes O(count) once, and O(log count) for each draw.

@@ -67,8 +67,13 @@ export function checkPlan(plan: Plan, given: KnownNames): ContentProblem[] {
 }
 
 function checkOrigin({ origin, application, measurement }: Plan): ContentProblem[] {
-  if (application !== undefined && (origin === undefined || measurement === undefined))
-    return [problem(["application"], 'needs the fields "origin" and "measurement"')];
+  if (application !== undefined && measurement === undefined)
+    return [problem(["application"], 'needs the field "measurement"')];
+  if (application !== undefined && application.reads !== "cache-aside" && origin === undefined)
+    return [problem(["application", "reads"], 'needs the field "origin"')];
+  const { keys, remainingMs = keys } = application?.warm ?? {};
+  if (remainingMs?.length !== keys?.length)
+    return [problem(["application", "warm", "remainingMs"], "expected one entry for each key")];
   return origin === undefined ? [] : checkPlanLatency(["origin", "serviceTime"], origin.serviceTime);
 }
 

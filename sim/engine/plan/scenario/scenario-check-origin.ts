@@ -12,14 +12,21 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
   const found: ContentProblem[] = [];
   const at = (path: Path, message: string): void => void found.push(problem(path, message));
   if (origin === undefined) {
-    if (application !== undefined) at(["application"], NO_ORIGIN);
+    if (application?.reads !== undefined) at(["application", "reads"], NO_ORIGIN);
     for (const [index, { kind }] of faults.entries())
       if (faultKind(kind)?.needsOrigin === true) at(["faults", index, "kind"], `${kind} ${NO_ORIGIN}`);
-    return found;
+    if (application === undefined) return found;
   }
   const { reads, timeout = 1, ttl, warm = false } = application ?? {};
+  const subject = origin === undefined ? "an application" : "an origin";
+  for (const name of ["stale", "waitForOthers"] as const) {
+    if ((application?.[name] ?? 0) > 0 && reads !== "getOrLoad")
+      at(["application", name], "only applies to getOrLoad: add reads: getOrLoad, or set this to 0ms");
+  }
+  if ((application?.stale ?? 0) > 0 && ttl === undefined)
+    at(["application", "stale"], "values without a TTL never become stale: add application.ttl");
   if (measure === false)
-    at(["measure"], "a scenario with an origin is always a measurement: remove this field");
+    at(["measure"], `a scenario with ${subject} is always a measurement: remove this field`);
   if (timeout < 1) at(["application", "timeout"], "expected at least 1ms");
   if (ttl === 0) at(["application", "ttl"], "expected more than 0ms");
   if (typeof warm === "number" && workload.trace === undefined && warm > workload.keys.length)
@@ -30,9 +37,9 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
   if (warm !== false && workload.warmUpMs !== undefined && workload.warmUpMs === workload.beginsMs)
     at(["application", "warm"], "needs time before the warm-up: set workload.begins later");
   if (workload.ttl !== undefined)
-    at(["workload", "ttl"], "has no effect with an origin: use application.ttl");
+    at(["workload", "ttl"], `has no effect with ${subject}: use application.ttl`);
   if (workload.impatient > 0)
-    at(["workload", "impatient"], "has no effect with an origin: use application.timeout");
+    at(["workload", "impatient"], `has no effect with ${subject}: use application.timeout`);
   if (reads === "getOrLoad" && workload.protocol !== undefined)
     at(
       ["application", "reads"],
@@ -41,7 +48,8 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
   for (const [name, weight = 0] of Object.entries(workload.mix)) {
     if (weight === 0 || REQUESTS.has(name)) continue;
     const hint = name === "getOrLoad" ? ": use get, and application: { reads: getOrLoad }" : "";
-    at(["workload", "mix", name], `with an origin, requests are get, set or delete${hint}`);
+    at(["workload", "mix", name], `with ${subject}, requests are get, set or delete${hint}`);
   }
+  if (origin === undefined) return found;
   return [...found, ...checkLatency(["origin", "serviceTime"], origin.serviceTime)];
 }

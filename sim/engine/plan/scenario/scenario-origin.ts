@@ -65,13 +65,23 @@ export const scenarioApplication = z
       .describe("The limit for each attempt of a request. Default: workload.deadline."),
     retries: retries.optional().describe("Default: none."),
     ttl: duration.optional().describe("The time to live of cached values. Default: they do not expire."),
+    stale: duration
+      .optional()
+      .describe(
+        "The staleMs of getOrLoad: how long after its TTL a value is still returned while it is reloaded. Default: 0ms.",
+      ),
+    waitForOthers: duration
+      .optional()
+      .describe(
+        "How long getOrLoad waits for another node that loads the same key. Default: workload.waitForOthers.",
+      ),
     warm: z
       .union([z.boolean(), count], { error: "expected true, false or a number of keys" })
       .optional()
       .describe(
-        "Stores values before the first request: true for all keys, or a number of the most popular ones.",
+        "Starts in the steady state of the workload, TTL and memory limit, or without an origin preloads the keys. true: all keys. A number: only the most popular ones.",
       ),
   })
   .describe(
-    "How clients use the system and the origin. A write goes to the origin, and then deletes the cached key.",
+    "How clients use the system and the origin. A write goes to the origin, and then deletes the cached key. Without an origin, requests go only to the system.",
   );

@@ -15,6 +15,7 @@ export function basisOf(report: StudyReport): string[] {
     ...interruptedText(report),
     ...arrivalTexts(report),
     ...faultTexts(report),
+    ...driftTexts(report),
     ...samplingTexts(report),
     ...fewSeeds(report),
   ];
@@ -39,6 +40,19 @@ function arrivalTexts({ rows }: StudyReport): string[] {
     );
     return `${name}${own.length === rows.length ? "" : ` (${[...places].join("; ")})`}: ${meaning}.`;
   });
+}
+
+function driftTexts({ rows }: StudyReport): string[] {
+  const [first, ...others] = rows.filter(({ drifts }) => drifts !== undefined);
+  if (first?.drifts === undefined) return [];
+  const changes = first.drifts
+    .map(({ quantity, direction }) => `${quantity} still ${direction}`)
+    .join(" and ");
+  const more = others.length === 0 ? "" : ` Measures also drift in ${counted(others.length, "other row")}.`;
+  return [
+    `Warning: ${first.policy} (${first.condition}) is not in a steady state: ${changes} before any fault.${more} ` +
+      "Such figures depend on the length of the run. Set application.warm or a longer workload.warmUp, or check for overload.",
+  ];
 }
 
 function samplingTexts({ rows }: StudyReport): string[] {

@@ -1,0 +1,95 @@
+/** Decides which values `application.warm` stores before the first request. */
+import type { ApplicationSettings } from "../../contract/application.ts";
+import type { PlanOperation } from "../../contract/plan.ts";
+import { groupBy, sumOf } from "../../kernel/collections.ts";
+import type { Draw } from "../../kernel/draw.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { keyShares } from "./draw-plan-operations.ts";
+import { applicationOf } from "./plan-application.ts";
+import { drawSteadyState, type KeyRates, type Retention } from "./steady-state.ts";
+
+/** A rate that starts at zero counts as very low, so values without a TTL are still stored. */
+const PER_MS_MIN = 1e-9;
+/** The typical length of a value without padding, and the quotes around a stored value. */
+const VALUE_BYTES = { unpadded: 9, quotes: 2 };
+
+/** @param keys the keys of the workload, the most popular first */
+export function drawWarm(
+  scenario: Scenario,
+  keys: readonly string[],
+  operations: readonly PlanOperation[],
+  draw: Draw,
+): Pick<ApplicationSettings, "warm"> {
+  const { warm = false, reads, ttl } = scenario.application ?? {};
+  if (warm === false || reads === "direct") return {};
+  const { beginsMs = 0, warmUpMs = 0 } = scenario.workload;
+  const untilMs = beginsMs - warmUpMs;
+  const count = warm === true ? keys.length : warm;
+  const retention = retentionOf(scenario, keys);
+  const rates = keyRatesOf(scenario, keys, operations).slice(0, count);
+  const keepsAll =
+    ttl === undefined &&
+    keys.length <= retention.capacity &&
+    rates.every(({ writesPerMs }) => writesPerMs === 0);
+  if (keepsAll) return { warm: { keys: keys.slice(0, count), untilMs } };
+  // Without an origin reads load nothing, so the most popular keys that fit are preloaded.
+  if (scenario.origin === undefined)
+    return { warm: { keys: keys.slice(0, Math.min(count, retention.capacity)).reverse(), untilMs } };
+  const values = drawSteadyState(rates, retention, draw);
+  return {
+    warm: {
+      keys: values.map(({ key }) => key),
+      untilMs,
+      ...(ttl !== undefined && { remainingMs: values.map(({ remainingMs }) => Math.floor(remainingMs) + 1) }),
+    },
+  };
+}
+
+function retentionOf(scenario: Scenario, keys: readonly string[]): Retention {
+  const { cluster, thresholds, configuration } = scenario;
+  const { ttlMs = Infinity, staleMs = 0, valueLength = 0 } = applicationOf(scenario);
+  const { recordsMax = Infinity, bytesMax = Infinity, stubsMax } = thresholds ?? {};
+  const keyBytes = sumOf(keys, ({ length }) => length) / keys.length;
+  const recordBytes = keyBytes + Math.max(valueLength, VALUE_BYTES.unpadded) + VALUE_BYTES.quotes;
+  const shards = Math.max(1, (cluster.machines.length - cluster.spares.length) / cluster.replication);
+  return {
+    ttlMs: ttlMs * (1 - (configuration?.nodeOptions?.ttlJitter ?? 0) / 2),
+    staleMs,
+    capacity: Math.floor(shards * Math.min(recordsMax, bytesMax / recordBytes)),
+    evicts: stubsMax !== undefined,
+  };
+}
+
+function keyRatesOf(
+  { workload }: Scenario,
+  keys: readonly string[],
+  operations: readonly PlanOperation[],
+): KeyRates[] {
+  const perMs = Math.max(PER_MS_MIN, requestsPerMs(workload, operations));
+  if (workload.trace !== undefined) {
+    const byKey = groupBy(operations, ({ key }) => key);
+    const eachPerMs = perMs / Math.max(1, operations.length);
+    return keys.map((key) => {
+      const own: readonly PlanOperation[] = byKey.get(key) ?? [];
+      const reads = own.filter(({ f }) => f === "get" || f === "getOrLoad").length;
+      return { key, readsPerMs: reads * eachPerMs, writesPerMs: (own.length - reads) * eachPerMs };
+    });
+  }
+  const { get = 0, set = 0, delete: deletes = 0 } = workload.mix;
+  const readShare = get / (get + set + deletes);
+  return keyShares(workload.popularity, keys.length).map((share, index) => ({
+    key: keys[index] as string,
+    readsPerMs: perMs * share * readShare,
+    writesPerMs: perMs * share * (1 - readShare),
+  }));
+}
+
+/** The rate of a closed loop depends on the latency, which is assumed to be a millisecond. */
+function requestsPerMs(
+  { rate, think, clients, beginsMs = 0 }: Scenario["workload"],
+  operations: readonly PlanOperation[],
+): number {
+  if (rate !== undefined) return rate.perSecond / 1000;
+  if (think !== undefined) return clients / (1 + (think.min + think.max) / 2);
+  return operations.length / operations.reduce((spanMs, { atMs }) => Math.max(spanMs, atMs - beginsMs), 1);
+}

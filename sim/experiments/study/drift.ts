@@ -1,0 +1,95 @@
+/** Finds measures that still change before the first fault. Their figures depend on the length of the run. */
+import type { TimeCounts } from "../../engine/check/measures/timeline.ts";
+import type { Rate } from "../../engine/contract/traffic.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
+
+type Interval = TimeCounts["intervals"][number];
+
+export interface Drift {
+  readonly quantity: string;
+  readonly direction: "rises" | "falls";
+}
+
+/** A ratio of two sums over intervals. */
+interface Quantity {
+  readonly name: string;
+  /** Matches the names of the measures that depend on the quantity. */
+  readonly measures: RegExp;
+  /** Whether `part` counts events. */
+  readonly isCount: boolean;
+  readonly part: (interval: Interval) => number;
+  readonly whole: (interval: Interval) => number;
+}
+
+const QUANTITIES: readonly Quantity[] = [
+  {
+    name: "the miss ratio",
+    measures: /^hit-ratio$/,
+    isCount: true,
+    part: ({ reads, hits }) => reads - hits,
+    whole: ({ reads }) => reads,
+  },
+  {
+    name: "the origin's load",
+    measures: /^origin-load|^time-to-recover$/,
+    isCount: true,
+    part: ({ originQueries }) => originQueries,
+    whole: ({ due }) => due,
+  },
+  {
+    name: "the failure rate",
+    measures: /availability|^goodput$|^time-to-recover$/,
+    isCount: true,
+    part: ({ due, succeeded }) => due - succeeded,
+    whole: ({ due }) => due,
+  },
+  {
+    name: "the latency",
+    measures: /-p\d/,
+    isCount: false,
+    part: ({ latencies }) => sumOf([...latencies], ([ms, count]) => ms * count),
+    whole: ({ succeeded }) => succeeded,
+  },
+];
+
+/** A change must be both large enough to matter and too large to be chance. */
+const CHANGE_MIN = { share: 0.1, standardErrors: 4 };
+/** Fewer intervals in each half, over all runs, give no estimate of the noise. */
+const INTERVALS_MIN = 6;
+
+/** Compares the two halves of the measured time before each run's first fault or change of rate. */
+export function findDrifts(runs: readonly TimeCounts[], measures: readonly string[], rate?: Rate): Drift[] {
+  const changeMs = rate?.changes?.[0]?.atMs ?? Infinity;
+  const calm = runs.map(({ intervals, intervalMs }) => {
+    const end = intervals.findIndex(({ hasFault }, index) => hasFault || (index + 1) * intervalMs > changeMs);
+    // Requests of the last interval before a fault may still be open when it begins.
+    return intervals.slice(0, end < 0 ? undefined : Math.max(0, end - 1)).filter(({ due }) => due > 0);
+  });
+  const early = calm.flatMap((own) => own.slice(0, Math.floor(own.length / 2)));
+  const late = calm.flatMap((own) => own.slice(Math.ceil(own.length / 2)));
+  if (early.length < INTERVALS_MIN) return [];
+  return QUANTITIES.flatMap((quantity): Drift[] => {
+    if (!measures.some((name) => quantity.measures.test(name))) return [];
+    const [before, after] = [ratioOf(quantity, early), ratioOf(quantity, late)];
+    const larger = Math.max(before.value, after.value);
+    // A cold start makes the early counts vary widely. So their noise is taken from the late half, and is at least Poisson's.
+    const variance = quantity.isCount
+      ? Math.max(2 * after.variance, larger / before.whole + larger / after.whole)
+      : before.variance + after.variance;
+    const limit = Math.max(CHANGE_MIN.share * larger, CHANGE_MIN.standardErrors * Math.sqrt(variance));
+    const change = after.value - before.value;
+    return Math.abs(change) > limit
+      ? [{ quantity: quantity.name, direction: change > 0 ? "rises" : "falls" }]
+      : [];
+  });
+}
+
+function ratioOf(
+  quantity: Quantity,
+  intervals: readonly Interval[],
+): { value: number; variance: number; whole: number } {
+  const whole = sumOf(intervals, quantity.whole);
+  const value = sumOf(intervals, quantity.part) / whole;
+  const errors = intervals.map((each) => (quantity.part(each) - value * quantity.whole(each)) / whole);
+  return { value, variance: sumOf(errors, (error) => error * error), whole };
+}
