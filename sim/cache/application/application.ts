@@ -170,6 +170,6 @@ export function createApplication(
     },
     isIdle: () => openCount === 0,
     machineCrashed: (machine) => loads?.machineCrashed(machine),
-    record: () => ({ requests, arrivalsUs: origin?.arrivalsUs ?? [] }),
+    record: () => ({ requests, arrivalsUs: origin?.arrivalsUs ?? [], waits: origin?.waits ?? [] }),
   };
 }

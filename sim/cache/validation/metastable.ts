@@ -2,7 +2,7 @@
  * The look-aside cache of N. Bronson et al., "Metastable Failures in Distributed Systems" (HotOS 2021): a database that serves 300
  * queries a second, behind a hit ratio of 90%.
  */
-import { neverRecovers } from "../../engine/check/measures/origin.ts";
+import { neverRecovers } from "../../engine/check/measures/time-to-recover.ts";
 import { isAnswered, isHit, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
 import type { History } from "../../engine/contract/history.ts";
 import type { System } from "../../engine/contract/system.ts";

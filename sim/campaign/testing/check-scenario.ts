@@ -175,6 +175,10 @@ export async function checkScenario(
           outcome,
           expectations.map(({ measure }) => measure),
           runOptions,
+          {
+            scenario: job.scenario,
+            draw: (variant) => planOf(registry, { ...job, scenario: variant }, plan.seed),
+          },
         );
     } catch (error) {
       const file = keep();

@@ -1,6 +1,7 @@
 /** The application that uses the system in front of an origin: its settings in a plan, and what a run records of it. */
 import { z } from "zod";
 import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";
+import type { QueueWait } from "../world/origin/origin.ts";
 import type { Operation } from "./history.ts";
 
 export const RETRIES_MAX = 20;
@@ -66,4 +67,5 @@ export interface OriginRecord {
   readonly requests: readonly ApplicationRequest[];
   /** When each query arrived at the origin, including the rejected ones. */
   readonly arrivalsUs: readonly number[];
+  readonly waits: readonly QueueWait[];
 }

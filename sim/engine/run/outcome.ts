@@ -41,6 +41,21 @@ export interface RunStatistics {
   readonly ghostCount: number;
 }
 
+export interface RateChange {
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly isRise: boolean;
+}
+
+/** How well a run does without faults and rate changes. The first three fields are shares. */
+export interface ControlLevels {
+  readonly failedReads: number;
+  readonly failedWrites: number;
+  readonly rejectedQueries: number;
+  /** The 99th percentile of the time in the origin's queue. */
+  readonly waitUs: number;
+}
+
 /** The result of a run. Equal plans and equal code give equal outcomes. */
 export interface Outcome {
   /** With the times at which it ran: they are later than those given if the system starts slowly. */
@@ -54,6 +69,10 @@ export interface Outcome {
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
   /** From a companion run without clients and faults. Only if an idle cost is measured. */
   readonly idle?: Work | undefined;
+  /** From the scenario, since a plan may list only the due times. Added together with the companion runs. */
+  readonly rateChanges?: readonly RateChange[];
+  /** From a companion run without faults and rate changes. Only if a recovery is measured, and was not immediate. */
+  readonly control?: ControlLevels;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
   /** Only of programs, and only if it was asked for. */

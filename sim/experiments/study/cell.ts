@@ -146,6 +146,7 @@ async function runSeed(
       }),
       measures.flatMap((name) => measureByName(name) ?? []),
       options,
+      { scenario, draw: (variant) => planOf(registry, { scenario: variant, policy }, seed) },
     );
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
     const whyExpected = reasonOf(registry, plan, false);

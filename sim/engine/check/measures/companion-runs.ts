@@ -1,6 +1,6 @@
 /**
- * Two things cannot be seen in the run of a workload: the loss of a write that is overwritten or expires, and the cost of an idle
- * cluster. Each gets a further run with the same seed, so that its traffic disturbs no other measure.
+ * Three things cannot be seen in the run of a workload: the loss of a write that is overwritten or expires, the cost of an idle
+ * cluster, and how well the system would have done without faults. Each gets a further run with the same seed.
  */
 import { type Plan, withFixedPhases } from "../../contract/plan.ts";
 import type { Outcome } from "../../run/outcome.ts";
@@ -10,21 +10,43 @@ import type { Measure } from "./measure.ts";
 import { countLosses, probedPlan } from "./write-probes.ts";
 import { dueUsOf } from "./workload-operations.ts";
 import { withTrafficListed } from "../../plan/draw/draw-traffic.ts";
+import type { Scenario } from "../../plan/scenario/scenario.ts";
+import { controlLevelsOf, timeToRecoverUs } from "./time-to-recover.ts";
+import { rateChangesOf, withoutTriggers } from "./triggers.ts";
+
+/** The scenario of a run, and a way to draw a variant of it with the same seed and policy. */
+interface PlanSource {
+  readonly scenario: Scenario;
+  readonly draw: (scenario: Scenario) => Plan;
+}
 
 /** Adds the results of the companion runs that the measures need to an outcome. */
 export async function withCompanionRuns(
-  outcome: Outcome,
+  ran: Outcome,
   measures: readonly Measure[],
   { system, isAborted }: Pick<RunOptions, "system" | "isAborted">,
+  source?: PlanSource,
 ): Promise<Outcome> {
+  const outcome = source === undefined ? ran : { ...ran, rateChanges: rateChangesOf(source.scenario) };
   const needs = (name: Measure["companion"]): boolean => measures.some(({ companion }) => companion === name);
   const options = { system, isAborted, invariants: [] };
   const probed = needs("probed-writes") ? probedPlan(withoutApplication(outcome), system) : null;
+  const isCompared =
+    needs("control") || (needs("control-with-origin") && outcome.record.origin !== undefined);
+  // A control run can only excuse failures, so an immediate recovery needs none.
+  const control = isCompared && (timeToRecoverUs(outcome) ?? 0) > 0 ? controlPlan(outcome, source) : null;
   return {
     ...outcome,
+    ...(control !== null && { control: controlLevelsOf(await run(control, options)) }),
     ...(probed !== null && { probedWrites: countLosses(await run(probed, options)) }),
     ...(needs("idle") && { idle: (await run(idlePlan(outcome.plan, system), options)).statistics.window }),
   };
+}
+
+function controlPlan({ plan, rateChanges = [] }: Outcome, source: PlanSource | undefined): Plan {
+  const steady =
+    source === undefined || rateChanges.length === 0 ? plan : source.draw(withoutTriggers(source.scenario));
+  return { ...steady, faults: [], monitors: "basic" };
 }
 
 /** The same outcome, as if the calls of its application had been planned. Those are the writes that the system can lose. */

@@ -4,6 +4,7 @@ import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { type Bound, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
+import { hasTriggers } from "./triggers.ts";
 
 /** What of a scenario decides which of its bounds can be measured. */
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
@@ -94,6 +95,7 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
     isMet: ({ workload: { clients, operations } }) => clients > 0 && operations > 0,
   },
   faults: { why: "the scenario has no faults", isMet: ({ faults }) => faults.length > 0 },
+  triggers: { why: "the scenario has no faults", isMet: hasTriggers },
   cpu: { why: "the scenario has no CPU costs (cpu)", isMet: ({ cpu }) => cpu !== undefined },
   origin: { why: "the scenario has no origin", isMet: ({ origin }) => origin !== undefined },
   crashes: {

@@ -31,15 +31,8 @@ import {
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
 import type { Measure, Need } from "./measure.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
-import {
-  goodput,
-  neverRecovers,
-  oldestOriginRead,
-  originLoad,
-  originStaleReads,
-  peakOriginLoad,
-  timeToRecover,
-} from "./origin.ts";
+import { goodput, oldestOriginRead, originLoad, originStaleReads, peakOriginLoad } from "./origin.ts";
+import { neverRecovers, timeToRecover } from "./time-to-recover.ts";
 
 const QUANTILES = [
   ["p50", 0.5],
@@ -143,7 +136,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "stale-age-max",
-    summary: "Time since the value of the stalest hit of a run was replaced, averaged over runs.",
+    summary: "Time since the value of the stalest hit of a run was replaced.",
     unit: "ms",
     figure: oldestHit,
     isOfRun: true,
@@ -203,24 +196,24 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "records-peak",
-    summary: "The most records that a machine held at any time; in studies the mean over runs.",
+    summary: "The most records that a machine held at any time.",
     unit: "records",
     figure: recordsPeak,
     isOfRun: true,
   },
   {
     name: "recovery",
-    summary: "How long after the last fault a client was still refused; in studies the mean over runs.",
+    summary: "How long after the last fault or rate change a client was still refused.",
     unit: "ms",
     figure: recoveryTime,
     isOfRun: true,
-    needs: ["faults"],
+    needs: ["triggers"],
+    companion: "control-with-origin",
     isEndless: hasNotRecovered,
   },
   {
     name: "convergence",
-    summary:
-      "How long after the last fault a read still returned a stale value; in studies the mean over runs.",
+    summary: "How long after the last fault a read still returned a stale value.",
     unit: "ms",
     figure: convergenceTime,
     isOfRun: true,
@@ -228,8 +221,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "read-outage",
-    summary:
-      "The longest period after a crash in which reads were attempted and failed; in studies the mean over runs.",
+    summary: "The longest period after a crash in which reads were attempted and failed.",
     unit: "ms",
     figure: readOutage,
     isOfRun: true,
@@ -238,7 +230,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "write-outage",
     summary:
-      "The longest period after a crash in which operations other than reads were attempted and failed; in studies the mean over runs.",
+      "The longest period after a crash in which operations other than reads were attempted and failed.",
     unit: "ms",
     figure: writeOutage,
     isOfRun: true,
@@ -246,8 +238,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "failover-gap",
-    summary:
-      "The longest wait for the first write of a key after a fault began; in studies the mean over runs.",
+    summary: "The longest wait for the first write of a key after a fault began.",
     unit: "ms",
     figure: failoverGap,
     isOfRun: true,
@@ -305,11 +296,12 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "time-to-recover",
     summary:
-      "Time from the last fault until the success rate stayed at 95% or more; in studies the mean over runs.",
+      "Time from the last fault or a rate change until reads, writes and the origin's queue did as well as without it.",
     unit: "ms",
     figure: timeToRecover,
     isOfRun: true,
-    needs: ["operations", "faults"],
+    needs: ["operations", "triggers"],
+    companion: "control",
     isEndless: neverRecovers,
   },
   {
@@ -321,7 +313,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "origin-load-peak",
-    summary: "The most queries sent to the origin in any one second; in studies the mean over runs.",
+    summary: "The most queries sent to the origin in any one second.",
     unit: "ops/s",
     figure: peakOriginLoad,
     isOfRun: true,
@@ -336,8 +328,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "origin-stale-age-max",
-    summary:
-      "How long ago the origin had replaced the value of the stalest read; in studies the mean over runs.",
+    summary: "How long ago the origin had replaced the value of the stalest read.",
     unit: "ms",
     figure: oldestOriginRead,
     isOfRun: true,

@@ -58,19 +58,20 @@ export interface Measure {
   readonly figure: (outcome: Outcome) => Figure;
   /** Of samples: which quantile, in [0, 1]. */
   readonly quantile?: number;
-  /** True when each run has a value of its own, which a bound of a scenario holds in every run. */
+  /** True when each run has a value of its own, so that a bound must hold in every run. */
   readonly isOfRun?: true;
   /** What a scenario must have for runs to say anything of it. */
   readonly needs?: readonly Need[];
   /** @deprecated No measure sets this: without evidence, no bound is met. */
   readonly isBestUnmeasured?: true;
   /** The further run that the figure needs: see `withCompanionRuns`. */
-  readonly companion?: "probed-writes" | "idle";
+  readonly companion?: "probed-writes" | "idle" | "control" | "control-with-origin";
   /** Whether a run has no value because what is measured never came to its end. */
   readonly isEndless?: (outcome: Outcome) => boolean;
 }
 
-export type Need = "operations" | "faults" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
+export type Need =
+  "operations" | "faults" | "triggers" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
 
 /** What a measure of one or several runs together is, in the unit of the measure; null when they say nothing of it. */
 export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Figure[]): number | null {

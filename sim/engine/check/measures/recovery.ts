@@ -4,6 +4,8 @@ import { byKey } from "../by-key.ts";
 import { staleReads } from "../register/register-staleness.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, value } from "./measure.ts";
+import { neverRecovers } from "./time-to-recover.ts";
+import { recoveryPeriods } from "./triggers.ts";
 import {
   dueUsOf,
   isAnswered,
@@ -25,8 +27,8 @@ function healUsOf({ record }: Outcome): number {
 }
 
 /**
- * Milliseconds from the end of the last fault to the end of the last failed operation. Null without faults, without an attempt after
- * them, or if the system never recovered.
+ * Milliseconds from the end of the last fault, or else of a rate change, to the end of the last failed operation. Null without a
+ * trigger, without an attempt after it, or if the system never recovered.
  */
 export function recoveryTime(outcome: Outcome): Figure {
   const us = recoveryUs(outcome);
@@ -39,11 +41,14 @@ export function hasNotRecovered(outcome: Outcome): boolean {
 }
 
 function recoveryUs(outcome: Outcome): number | null {
-  const healUs = healUsOf(outcome);
   const attempts = attemptsOf(outcome);
   const last = attempts.at(-1);
-  if (outcome.plan.faults.length === 0 || last === undefined || dueUsOf(last) < healUs) return null;
-  if (!isAnswered(last)) return Infinity;
+  if (last === undefined) return null;
+  const healUs =
+    outcome.plan.faults.length > 0 ? healUsOf(outcome) : recoveryPeriods(outcome, dueUsOf(last))[0]?.fromUs;
+  if (healUs === undefined || dueUsOf(last) < healUs) return null;
+  // The last request may be a cache hit, which says nothing about the origin.
+  if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts.reduce(
     (us, each) => (isAnswered(each) ? us : Math.max(us, receivedUsOf(each) - healUs)),
     0,

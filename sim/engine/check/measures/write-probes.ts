@@ -6,8 +6,9 @@
  * So a probe key also gets the writes that came before from other machines, the last write before the next fault, and a read
  * during that fault.
  *
- * A new primary may also lack a write and then overwrite its key, which discards the write for good. So where another machine
- * overwrites the key during a fault, the probe reads there instead, to see whether that machine had the write.
+ * A new primary may also lack a write and then overwrite or delete its key, which discards the write for good. So where another
+ * machine does that during a fault, the probe reads there instead, to see whether that machine had the write. The overwrite must
+ * itself survive. If it has no probe, because it is a delete or was not sampled, it gets a witness: a probe that is not counted.
  */
 import { type Operation, REFUSED } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
@@ -24,6 +25,7 @@ import { withTrafficListed } from "../../plan/draw/draw-traffic.ts";
 
 const PREFIX = "probe:";
 const OVERWRITE = "overwrite/";
+const WITNESS = "witness/";
 const EARLIER_WRITES_MAX = 2;
 /** Of more writes, an even sample is probed. */
 const PROBES_MAX = 2000;
@@ -70,24 +72,38 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const acknowledged = byKey(writes.filter(({ result }) => result === "ok"));
   /** By key: the latest acknowledged write of each machine, the newest first. */
   const latest = new Map<string, Operation[]>();
+  const changes = byKey(
+    attempts.filter((each) => each.result === "ok" && (each.kind === "delete" || writeOf(each) !== null)),
+  );
+  const probed = new Set(writes.filter((_, index) => index % stride === 0));
   const keys: string[] = [];
+  function addKey(name: string, { key: original }: Operation): string {
+    const key =
+      keyWithSameReplicas(name, original, record) ??
+      keyLedBy(name, system.primaries?.(original, plan) ?? [], plan, system) ??
+      name;
+    keys.push(key);
+    return key;
+  }
+  function addWitness(overwrite: Operation, asked: Asked | null): void {
+    const key = addKey(`${PREFIX}w${probed.add(overwrite).size}`, overwrite);
+    const later = lastInNextFault(overwrite, successes.get(overwrite.key) ?? [], plan);
+    operations.push(repeated(overwrite, asked, key, WITNESS + key));
+    if (later !== undefined) operations.push(repeated(later, null, key));
+  }
   for (const [index, write] of writes.entries()) {
     const earlier = (latest.get(write.key) ?? []).filter(({ machine }) => machine !== write.machine);
     if (write.result === "ok") latest.set(write.key, [write, ...earlier]);
     if (index % stride !== 0) continue;
-    const name = `${PREFIX}${index + 1}`;
-    const key =
-      keyWithSameReplicas(name, write.key, record) ??
-      keyLedBy(name, system.primaries?.(write.key, plan) ?? [], plan, system) ??
-      name;
+    const key = addKey(`${PREFIX}${index + 1}`, write);
     const before = new Set([
       ...lastBeforeNextFault(write, acknowledged.get(write.key) ?? [], plan),
       ...earlier,
     ]);
-    const overwrite = overwriteInFault(write, acknowledged.get(write.key) ?? [], plan);
+    const overwrite = overwriteInFault(write, changes.get(write.key) ?? [], plan);
     const others = (successes.get(write.key) ?? []).filter((each) => each !== overwrite);
     const later = lastInNextFault(write, others, plan);
-    keys.push(key);
+    if (overwrite !== undefined && !probed.has(overwrite)) addWitness(overwrite, writeOf(write));
     operations.push(
       ...[...before]
         .filter(({ returnUs }) => returnUs < write.callUs)
@@ -197,9 +213,11 @@ export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWri
   const replaced = new Set(acknowledgedWritesSurvive.check(record).map(({ key }) => key));
   const probes = succeeded.filter(({ id }) => id.startsWith(PREFIX));
   const ofKey = byKey(succeeded);
-  const found = probes.filter(({ key }) => readable.has(key) && !replaced.has(key));
+  const survives = ({ key }: Operation): boolean => readable.has(key) && !replaced.has(key);
+  const found = probes.filter(survives);
+  const witnesses = succeeded.filter(({ id }) => id.startsWith(WITNESS));
   const momentOf = ({ machine, callUs }: Operation): string => `${machine} ${callUs}`;
-  const lasting = new Set(found.map(momentOf));
+  const lasting = new Set([...found, ...witnesses.filter(survives)].map(momentOf));
   // An overwrite that is lost itself, such as that of a deposed primary, discards nothing.
   const discarded = found.filter((probe) => {
     const overwrite = blindOverwriteOf(probe, ofKey.get(probe.key) ?? []);

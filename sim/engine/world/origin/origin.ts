@@ -19,6 +19,14 @@ export interface Query {
 /** How many times longer all work takes (`Infinity` if the origin hangs), or that all queries fail. */
 type Impairment = number | "down";
 
+/** The time that a query spent in the queue. */
+export interface QueueWait {
+  readonly fromUs: number;
+  /** When a worker took the query, or it was dropped. `Infinity` if it was still waiting at the end of the run. */
+  untilUs: number;
+  isRejected: boolean;
+}
+
 export interface Origin {
   /** Returns a function with which the caller gives up. */
   submit(query: Query): () => void;
@@ -26,12 +34,14 @@ export interface Origin {
   lift(fault: object): void;
   /** When each query arrived, including the rejected ones. */
   readonly arrivalsUs: readonly number[];
+  readonly waits: readonly QueueWait[];
   levels(): { readonly running: number; readonly queued: number };
 }
 
 interface Job {
   readonly query: Query;
   readonly cause: Cause;
+  readonly wait: QueueWait;
   /** The work that was left at `sinceUs`, at full speed. */
   leftUs: number;
   sinceUs: number;
@@ -47,6 +57,7 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
   const oldest = queued.values();
   const impairments = new Map<object, Impairment>();
   const arrivalsUs: number[] = [];
+  const waits: QueueWait[] = [];
   let slowdown = 1;
   let isDown = false;
 
@@ -56,6 +67,8 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
   }
 
   function fail(job: Job, failure: OriginFailure): void {
+    job.wait.untilUs = Math.min(job.wait.untilUs, kernel.nowUs);
+    job.wait.isRejected = failure === "origin-overloaded";
     kernel.schedule(kernel.nowUs, job.cause.hash, WORLD_LANE, job.cause, () => end(job, failure));
   }
 
@@ -82,13 +95,14 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
       const job = oldest.next().value as Job;
       queued.delete(job);
       running.add(job);
+      job.wait.untilUs = kernel.nowUs;
       job.query.onStart?.();
       resume(job);
     }
   }
 
   function abandon(job: Job): void {
-    if (abandoned !== "finish") queued.delete(job);
+    if (abandoned !== "finish" && queued.delete(job)) job.wait.untilUs = kernel.nowUs;
     if (abandoned !== "cancel" || !running.delete(job)) return;
     suspend(job);
     startQueued();
@@ -112,7 +126,9 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
       arrivalsUs.push(kernel.nowUs);
       if (kernel.isTracing) kernel.trace("origin.query", null, { id: query.id, queued: queued.size });
       const leftUs = 1000 * serviceMs(draw.at(query.id).uniform("service"));
-      const job: Job = { query, cause: kernel.cause, leftUs, sinceUs: 0, end: null };
+      const wait = { fromUs: kernel.nowUs, untilUs: Infinity, isRejected: false };
+      waits.push(wait);
+      const job: Job = { query, wait, cause: kernel.cause, leftUs, sinceUs: 0, end: null };
       if (isDown) fail(job, "origin-down");
       else if (running.size + queued.size >= concurrency + queueMax) fail(job, "origin-overloaded");
       else queued.add(job);
@@ -127,6 +143,7 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
       if (impairments.delete(fault)) applyImpairments();
     },
     arrivalsUs,
+    waits,
     levels: () => ({ running: running.size, queued: queued.size }),
   };
 }

@@ -5,7 +5,7 @@ import { measures } from "../../../../sim/engine/check/measures/index.ts";
 import type { Plan } from "../../../../sim/engine/contract/plan.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";
 import { crash, measuring, planWith, runChecked } from "./measured-run.ts";
-import { neverRecovers } from "../../../../sim/engine/check/measures/origin.ts";
+import { neverRecovers } from "../../../../sim/engine/check/measures/time-to-recover.ts";
 
 /** An exact value, a value with its tolerance, or null for no evidence. */
 type Expected = number | null | readonly [value: number, tolerance: number];

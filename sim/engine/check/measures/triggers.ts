@@ -1,0 +1,65 @@
+/** A trigger is what a system has to recover from: a fault, or a change of the request rate. */
+import type { Outcome, RateChange } from "../../run/outcome.ts";
+import type { Scenario } from "../../plan/scenario/scenario.ts";
+
+type Triggered = Pick<Scenario, "faults" | "workload">;
+
+/** The changes of the rate, without the start of the traffic and its final stop. */
+export function rateChangesOf({ workload: { rate } }: Triggered): RateChange[] {
+  const steps = [{ atMs: 0, rampMs: 0, perSecond: rate?.perSecond ?? 0 }, ...(rate?.changes ?? [])];
+  const active = steps.slice(
+    steps.findIndex(({ perSecond }) => perSecond > 0),
+    steps.findLastIndex(({ perSecond }) => perSecond > 0) + 1,
+  );
+  return active.flatMap(({ atMs, rampMs, perSecond }, index) => {
+    const before = active[index - 1]?.perSecond ?? perSecond;
+    return before === perSecond ? [] : { startMs: atMs, endMs: atMs + rampMs, isRise: perSecond > before };
+  });
+}
+
+export function hasTriggers(scenario: Triggered): boolean {
+  return scenario.faults.length > 0 || rateChangesOf(scenario).length > 0;
+}
+
+/** The same scenario without faults, in which the traffic keeps its first rate. */
+export function withoutTriggers(scenario: Scenario): Scenario {
+  const { workload } = scenario;
+  if (workload.rate === undefined || rateChangesOf(scenario).length === 0) return { ...scenario, faults: [] };
+  const { changes = [], ...rate } = workload.rate;
+  const start = changes.slice(0, changes.findIndex(({ perSecond }) => perSecond > 0) + 1);
+  return {
+    ...scenario,
+    faults: [],
+    workload: { ...workload, rate: rate.perSecond > 0 ? rate : { ...rate, changes: start } },
+  };
+}
+
+export interface Period {
+  readonly fromUs: number;
+  readonly untilUs: number;
+}
+
+/**
+ * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin at the end of the
+ * last fault, after each fall of the rate, and after its last change. So a harmless late change cannot hide a slow recovery.
+ *
+ * @param lastDueUs the end of the traffic
+ */
+export function recoveryPeriods(
+  { record: { plan }, rateChanges = [] }: Outcome,
+  lastDueUs: number,
+): Period[] {
+  const changes = rateChanges.filter(({ startMs }) => startMs * 1000 < lastDueUs);
+  const endsMs = changes
+    .filter(({ isRise }, index) => !isRise || index === changes.length - 1)
+    .map(({ endMs }) => endMs)
+    .filter((ms) => !plan.faults.some(({ startMs, endMs }) => startMs <= ms && ms <= endMs));
+  if (plan.faults.length > 0) endsMs.push(Math.max(...plan.faults.map(({ endMs }) => endMs)));
+  const startsMs = [...changes, ...plan.faults].map(({ startMs }) => startMs);
+  return endsMs
+    .sort((a, b) => a - b)
+    .map((endMs) => ({
+      fromUs: Math.round(endMs * 1000),
+      untilUs: Math.min(lastDueUs + 1, ...startsMs.filter((ms) => ms > endMs).map((ms) => ms * 1000)),
+    }));
+}
