@@ -72,6 +72,9 @@ async function exploreStudies(
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
       if (report.policies.some((policy) => failureOf(report.rows, policy) !== null))
         exitCode = EXIT.violation;
+      // Fresh seeds can also violate a guarantee, or fail to finish.
+      if (report.search?.candidates.some(({ confirmation }) => confirmation?.eliminatedBy?.bound === null))
+        exitCode = EXIT.violation;
       if (flags.out === undefined) continue;
       const options = { folder: flags.out, studyFile: file, pagesMax: flags.pages, registry };
       const { page, problems } = await writeStudyReports(study, report, options);
@@ -138,7 +141,7 @@ async function withRecordings(study: Study, file: string, recordings: RecordingR
 }
 
 function withFlags(study: Study, { seeds, precision, quick }: ExploreFlags): Study {
-  const base = quick ? { ...study, seeds: 2, safeLoad: undefined } : study;
+  const base = quick ? { ...study, seeds: 2, confirmSeeds: 0, safeLoad: undefined } : study;
   return { ...base, seeds: seeds ?? base.seeds, precision: precision ?? study.precision };
 }
 

@@ -10,6 +10,7 @@ import {
   workloadOperations,
 } from "../../engine/check/measures/workload-operations.ts";
 import { countOverTime, type TimeCounts } from "../../engine/check/measures/timeline.ts";
+import { windowOf } from "../../engine/check/measures/origin.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
@@ -56,6 +57,8 @@ export interface SeedResult {
   readonly curves: Curves;
   /** Missing if the run could not be finished. */
   readonly timeCounts?: TimeCounts;
+  /** The length of the measurement window. Missing if the run could not be finished. */
+  readonly windowSeconds?: number;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
   readonly evidence?: RunEvidence | undefined;
@@ -162,6 +165,7 @@ async function runSeed(
       curves: curvesOf(outcome),
       // All seeds need the same intervals, however long each took to settle.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
+      windowSeconds: windowOf(outcome.record).seconds,
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: outcome.record.plan.overBudget !== undefined,
       evidence: withRequested(outcome.evidence, scenario),

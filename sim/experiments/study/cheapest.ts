@@ -1,9 +1,10 @@
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
 import { failureOf, type StudyRow } from "./study-row.ts";
-import { conditionName, isAbout, someScenario, type Study } from "./study.ts";
+import { isAbout, scenariosOf, type Study } from "./study.ts";
 import { allowsNoException, seedsToDecide, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
@@ -11,6 +12,8 @@ export interface BoundVerdict {
   readonly cost: string;
   /** Null if no candidate both meets all bounds and has a cost. */
   readonly cheapest: string | null;
+  /** False if the recommendation is provisional. Older reports lack it. */
+  readonly isConfirmed?: boolean;
   /**
    * Bounds "= 0" that the cheapest candidate meets because no run showed anything. The true share may be
    * above 0.
@@ -42,6 +45,20 @@ export interface JudgedCandidate {
   readonly eliminatedBy: Elimination | null;
   /** One for each bound, or none if the candidate is excluded. Older reports lack it. */
   readonly bounds?: readonly JudgedBound[];
+  /** Only for a candidate that was the cheapest to meet all bounds, and so was run again. */
+  readonly confirmation?: Confirmation;
+}
+
+/** The verdicts on seeds that played no part in choosing the candidate. */
+export interface Confirmation extends Judgement {
+  readonly firstSeed: number;
+  readonly lastSeed: number;
+  readonly result: "confirmed" | "refuted" | "undecided" | "too-few-seeds";
+}
+
+export interface Judgement {
+  readonly eliminatedBy: Elimination | null;
+  readonly bounds: readonly JudgedBound[];
 }
 
 /** A bound in the condition where the candidate does worst. */
@@ -85,18 +102,19 @@ export function searchCheapest(
   study: Study,
   rows: readonly StudyRow[],
   costDifference: CostDifference,
+  confirmations: ReadonlyMap<string, Confirmation> = new Map(),
 ): BoundVerdict {
   const rowsOf = (name: string | null): StudyRow[] => rows.filter(({ policy }) => policy === name);
   const candidates = study.candidates.map(({ name }): JudgedCandidate => {
     const own = rowsOf(name);
-    const exclusion = exclusionOf(own);
-    const bounds =
-      exclusion === null ? study.bounds.flatMap((bound) => judgeBound(study, bound, own) ?? []) : [];
+    const { eliminatedBy, bounds } = judgeCandidate(study, own);
+    const confirmation = confirmations.get(name);
     return {
       policy: name,
       cost: costOf(study, own),
-      eliminatedBy: exclusion ?? failureIn(own) ?? eliminationOf(bounds),
+      eliminatedBy: confirmation?.result === "refuted" ? confirmation.eliminatedBy : eliminatedBy,
       bounds,
+      ...(confirmation && { confirmation }),
     };
   });
   const [first, ...others] = candidates
@@ -114,7 +132,22 @@ export function searchCheapest(
       { policy, seedsNeeded: seedsToSeparate({ gap: value, margin: value - low, seeds: study.seeds }) },
     ];
   });
-  return { cost: study.cost, cheapest, unseen: unseenOf(study, rowsOf(cheapest)), candidates, ties };
+  const isConfirmed = confirmations.get(cheapest)?.result === "confirmed";
+  return {
+    cost: study.cost,
+    cheapest,
+    isConfirmed,
+    unseen: unseenOf(study, rowsOf(cheapest)),
+    candidates,
+    ties,
+  };
+}
+
+/** Judges a candidate by its own rows alone. */
+export function judgeCandidate(study: Study, rows: readonly StudyRow[]): Judgement {
+  const exclusion = exclusionOf(rows);
+  const bounds = exclusion === null ? study.bounds.map((bound) => judgeBound(study, bound, rows)) : [];
+  return { eliminatedBy: exclusion ?? failureIn(rows) ?? eliminationOf(bounds), bounds };
 }
 
 function costOf(study: Study, rows: readonly StudyRow[]): number | null {
@@ -167,26 +200,61 @@ function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {
   };
 }
 
-function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): JudgedBound | undefined {
+function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): JudgedBound {
   const { text, measure, operator, limit } = bound;
-  const judged = estimatesOf(study, measure, rows)
-    .filter(({ row }) => isAbout(bound, row.parts))
-    .map(({ row, estimate }): JudgedBound => {
-      const verdict = verdictOf(bound, estimate);
-      const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
-      return { bound: text, measure, condition: row.condition, verdict, estimate, seedsNeeded };
-    });
+  const judged = boundedEstimates(study, bound, rows).map(({ condition, estimate }): JudgedBound => {
+    const verdict = verdictOf(bound, estimate);
+    const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
+    return { bound: text, measure, condition, verdict, estimate, seedsNeeded };
+  });
   const excess = ({ estimate }: JudgedBound): number => {
-    const above = (withFailures(estimate).value ?? 0) - limit;
+    if (estimate.endlessCount !== undefined) return Infinity;
+    const above = (estimate.perRun?.worst.value ?? withFailures(estimate).value ?? 0) - limit;
     return operator === "=" ? Math.abs(above) : operator.startsWith("<") ? above : -above;
   };
-  return judged.sort(
+  const failedCount = ({ estimate }: JudgedBound): number => estimate.perRun?.failedCounts[text] ?? 0;
+  const [worst] = judged.sort(
     (a, b) =>
       byVerdict(a, b) ||
+      failedCount(b) - failedCount(a) ||
       (b.seedsNeeded ?? Infinity) - (a.seedsNeeded ?? Infinity) ||
       excess(b) - excess(a) ||
       b.estimate.high - a.estimate.high,
-  )[0];
+  );
+  return (
+    worst ?? {
+      bound: text,
+      measure,
+      condition: "all",
+      verdict: "no-evidence",
+      estimate: NO_ESTIMATE,
+      seedsNeeded: null,
+    }
+  );
+}
+
+/** The estimates that must meet a bound. Yearly figures replace those of single conditions, unless the bound names an incident. */
+export function boundedEstimates(
+  study: Study,
+  bound: Bound,
+  rows: readonly StudyRow[],
+): { condition: string; estimate: Estimate }[] {
+  const own = rows.filter(({ parts }) => isAbout(bound, parts));
+  const isCovered = (name: string): boolean => own.some(({ condition }) => condition === name);
+  const yearly = own.flatMap((row) => {
+    const estimate = row.yearly?.[bound.measure];
+    const year = study.years?.find(({ normal }) => normal === row.condition);
+    if (estimate === undefined || !year?.incidents.every(({ condition }) => isCovered(condition))) return [];
+    return {
+      condition: study.years?.length === 1 ? "over a year" : `${row.condition}, over a year`,
+      estimate,
+    };
+  });
+  if (yearly.length > 0) return yearly;
+  return estimatesOf(study, bound.measure, own).map(({ row: { condition }, estimate }) => ({
+    condition,
+    estimate,
+  }));
 }
 
 function byVerdict(a: JudgedBound, b: JudgedBound): number {
@@ -199,12 +267,8 @@ function estimatesOf(
   measure: string,
   rows: readonly StudyRow[],
 ): { row: StudyRow; estimate: Estimate }[] {
-  const measurable = new Set(
-    conditions
-      .filter((condition) => whyUnmeasurable(measure, someScenario(condition)) === null)
-      .map(conditionName),
-  );
+  const scenarios = scenariosOf({ conditions });
   return rows
-    .filter(({ condition }) => measurable.has(condition))
+    .filter(({ ranAs }) => whyUnmeasurable(measure, scenarios.get(ranAs.under) as Scenario) === null)
     .map((row) => ({ row, estimate: row.estimates[measures.indexOf(measure)] ?? NO_ESTIMATE }));
 }

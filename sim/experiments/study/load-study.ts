@@ -20,6 +20,7 @@ import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { composeConditions } from "./compose-conditions.ts";
+import { composeYears } from "./frequencies.ts";
 import {
   type Candidate,
   candidateName,
@@ -30,7 +31,6 @@ import {
   namesOf,
   ONLY,
   scenariosOf,
-  someScenario,
   type Study,
   type StudyInput,
   studySchema,
@@ -81,7 +81,9 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ? input.measures
     : input.measures.filter((name) => whyNowhere(name, conditions) === null);
   const sweeps = Object.entries(input.sweeps ?? {}).map(([name, sweep]) => sweepOf(name, sweep));
+  const { years, findings: wrongYears } = composeYears(input, conditions);
   const wrong = [
+    ...wrongYears,
     ...sweeps.flatMap((sweep) => checkPlots(sweep, conditions)),
     ...checkPolicies(input, policies, known, replication),
     ...(baseline === undefined ? checkBaseline(input, candidates) : []),
@@ -94,6 +96,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
   const needed = new Set([
     ...wanted,
     ...sweeps.flatMap(measuresOf),
+    ...(years.length > 0 ? ["availability", "time-to-recover"] : []),
     input.cost,
     ...bounds.bounds.map(({ measure }) => measure),
   ]);
@@ -110,6 +113,8 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       measures: [...needed],
       baseline: (baseline as Candidate).name,
       seeds,
+      ...(input.confirmSeeds !== undefined && { confirmSeeds: input.confirmSeeds }),
+      ...(years.length > 0 && { years }),
       precision: input.precision ?? null,
       cost,
       bounds: bounds.bounds,
@@ -213,7 +218,9 @@ function checkMeasure(path: Path, name: string, conditions: readonly Condition[]
 
 /** Why a measure has no value under any condition. Null if it has one under some. */
 function whyNowhere(measure: string, conditions: readonly Condition[]): string | null {
-  const whys = conditions.map((condition) => whyUnmeasurable(measure, someScenario(condition)));
+  const whys = [...scenariosOf({ conditions }).values()].map((scenario) =>
+    whyUnmeasurable(measure, scenario),
+  );
   return whys.includes(null) ? null : (whys[0] ?? null);
 }
 
@@ -244,7 +251,7 @@ function boundsOf(
     if (wrongShare !== null) findings.push(problem(["bounds", index], wrongShare));
     const unmet = conditions
       .filter((condition) => isAbout(bound, condition))
-      .map((condition) => whyUnmeasurable(bound.measure, someScenario(condition)));
+      .map((condition) => whyNowhere(bound.measure, [condition]));
     if (unmet.every((why) => why !== null)) {
       const message = `${bound.measure}: nothing to measure there, since ${unmet[0] ?? ""}; take it out, or add some`;
       findings.push(problem(["bounds", index], message));

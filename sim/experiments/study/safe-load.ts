@@ -3,6 +3,7 @@
  * them. Between the two, the system looks healthy until a fault makes it collapse.
  */
 import { z } from "zod";
+import { hasTriggers, withoutTriggers } from "../../engine/check/measures/triggers.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { scenarioRate } from "../../engine/plan/scenario/scenario-rate.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -32,6 +33,15 @@ export const safeLoadSchema = z
       .max(1000)
       .default(3)
       .describe("The number of seeds with which a rate must pass."),
+    confirmSeeds: z
+      .number()
+      .int()
+      .min(0)
+      .max(1000)
+      .optional()
+      .describe(
+        "The number of fresh seeds with which the safe rate must pass again. It is lowered until it does. With fewer than 20, it is provisional. Default: `seeds`.",
+      ),
     under: z
       .array(z.string().min(1).max(400))
       .min(1)
@@ -55,7 +65,7 @@ export interface RateLimit {
 
 export interface SafeLoad {
   readonly sustained: RateLimit;
-  /** Never above `sustained`. Null if the condition has no faults. */
+  /** Never above `sustained`. Null if the condition has no faults or rate changes. */
   readonly safe: RateLimit | null;
 }
 
@@ -78,11 +88,16 @@ export function searchSafeLoads(
   const sustainedBySubject = new Map<string, Promise<RateLimit>>();
   let doneCount = 0;
 
-  async function tryRate({ scenario, policy }: Subject, rate: number): Promise<Verdict> {
+  async function tryRate(
+    { scenario, policy }: Subject,
+    rate: number,
+    firstSeed = 1,
+    seedCount = options.seeds,
+  ): Promise<Verdict> {
     const recovery = scenario.origin === undefined ? "recovery" : "time-to-recover";
-    const measure = scenario.faults.length === 0 ? "availability" : recovery;
+    const measure = hasTriggers(scenario) ? recovery : "availability";
     const task = { kind: "cell", scenario: atRate(scenario, rate), policy, measures: [measure] } as const;
-    for (let seed = 1; seed <= options.seeds; seed++) {
+    for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
       const { runs } = await pool.perform({ ...task, firstSeed: seed, lastSeed: seed }, signal);
       const verdict = verdictOf(runs[0] as SeedResult, measure, options.availability);
       if (verdict === false) return false;
@@ -102,11 +117,15 @@ export function searchSafeLoads(
 
   onProgress?.(0, subjects.length);
   return performAll(subjects, pool, signal, async (subject) => {
-    const calm = { policy: subject.policy, scenario: { ...subject.scenario, faults: [] } };
+    const calm = { policy: subject.policy, scenario: withoutTriggers(subject.scenario) };
     const sustained = await memoized(sustainedBySubject, JSON.stringify(calm), () =>
       bisectRate(options, (rate) => tryRate(calm, rate)),
     );
-    const safe = subject.scenario.faults.length === 0 ? null : await searchSafe(subject, sustained);
+    const { seeds, confirmSeeds = seeds } = options;
+    const tryFresh = (rate: number): Promise<Verdict> => tryRate(subject, rate, seeds + 1, confirmSeeds);
+    const safe = hasTriggers(subject.scenario)
+      ? await confirmRate(options, await searchSafe(subject, sustained), tryFresh)
+      : null;
     onProgress?.(++doneCount, subjects.length);
     return { sustained, safe };
   });
@@ -142,6 +161,29 @@ export async function bisectRate(
   }
   return { passed, failed };
 }
+
+/** A search ends at the edge of what its seeds survive. This lowers its result step by step, until other seeds survive it too. */
+export async function confirmRate(
+  { from, precision }: Pick<SafeLoadOptions, "from" | "precision">,
+  found: RateLimit,
+  tryRate: (rate: number) => Promise<Verdict>,
+): Promise<RateLimit> {
+  let { passed, failed } = found;
+  while (passed !== null) {
+    const verdict = await tryRate(passed);
+    if (verdict === true) break;
+    if (verdict !== false) return { passed: null, failed, ...verdict };
+    failed = passed;
+    passed =
+      passed <= from
+        ? null
+        : Math.max(from, Number((passed / (1 + Math.max(precision, STEP_MIN))).toPrecision(3)));
+  }
+  return { ...found, passed, failed };
+}
+
+/** Smaller steps would take many runs, and only fit the rate to the fresh seeds. */
+const STEP_MIN = 0.05;
 
 /** Sets the first rate of a scenario. Later rates keep their proportion to it. */
 export function atRate(scenario: Scenario, perSecond: number): Scenario {

@@ -22,12 +22,23 @@ export interface Estimate {
    * infinity, so that field and the later ones hold no number: see `withFailures`.
    */
   readonly failedFrom?: "low" | "value" | "high";
-  /** The number of runs in which what is measured never ended, if there are any. The value leaves them out. */
+  /** The number of runs in which what is measured never ended, if there are any. There is then no value, except in older reports. */
   readonly endlessCount?: number;
+  /** For a measure with one value for each run. Older reports lack it. */
+  readonly perRun?: PerRun;
   /** Of a throughput, and of a latency of clients that never pause. */
   readonly model?: CpuModel;
   /** Of a difference between two of these: it is too small for the model to say which policy is ahead. */
   readonly isWithinError?: true;
+}
+
+export interface PerRun {
+  /** The number of runs that have a value or never ended. */
+  readonly runCount: number;
+  /** The value is null if that run never ended. */
+  readonly worst: { readonly seed: number; readonly value: number | null };
+  /** By the text of each bound on the measure: the number of runs that fail it. */
+  readonly failedCounts: Readonly<Record<string, number>>;
 }
 
 export interface CpuModel {
@@ -61,6 +72,9 @@ function withoutInfinity(value: number, { low, high }: Interval): Estimate {
 }
 
 type Interval = Pick<Estimate, "low" | "high">;
+
+/** Fewer runs often lack the rare bad run that decides a result. */
+export const SEEDS_ENOUGH = 20;
 
 const RESAMPLES = 400;
 const TAIL = 0.025;
@@ -97,7 +111,7 @@ export function createSampler(runCount: number): Sampler {
     const meanOf = (of: (figures: readonly Figure[]) => number | null | undefined): number =>
       sumOf(pairs, ([ours, theirs]) => (of(ours) ?? Number.NaN) - (of(theirs) ?? Number.NaN)) / pairs.length;
     const value = meanOf((figures) => estimate(measure, figures));
-    if (!Number.isFinite(value)) return NO_ESTIMATE;
+    if (!Number.isFinite(value) || pairs.flat(2).some(isEndless)) return NO_ESTIMATE;
     const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
     const { low, high } = widened(value, differences, runCount);
     // An end that falls among failed operations is unknown.
@@ -109,14 +123,15 @@ export function createSampler(runCount: number): Sampler {
   }
 
   return {
-    estimate(measure, figures, worst) {
+    estimate(measure, figures) {
       const value = estimate(measure, figures);
-      const endlessCount = figures.filter((each) => each.kind === "value" && each.isEndless === true).length;
-      const endless = endlessCount > 0 && { endlessCount };
-      if (value === null) return { ...NO_ESTIMATE, ...endless };
+      const endlessCount = figures.filter(isEndless).length;
+      // The mean of the other runs would flatter the policy.
+      if (endlessCount > 0) return { ...NO_ESTIMATE, endlessCount };
+      if (value === null) return NO_ESTIMATE;
       const evidenceCount = figures.filter(hasEvidence).length;
       const spread = widened(value, resampled(measure, figures), evidenceCount, true);
-      const rare = ofRareShare(measure, figures, worst);
+      const rare = ofRareShare(measure, figures);
       const possible = possibleRange(measure, figures);
       const interval = {
         low: Math.max(possible.low, Math.min(spread.low, rare?.low ?? Infinity)),
@@ -126,7 +141,6 @@ export function createSampler(runCount: number): Sampler {
       const isSingle = evidenceCount === 1 && runCount > 1 && rare === null;
       return {
         ...withoutInfinity(value, isSingle ? { ...interval, low: 0 } : interval),
-        ...endless,
         ...((isSingle || hasTooFew(measure, figures)) && { isOpen: true as const }),
       };
     },
@@ -139,8 +153,7 @@ export function createSampler(runCount: number): Sampler {
 type Pair = readonly [readonly Figure[], readonly Figure[]];
 
 export interface Sampler {
-  /** @param worst see `worstShare` */
-  estimate(measure: Measure, figures: readonly Figure[], worst: number | null): Estimate;
+  estimate(measure: Measure, figures: readonly Figure[]): Estimate;
   /** The difference to other figures, which must come from the same seeds in the same order. */
   difference(measure: Measure, figures: readonly Figure[], others: readonly Figure[]): Estimate;
   /** The mean of the differences in several conditions. They share their seeds, so they are resampled together. */
@@ -200,6 +213,10 @@ function weighQuantile(
     }
     return all.at(-1)?.value ?? null;
   };
+}
+
+export function isEndless(figure: Figure): boolean {
+  return figure.kind === "value" && figure.isEndless === true;
 }
 
 function hasEvidence(figure: Figure): boolean {
@@ -286,10 +303,10 @@ const EVENT_RUNS_MIN = 5;
 
 /**
  * The interval of a share that is 0 or 1 in all runs, or in all but a few. Clopper and Pearson give the largest
- * share of runs that may differ without being seen. Each of these is assumed to be as bad as the worst run of
- * any policy. If there is none, operations are treated as independent. Null for other shares.
+ * share of runs that may differ without being seen. Each of these is assumed to be as bad as the worst of the
+ * given runs. If none of them differs, operations are treated as independent. Null for other shares.
  */
-function ofRareShare({ unit }: Measure, figures: readonly Figure[], worst: number | null): Interval | null {
+function ofRareShare({ unit }: Measure, figures: readonly Figure[]): Interval | null {
   if (unit !== "share" && unit !== "per thousand") return null;
   const runs = figures.flatMap((figure) => (figure.kind === "ratio" && figure.whole > 0 ? [figure] : []));
   const total = sumOf(runs, ({ whole }) => whole);
@@ -298,27 +315,17 @@ function ofRareShare({ unit }: Measure, figures: readonly Figure[], worst: numbe
   const eventCount = runs.filter(({ part, whole }) => part !== (isLow ? 0 : whole)).length;
   if (eventCount >= Math.min(EVENT_RUNS_MIN, runs.length / 2)) return null;
   const scale = unit === "per thousand" ? 1000 : 1;
-  const unseen = worst === null ? unseenOf(total) : unseenOf(runs.length) * worst;
+  const worst = runs.reduce(
+    (most, { part, whole }) => Math.max(most, isLow ? part / whole : 1 - part / whole),
+    0,
+  );
+  const unseen = worst === 0 ? unseenOf(total) : unseenOf(runs.length) * worst;
   return { low: (isLow ? share : share - unseen) * scale, high: (isLow ? share + unseen : share) * scale };
 }
 
 /** The largest share that may have shown nothing in this many runs, with 97.5% confidence. */
-function unseenOf(count: number): number {
+export function unseenOf(count: number): number {
   return 1 - Math.exp(Math.log(TAIL) / count);
-}
-
-/**
- * The largest share of something bad in any run. For something good, the largest share that is missing. Null
- * if no run has any.
- */
-export function worstShare({ better }: Measure, figures: readonly Figure[]): number | null {
-  let worst = 0;
-  for (const figure of figures) {
-    if (figure.kind !== "ratio" || figure.whole <= 0) continue;
-    const share = figure.part / figure.whole;
-    worst = Math.max(worst, better === "less" ? share : 1 - share);
-  }
-  return worst > 0 ? worst : null;
 }
 
 /** Whether a difference exceeds the error of the CPU model, and its interval excludes zero. */

@@ -22,6 +22,8 @@ export interface StudyRow {
   readonly estimates: readonly Estimate[];
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
   readonly differences: readonly Estimate[];
+  /** By measure: availability over a year of this condition and its incidents. Only in a study with frequencies. */
+  readonly yearly?: Readonly<Record<string, Estimate>>;
   readonly broken: readonly BrokenTally[];
   /** What each guarantee was checked on. Older reports lack it. */
   readonly evidence?: RunEvidence | undefined;

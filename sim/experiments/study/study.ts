@@ -20,6 +20,23 @@ const partOfScenario = z.record(z.string().max(64), z.unknown());
 const policyText = z.string().min(1).max(1024);
 const parameterValues = z.array(z.number().int().min(0).max(1_000_000)).min(1).max(100);
 
+const PERIODS_PER_YEAR: Readonly<Record<string, number>> = {
+  hour: 8760,
+  day: 365,
+  week: 365 / 7,
+  month: 12,
+  year: 1,
+};
+const FREQUENCY = /^\s*(\d{1,9}(?:\.\d+)?)\s*(?:\/|per|an?)\s*(hour|day|week|month|year)\s*$/;
+const EXPECTED_FREQUENCY = "expected a number per hour, day, week, month or year, such as 2/month";
+const frequency = z
+  .string({ error: EXPECTED_FREQUENCY })
+  .regex(FREQUENCY, EXPECTED_FREQUENCY)
+  .transform((text) => {
+    const [, times, period = ""] = FREQUENCY.exec(text) ?? [];
+    return Number(times) * (PERIODS_PER_YEAR[period] as number);
+  });
+
 export const studySchema = z.strictObject({
   name: nameSchema.describe("What the study is called in reports."),
   story: z
@@ -84,6 +101,22 @@ export const studySchema = z.strictObject({
     .max(SEEDS_MAX)
     .default(100)
     .describe("The maximum number of seeds, starting at seed 1."),
+  confirmSeeds: z
+    .number()
+    .int()
+    .min(0)
+    .max(SEEDS_MAX)
+    .refine((count) => count !== 1, "expected 0, or at least 2")
+    .optional()
+    .describe(
+      "The number of fresh seeds on which the winner must meet the bounds again. With fewer than 20, the recommendation is provisional. Default: as many as the study ran.",
+    ),
+  frequencies: z
+    .record(z.string().min(1).max(128), frequency)
+    .optional()
+    .describe(
+      "How often entries of `faults` or `workloads`, or points of a sweep, occur, such as `crash: 2/month`. Bounds on availability then apply to a whole year.",
+    ),
   precision: share
     .optional()
     .describe(
@@ -128,6 +161,12 @@ export interface Condition {
   readonly scenarios: ReadonlyMap<string, Scenario>;
 }
 
+/** A condition without triggers, and the conditions that interrupt it during a year. */
+export interface Year {
+  readonly normal: string;
+  readonly incidents: readonly { readonly condition: string; readonly perYear: number }[];
+}
+
 /** A study that is ready to run: every policy under every condition. */
 export interface Study {
   readonly name: string;
@@ -140,6 +179,10 @@ export interface Study {
   /** The name of a candidate. */
   readonly baseline: string;
   readonly seeds: number;
+  /** Default: as many as ran. */
+  readonly confirmSeeds?: number | undefined;
+  /** Only in a study with frequencies. */
+  readonly years?: readonly Year[];
   readonly precision: number | null;
   readonly cost: string;
   readonly bounds: readonly Bound[];

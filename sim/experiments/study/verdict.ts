@@ -7,9 +7,11 @@ import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } fro
 /** Only "met" can lead to a recommendation. */
 export type Verdict = "met" | "missed" | "undecided" | "no-evidence";
 
-/** A bound is met or missed if the whole 95% interval lies on one side of its limit. */
+/** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */
 export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
   if (estimate.endlessCount !== undefined) return "missed";
+  const failedCount = estimate.perRun?.failedCounts[bound.text];
+  if (failedCount !== undefined) return failedCount > 0 ? "missed" : "met";
   const { value, low, high, isOpen } = withCalibrationError(withFailures(estimate));
   if (value === null) return "no-evidence";
   if (allowsNoException(bound)) return meets(bound, value) ? "met" : "missed";

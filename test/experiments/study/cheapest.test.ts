@@ -155,7 +155,9 @@ describe("the answer", () => {
     const report = reportOf("read-p99 < 20ms", () => about(10, 1));
     const search = searchCheapest(study("read-p99 < 20ms"), report.rows, () => about(4, 12));
     const text = sentences({ ...report, search }).join("\n");
-    expect(text).toMatch(/^quorum meets all bounds .* but 100 seeds cannot separate it from abd/);
+    expect(text).toMatch(
+      /^Provisional: quorum meets all bounds .* but 100 seeds cannot separate it from abd/,
+    );
     expect(text).toContain("About 1,800 seeds would separate it from abd");
   });
 
@@ -196,10 +198,12 @@ seeds: 12
     });
     expect(report.search?.cheapest).toBeNull();
     expect(sentences(report)).toContainEqual(
-      expect.stringMatching(/^abd misses "recovery < 60s": no end in \d+ runs? \(all\)\.$/),
+      expect.stringMatching(
+        /^abd misses "recovery < 60s": it fails in (\d+) of 12 runs, with no end in \1 runs?, first with seed \d+ \(all\)\.$/,
+      ),
     );
     expect(withInterval("recovery", report.rows[0]?.estimates[0] ?? NOTHING)).toMatch(
-      /^\d+ms \[\d+ms, \d+ms\], no end in \d+ runs?$/,
+      /^no end in \d+ of 12 runs$/,
     );
   });
 

@@ -83,9 +83,9 @@ describe("exploring", () => {
     const { conditions, ...rest } = study({ measures: ["messages"], candidates: ABD_ALONE });
     const [condition] = conditions;
     if (condition === undefined) throw new Error("no condition");
-    for (const [within, isOut] of [
-      ["few", true],
-      ["many", false],
+    for (const [within, verdict] of [
+      ["few", "missed"],
+      ["many", "no-evidence"],
     ] as const) {
       const bound = {
         text: `messages < 0.1 in ${within}`,
@@ -96,7 +96,7 @@ describe("exploring", () => {
       } as const;
       const few = { ...rest, conditions: [{ ...condition, cluster: "few" }], bounds: [bound] };
       const { search } = await explore(few, { pool: localPool(1) });
-      expect(search?.cheapest === null).toBe(isOut);
+      expect(search?.candidates[0]?.bounds).toMatchObject([{ verdict }]);
     }
   });
 

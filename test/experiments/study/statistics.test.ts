@@ -3,7 +3,7 @@ import { type Figure, samples, estimate, type Measure } from "../../../sim/engin
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { meets, parseBound } from "../../../sim/engine/check/measures/bounds.ts";
-import { createSampler, worstShare } from "../../../sim/experiments/study/statistics.ts";
+import { createSampler } from "../../../sim/experiments/study/statistics.ts";
 import { atMost, quantileInterval, shareInterval } from "../../../sim/cache/validation/comparison.ts";
 
 const p50 = measureByName("read-p50") as Measure;
@@ -18,7 +18,7 @@ describe("intervals over seeds", () => {
       const figures = Array.from({ length: 30 }, (_, run): Figure => {
         return { kind: "ratio", part: draw.at(run).uniform("part") * 10, whole: 10 };
       });
-      const { low, high } = createSampler(30).estimate(messages, figures, null);
+      const { low, high } = createSampler(30).estimate(messages, figures);
       if (low <= 0.5 && 0.5 <= high) held++;
     }
     // 95% are to be expected; percentile intervals of 30 runs hold a little less.
@@ -33,7 +33,7 @@ describe("intervals over seeds", () => {
         const draw = createDraw(study).at(run);
         return { kind: "ratio", part: draw.uniform("a") + draw.uniform("b") + draw.uniform("c"), whole: 1 };
       });
-      return sampler.estimate(messages, figures, null);
+      return sampler.estimate(messages, figures);
     }).filter(({ low, high }) => low <= 1.5 && 1.5 <= high);
     expect(covered.length).toBeGreaterThan(270);
     expect(covered.length).toBeLessThan(297);
@@ -46,14 +46,14 @@ describe("intervals over seeds", () => {
         part: run === 0 ? part : 0,
         whole: 50,
       }));
-      return createSampler(20).estimate(lost, figures, 0.5).high;
+      return createSampler(20).estimate(lost, figures).high;
     };
     expect(high(1)).toBeGreaterThan(high(0));
   });
 
   test("a median among failed operations has no value, and no difference", () => {
     const figures = [samples([1, Infinity, Infinity]), samples([2, Infinity, Infinity])];
-    expect(createSampler(2).estimate(p50, figures, null)).toMatchObject({ value: null, failedFrom: "low" });
+    expect(createSampler(2).estimate(p50, figures)).toMatchObject({ value: null, failedFrom: "low" });
     expect(createSampler(2).difference(p50, figures, figures).value).toBeNull();
   });
 
@@ -63,7 +63,7 @@ describe("intervals over seeds", () => {
     const figures = (extra: number): Figure[] =>
       shared.map((part) => ({ kind: "ratio", part: part + extra, whole: 1 }));
     const sampler = createSampler(40);
-    const alone = sampler.estimate(messages, figures(1), null);
+    const alone = sampler.estimate(messages, figures(1));
     const paired = sampler.difference(messages, figures(1), figures(0));
     expect(alone.high - alone.low).toBeGreaterThan(10);
     expect(paired.value).toBeCloseTo(1);
@@ -72,7 +72,7 @@ describe("intervals over seeds", () => {
 
   test("a quantile of a resample is that of its runs put together", () => {
     const figures = [samples([1, 5, 9]), samples([2, 2]), samples([])];
-    const { value, low, high } = createSampler(3).estimate(p50, figures, null);
+    const { value, low, high } = createSampler(3).estimate(p50, figures);
     expect(value).toBe(estimate(p50, figures));
     // Resamples give 2 to 5. With only two runs, the interval is stretched up to the largest sample.
     expect([low, high]).toEqual([2, 9]);
@@ -80,25 +80,22 @@ describe("intervals over seeds", () => {
 
   test("what was never seen is not impossible", () => {
     const figures = Array.from({ length: 10 }, (): Figure => ({ kind: "ratio", part: 0, whole: 50 }));
-    const bad: Figure = { kind: "ratio", part: 5, whole: 50 };
-    const sampler = createSampler(10);
-    const { value, low, high } = sampler.estimate(lost, figures, worstShare(lost, [...figures, bad]));
-    expect([value, low]).toEqual([0, 0]);
-    // Clopper and Pearson, 0 of 10 runs, each of which might be as bad as the worst of anybody.
-    expect(high).toBeCloseTo(0.3085 * 0.1, 5);
-    // When nobody has shown any: 0 of 500.
-    expect(worstShare(lost, figures)).toBeNull();
-    expect(sampler.estimate(lost, figures, null).high).toBeCloseTo(0.00735, 5);
+    // Clopper and Pearson, for 0 of 500.
+    expect(createSampler(10).estimate(lost, figures)).toEqual({
+      value: 0,
+      low: 0,
+      high: expect.closeTo(0.00735, 5),
+    });
   });
 
-  test("what was always there may be missing as often as the worst run shows", () => {
-    const all = Array.from({ length: 10 }, (): Figure => ({ kind: "ratio", part: 50, whole: 50 }));
-    const availability = measureByName("availability") as Measure;
-    const worst = worstShare(availability, [...all, { kind: "ratio", part: 40, whole: 50 }]);
-    expect(worst).toBeCloseTo(0.2, 12);
-    const { value, low, high } = createSampler(10).estimate(availability, all, worst);
-    expect([value, high]).toEqual([1, 1]);
-    expect(low).toBeCloseTo(1 - 0.3085 * 0.2, 5);
+  test("unseen runs may be as bad as the policy's own worst run", () => {
+    const figures = Array.from({ length: 10 }, (_, run): Figure => ({
+      kind: "ratio",
+      part: run === 0 ? 40 : 50,
+      whole: 50,
+    }));
+    const { low } = createSampler(10).estimate(measureByName("availability") as Measure, figures);
+    expect(low).toBeCloseTo(0.98 - 0.3085 * 0.2, 5);
   });
 });
 

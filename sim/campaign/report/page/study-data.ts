@@ -19,6 +19,8 @@ interface StudyEstimate {
   readonly value: number | null;
   readonly low: number | null;
   readonly high: number | null;
+  /** The number of runs that never recovered, if there are any. */
+  readonly endlessCount?: number;
   /** Of what rests on CPU costs: the ratio of two may be wrong by this share. */
   readonly model?: { readonly error: number };
 }

@@ -39,10 +39,19 @@ export function drawFront(data: StudyData): void {
     ...(rows.length === 0 ? [] : [picture(data, { rows, names, front, width }, chosen)]),
     ...(isNumbered ? [element("ol", {}, ...rows.map(({ policy }) => element("li", {}, policy)))] : []),
   );
-  byId("front-text", HTMLParagraphElement).textContent =
+  const endless = data.rows.filter(
+    (row) =>
+      row.condition === condition &&
+      [chosen.across, chosen.up].some((measure) => row.estimates[measure]?.endlessCount !== undefined),
+  );
+  const summary =
     front.length === 0
       ? "Nothing was measured here."
       : `On the Pareto front: ${front.map(({ policy, promise }) => `${policy}, promising ${promise}`).join("; ")}.`;
+  byId("front-text", HTMLParagraphElement).textContent =
+    endless.length === 0
+      ? summary
+      : `${front.length === 0 ? "" : `${summary} `}Off the scale, because some runs never recovered: ${endless.map(({ policy }) => policy).join(", ")}.`;
 }
 
 /** Whether another policy is at least as good by both measures, and better by one. */
@@ -166,7 +175,8 @@ function labels(
 }
 
 function valueOf({ estimates }: StudyPoint, measure: number): number | null {
-  return estimates[measure]?.value ?? null;
+  const { value = null, endlessCount } = estimates[measure] ?? {};
+  return endlessCount === undefined ? value : null;
 }
 
 function axisText({ measures, units, better }: StudyData, measure: number): string {

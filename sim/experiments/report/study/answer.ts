@@ -1,11 +1,19 @@
 import { failureOf } from "../../study/study-row.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { listed } from "../../../engine/check/wording.ts";
-import type { BoundVerdict, Elimination, JudgedBound, JudgedCandidate, Tie } from "../../study/cheapest.ts";
+import type {
+  BoundVerdict,
+  Confirmation,
+  Elimination,
+  JudgedBound,
+  JudgedCandidate,
+  Tie,
+} from "../../study/cheapest.ts";
 import { type Conduct, risksOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
+import { SEEDS_ENOUGH, unseenOf } from "../../study/statistics.ts";
 import { baselineComparisonText, endlessTexts } from "./baseline-comparison.ts";
-import { endlessText, measured, valueText, withInterval } from "./figures.ts";
+import { endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 
 /** The sentences with which every format of a report begins. */
@@ -25,7 +33,9 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   const others = candidates
     .filter(({ policy }) => policy !== cheapest)
     .map((candidate) => {
-      const { policy, eliminatedBy } = candidate;
+      const { policy, eliminatedBy, confirmation } = candidate;
+      if (confirmation?.result === "refuted")
+        return `${policy} met all bounds on seeds 1 to ${seeds}, but is not recommended. ${freshText(confirmation)}`;
       if (eliminatedBy !== null) return eliminatedText(candidate, eliminatedBy, seeds);
       if (candidate.cost === null)
         return `${policy} cannot be ranked: its ${cost} has no finite value in some condition.`;
@@ -38,13 +48,14 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
     .map(({ policy }) => policy);
   const reasons = [
     ...(chosen.bounds?.map(metText) ?? unseenTexts(search)),
+    confirmationText(chosen.confirmation),
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It gives up no guarantee that another policy here has." : ""),
     ...ties.map((tie) => tieText(tie, chosen, search)),
     cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
   ];
   return {
-    headline: winnerText(report, search, chosen),
+    headline: (search.isConfirmed === true ? "" : "Provisional: ") + winnerText(report, search, chosen),
     reasons: reasons.filter((text) => text !== ""),
     others,
   };
@@ -107,8 +118,30 @@ function tieText(
   return `${isSame ? `${policy} costs exactly the same` : `More seeds are unlikely to separate it from ${policy}`}: choose by another measure.`;
 }
 
+function confirmationText(confirmation: Confirmation | undefined): string {
+  if (confirmation === undefined) return "It has not been confirmed on fresh seeds.";
+  const advice = {
+    confirmed: "",
+    refuted: "",
+    undecided: " Raise confirmSeeds to confirm it.",
+    "too-few-seeds": ` So few can overlook rare events: set confirmSeeds to ${SEEDS_ENOUGH} or more.`,
+  };
+  return freshText(confirmation) + advice[confirmation.result];
+}
+
+function freshText({ firstSeed, lastSeed, bounds, eliminatedBy }: Confirmation): string {
+  const verdict =
+    eliminatedBy === null
+      ? "it meets all bounds again."
+      : eliminatedText({ policy: "it", bounds }, eliminatedBy, lastSeed - firstSeed + 1);
+  return `On the fresh seeds ${firstSeed} to ${lastSeed}, ${verdict}`;
+}
+
 function metText({ bound, measure, condition, estimate }: JudgedBound): string {
-  return `"${bound}" is met: ${withInterval(measure, estimate)} (${condition}).`;
+  if (estimate.perRun === undefined)
+    return `"${bound}" is met: ${withInterval(measure, estimate)} (${condition}).`;
+  const { runCount, worst } = estimate.perRun;
+  return `"${bound}" is met: at worst ${measured(measure, worst.value)} (${condition}). It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }
 
 /** For older reports, which have no verdict for each bound. */
@@ -123,7 +156,7 @@ function unsupportedText(policy: string, operations: readonly string[], conditio
 }
 
 function eliminatedText(
-  { policy, bounds = [] }: JudgedCandidate,
+  { policy, bounds = [] }: Pick<JudgedCandidate, "policy" | "bounds">,
   { bound, condition, value, endlessCount, unsupported, failure, isCertain }: Elimination,
   seeds: number,
 ): string {
@@ -135,8 +168,16 @@ function eliminatedText(
   if (verdict === "no-evidence")
     return `${policy} has no evidence for "${bound}": its runs gave nothing to measure (${condition}).`;
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
+  if (estimate?.perRun !== undefined) {
+    const { runCount, worst, failedCounts } = estimate.perRun;
+    const worstText =
+      endlessCount === undefined
+        ? `at worst ${measured(name, worst.value)} with`
+        : `with ${endlessText({ endlessCount })}, first with`;
+    return `${policy} misses "${bound}": it fails in ${failedCounts[bound]} of ${counted(runCount, "run")}, ${worstText} seed ${worst.seed} (${condition}).`;
+  }
   const figure = estimate === undefined ? measured(name, value) : valueText(name, estimate);
-  const found = `${endlessCount === undefined ? figure : endlessText(endlessCount)} (${condition})`;
+  const found = `${endlessCount === undefined ? figure : endlessText({ endlessCount })} (${condition})`;
   if (isCertain) return `${policy} misses "${bound}": ${found}.`;
   const why =
     estimate?.isOpen === true

@@ -1,5 +1,6 @@
 import { AGE_BINS, type Curves, TIME_BINS } from "../../study/cell.ts";
-import { LATENCY_QUANTILES, type StudyReport } from "../../study/explore.ts";
+import { LATENCY_QUANTILES } from "../../study/tabulate.ts";
+import type { StudyReport } from "../../study/explore.ts";
 import type { StudyRow } from "../../study/study-row.ts";
 import { type Chart, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { timePlotsOf } from "./plots.ts";

@@ -5,6 +5,7 @@ import { differenceWithInterval, withInterval } from "./figures.ts";
 import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts } from "./promises.ts";
 import { safeLoadTables } from "./safe-loads.ts";
+import { yearlyTables } from "./yearly-tables.ts";
 import { linkedTimePlotsOf, type Plot, plotsOf } from "./plots.ts";
 import { seriesOf, tablesOf } from "./series.ts";
 import { withFailures } from "../../study/statistics.ts";
@@ -77,7 +78,7 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     report.story,
     "",
     ...list([], basisOf(report)),
-    ...safeLoadTables(report).flatMap((each) => [
+    ...[...yearlyTables(report), ...safeLoadTables(report)].flatMap((each) => [
       `## ${each.title}`,
       "",
       ...table(
@@ -150,7 +151,7 @@ export function studyCsv(report: StudyReport): string {
       const { policy, setting } = row.ranAs;
       const where = [row.condition, cluster, network, faults, workload, policy, setting, measure];
       const figures = [
-        estimate?.value,
+        estimate?.endlessCount === undefined ? estimate?.value : Infinity,
         estimate?.low,
         estimate?.high,
         paired?.value,

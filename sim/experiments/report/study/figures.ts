@@ -31,6 +31,7 @@ export function extremeOf(name: string, { value, low, high }: Estimate): "none" 
 
 /** The value; of what no run showed, or every run, with how much there may be all the same: `0%, at most 1.8%`. */
 export function valueText(name: string, estimate: Estimate): string {
+  if (estimate.endlessCount !== undefined) return endlessText(estimate);
   const value = measured(name, withFailures(estimate).value);
   const extreme = extremeOf(name, estimate);
   if (extreme === null) return value;
@@ -41,12 +42,14 @@ export function valueText(name: string, estimate: Estimate): string {
 
 /** The value and how far its 95% interval reaches: `12.3ms [11.9ms, 12.8ms]`. */
 export function withInterval(name: string, estimate: Estimate): string {
-  const { value, low, high, isOpen, endlessCount } = withFailures(estimate);
+  const { value, low, high, isOpen, endlessCount, perRun } = withFailures(estimate);
   const text = valueText(name, estimate);
-  const endless = endlessCount === undefined ? null : endlessText(endlessCount);
-  if (value === null || low === Infinity || extremeOf(name, estimate) !== null) return endless ?? text;
+  if (endlessCount !== undefined || value === null || low === Infinity || extremeOf(name, estimate) !== null)
+    return text;
+  const worst =
+    perRun === undefined || perRun.worst.value === value ? [] : `worst ${measured(name, perRun.worst.value)}`;
   const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
-  return [`${text} ${interval}`, endless ?? [], modelText(name, estimate) ?? []].flat().join(", ");
+  return [`${text} ${interval}`, worst, modelText(name, estimate) ?? []].flat().join(", ");
 }
 
 /** What a throughput rests on. Null for other measures. */
@@ -58,8 +61,10 @@ export function modelText(name: string, { model }: Estimate): string | null {
 }
 
 /** Says in how many runs what is measured never ended. */
-export function endlessText(runCount: number): string {
-  return `no end in ${counted(runCount, "run")}`;
+export function endlessText({ endlessCount = 0, perRun }: Pick<Estimate, "endlessCount" | "perRun">): string {
+  return perRun === undefined
+    ? `no end in ${counted(endlessCount, "run")}`
+    : `no end in ${endlessCount} of ${counted(perRun.runCount, "run")}`;
 }
 
 /** A difference, with its sign; "=" where its interval includes zero, or the model's error does. */

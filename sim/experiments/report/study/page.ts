@@ -4,11 +4,13 @@ import type { StudyReport } from "../../study/explore.ts";
 import type { StudyRow } from "../../study/study-row.ts";
 import { escapeHtml, htmlDocument } from "../../../campaign/report/html/document.ts";
 import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../../../campaign/report/html/table.ts";
+import { withFailures } from "../../study/statistics.ts";
 import { chartsOf } from "./charts.ts";
 import { CHARTS_PAGE_STYLE, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
-import { type SafeLoadTable, safeLoadTables } from "./safe-loads.ts";
+import { safeLoadTables } from "./safe-loads.ts";
+import { yearlyTables } from "./yearly-tables.ts";
 import { plotsOf } from "./plots.ts";
-import { type Series, seriesOf, tablesOf } from "./series.ts";
+import { type NotedTable, type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
@@ -38,7 +40,7 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
 ${answerSection(answerOf(report, conducts), basisOf(report))}
-${safeLoadTables(report).map(safeLoadSection).join("")}${promisesSection(conducts)}
+${[...yearlyTables(report), ...safeLoadTables(report)].map(notedSection).join("")}${promisesSection(conducts)}
 ${seriesOf(report).map(seriesSection).join("\n")}${conclusions === "" ? "" : `<section class="card"><h2>Conclusions</h2>${conclusions}</section>`}
 ${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
@@ -72,7 +74,7 @@ function seriesSection(series: Series): string {
 <details><summary>Figures</summary>${tables.join("\n")}</details></section>`;
 }
 
-function safeLoadSection({ title, head, rows, notes }: SafeLoadTable): string {
+function notedSection({ title, head, rows, notes }: NotedTable): string {
   const columns = head.map((text): HtmlColumn => ({ title: text, kind: "text" }));
   const table = htmlTable({ label: title, columns, rows: rows.map((row) => row.map(escapeHtml)) });
   return `<section class="card"><h2>${escapeHtml(title)}</h2>${table}<p class="quiet">${escapeHtml(notes.join(" "))}</p></section>`;
@@ -135,13 +137,16 @@ function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
     if (estimate === undefined || paired === undefined) return { html: "" };
     const isBase = row.policy === report.baseline;
     // The value, how far it reaches, and what it differs by: below each other where there is no room beside.
-    const [, value = "", reach = ""] = /^(\S*) ?(.*)$/.exec(withInterval(name, estimate)) ?? [];
+    const [, value = "", reach = ""] = /^(no end|\S*) ?(.*)$/.exec(withInterval(name, estimate)) ?? [];
     const behind = isBase || paired.value === null ? "" : differenceWithInterval(name, paired);
     const parts = [reach, behind].filter((part) => part !== "");
     const quiet = parts.map((part) => ` <span class="quiet">${escapeHtml(part)}</span>`);
     return {
       html: escapeHtml(value) + quiet.join(""),
-      value: estimate.value ?? (estimate.failedFrom === undefined ? null : Number.MAX_SAFE_INTEGER),
+      value:
+        estimate.endlessCount !== undefined || withFailures(estimate).value === Infinity
+          ? Number.MAX_SAFE_INTEGER
+          : estimate.value,
     };
   });
   const broken = brokenTexts(row).map(({ text, isPromised }) =>

@@ -2,7 +2,7 @@
 import type { Chart, Point } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import { measured } from "./figures.ts";
+import { endlessText, measured } from "./figures.ts";
 import { scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { modelsText, type Series } from "./series.ts";
 
@@ -54,14 +54,14 @@ function plotOf(series: Series, y: string, x: string | undefined): Plot {
   function pointOf(policy: string, point: string, left: number): Point | null {
     const estimate = at(y, policy, point);
     const other = x === undefined ? 0 : (at(x, policy, point)?.value ?? null);
-    // A mean without the runs that never ended would flatter the policy.
-    if (
-      estimate === undefined ||
-      estimate.value === null ||
-      other === null ||
-      estimate.endlessCount !== undefined
-    )
-      return null;
+    if (estimate === undefined || other === null) return null;
+    if (estimate.endlessCount !== undefined)
+      return [
+        across?.place(other) ?? left,
+        1,
+        { low: 1, high: 1, text: `${policy}, ${point}: ${endlessText(estimate)}`, label: "∞" },
+      ];
+    if (estimate.value === null) return null;
     const { value } = estimate;
     const end = (limit: number): number => up.place(Number.isFinite(limit) ? limit : value);
     const text = `${policy}, ${point}: ${measured(y, value)}`;

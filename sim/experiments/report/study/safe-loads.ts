@@ -1,20 +1,22 @@
 /** The results of the safe-load search, for all formats. */
 import type { StudyReport } from "../../study/explore.ts";
 import type { RateLimit } from "../../study/safe-load.ts";
+import { SEEDS_ENOUGH } from "../../study/statistics.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { percent } from "./figures.ts";
-import type { SeriesTable } from "./series.ts";
-
-export interface SafeLoadTable extends SeriesTable {
-  readonly notes: readonly string[];
-}
+import type { NotedTable } from "./series.ts";
 
 /** One table for each condition that was searched. */
-export function safeLoadTables({ safeLoad: options, conditions, rows }: StudyReport): SafeLoadTable[] {
+export function safeLoadTables({ safeLoad: options, conditions, rows }: StudyReport): NotedTable[] {
   if (options === undefined) return [];
+  const { confirmSeeds = 0 } = options;
   const legend =
     `Sustained: the highest rate with ${percent(options.availability)} availability without faults. Safe: the highest of those ` +
-    `from which the policy recovers before the run ends. A rate had to pass with ${counted(options.seeds, "seed")}.`;
+    `from which the policy recovers before the run ends. A rate had to pass with ${counted(options.seeds, "seed")}` +
+    (confirmSeeds === 0 ? "." : `, and a safe rate with ${confirmSeeds} more.`) +
+    (confirmSeeds < SEEDS_ENOUGH
+      ? ` These rates are provisional: set safeLoad.confirmSeeds to ${SEEDS_ENOUGH} or more.`
+      : "");
   return conditions.flatMap((condition) => {
     const searched = rows.flatMap(({ policy, safeLoad, ...row }) =>
       row.condition === condition && safeLoad !== undefined ? [{ policy, ...safeLoad }] : [],

@@ -4,7 +4,7 @@ import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, NO_ESTIMATE } from "../../study/statistics.ts";
 import { conditionName } from "../../study/study.ts";
 import { measuresOf, type Sweep } from "../../study/sweep.ts";
-import { endlessText, measured, modelText, valueText } from "./figures.ts";
+import { measured, modelText, valueText } from "./figures.ts";
 
 export interface Series extends Sweep {
   readonly policies: readonly string[];
@@ -59,6 +59,10 @@ export interface SeriesTable {
   readonly rows: readonly (readonly string[])[];
 }
 
+export interface NotedTable extends SeriesTable {
+  readonly notes: readonly string[];
+}
+
 /** One for each measure that is plotted. */
 export function tablesOf(series: Series): SeriesTable[] {
   const { label, policies, points, at } = series;
@@ -80,10 +84,7 @@ export function modelsText({ policies, points, at }: Series, measure: string): s
 }
 
 function cellText(measure: string, estimate: Estimate | undefined): string {
-  if (estimate === undefined) return "-";
-  return estimate.endlessCount === undefined
-    ? valueText(measure, estimate)
-    : endlessText(estimate.endlessCount);
+  return estimate === undefined ? "-" : valueText(measure, estimate);
 }
 
 const SATURATED = 0.9;

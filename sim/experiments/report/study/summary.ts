@@ -5,6 +5,7 @@ import { hasMissedAllFaults, missedFaultsText } from "../../../engine/contract/r
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { dropReasonText } from "../../../campaign/report/campaign/dropped-faults.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
+import { SEEDS_ENOUGH } from "../../study/statistics.ts";
 import { dominatedTexts } from "./dominated.ts";
 import { percent } from "./figures.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
@@ -105,9 +106,6 @@ function interruptedText({ isInterrupted, seeds }: StudyReport): string[] {
     ? [`Interrupted: these results are from the ${counted(seeds, "seed")} that finished.`]
     : [];
 }
-
-/** Fewer runs often lack the rare bad run that decides a mean. */
-const SEEDS_ENOUGH = 20;
 
 function fewSeeds({ seeds }: StudyReport): string[] {
   return seeds >= SEEDS_ENOUGH

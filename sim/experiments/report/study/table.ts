@@ -11,6 +11,7 @@ import { measuresUnder } from "./filled-columns.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { safeLoadTables } from "./safe-loads.ts";
+import { yearlyTables } from "./yearly-tables.ts";
 import { answerOf } from "./answer.ts";
 import { basisOf, summaryOf } from "./summary.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
@@ -44,7 +45,7 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
     ...wrap(legend(report), page.width).map(style.faint),
     "",
     ...seriesOf(report).flatMap((series) => seriesLines(series, page)),
-    ...safeLoadTables(report).flatMap(({ title, head, rows, notes }) => [
+    ...[...yearlyTables(report), ...safeLoadTables(report)].flatMap(({ title, head, rows, notes }) => [
       style.strong(visible(title)),
       ...alignedLines([head, ...rows].map((row) => row.map((text) => visible(text)))),
       ...notes.flatMap(wrapped).map(style.faint),
@@ -246,7 +247,7 @@ function extremesTexts({ rows, measures, seeds }: StudyReport): string[] {
       const bound = text.slice(text.indexOf(", ") + 2);
       found.set(
         extreme,
-        `"${text}": ${extreme} in ${counted(seeds, "run")}, so ${bound} with 95% confidence.`,
+        `"${text}": ${extreme} in ${counted(seeds, "run")}, so ${bound} with 95% confidence if operations are independent.`,
       );
     }
   }

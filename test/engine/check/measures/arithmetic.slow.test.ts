@@ -482,11 +482,12 @@ describe("an origin", () => {
     });
   });
 
-  test("that hangs for 2 s at half load is back within the timeout 1 s later", async () => {
-    // The backlog is 100 queries. Request n after the fault takes 1010 - 10n ms, so the 51st, due at 1020 ms, takes 500.
+  test("that hangs for 2 s at half load has drained its queue 2 s later", async () => {
+    // The backlog is 100 queries. Request n after the fault waits 1000 - 10n ms. The last to wait over a quarter
+    // of the timeout is the 87th, from 1740 to 1870 ms.
     const faults = during(3, 5, { kind: "origin-outage", queries: "hang" });
     await expectMeasures(originPlan(50, { faults, application: { reads: "direct", timeout: "500ms" } }), {
-      "time-to-recover": 1020,
+      "time-to-recover": 1900,
     });
   });
 

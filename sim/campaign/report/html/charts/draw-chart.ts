@@ -1,8 +1,12 @@
 /** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
 import { escapeHtml } from "../document.ts";
 
-/** `low` and `high` are the ends of the interval of y. `text` is shown on hover. */
-export type Point = readonly [x: number, y: number, mark?: { low: number; high: number; text: string }];
+/** `low` and `high` are the ends of the interval of y. `text` is shown on hover, and `label` above the point. */
+export type Point = readonly [
+  x: number,
+  y: number,
+  mark?: { low: number; high: number; text: string; label?: string },
+];
 
 export type Ticks = readonly (readonly [at: number, text: string])[];
 
@@ -150,5 +154,9 @@ function drawMark([across, up, mark]: Point, look: string, barWidth: number | un
     barWidth === undefined
       ? `<circle cx="${x(across)}" cy="${y(up)}" r="2.5"/>`
       : `<rect x="${x(across - barWidth / 2)}" y="${y(up)}" width="${(barWidth * INNER_WIDTH).toFixed(1)}" height="${Math.max(0.5, up * (HEIGHT - BOTTOM - TOP)).toFixed(1)}"/>`;
-  return `<g class="point ${look}"><title>${escapeHtml(mark.text)}</title>${shape}<path d="M${x(across)} ${y(mark.low)}V${y(mark.high)}"/></g>`;
+  const label =
+    mark.label === undefined
+      ? ""
+      : `<text class="x" x="${x(across)}" y="${y(up)}" dy="-4">${escapeHtml(mark.label)}</text>`;
+  return `${label}<g class="point ${look}"><title>${escapeHtml(mark.text)}</title>${shape}<path d="M${x(across)} ${y(mark.low)}V${y(mark.high)}"/></g>`;
 }

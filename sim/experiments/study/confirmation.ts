@@ -1,0 +1,35 @@
+/** The cheapest of several candidates is often the one that was lucky with its seeds. So the winner is judged again on fresh ones. */
+import { meets } from "../../engine/check/measures/bounds.ts";
+import { boundedEstimates, type Confirmation, judgeCandidate } from "./cheapest.ts";
+import { SEEDS_ENOUGH, withFailures } from "./statistics.ts";
+import type { StudyRow } from "./study-row.ts";
+import type { Study } from "./study.ts";
+
+/** @param rows the candidate's rows from the fresh seeds only */
+export function confirmationOf(
+  study: Study,
+  rows: readonly StudyRow[],
+  range: Pick<Confirmation, "firstSeed" | "lastSeed">,
+): Confirmation {
+  const seeds = range.lastSeed - range.firstSeed + 1;
+  const judged = { ...range, ...judgeCandidate({ ...study, seeds }, rows) };
+  if (judged.eliminatedBy === null)
+    return { ...judged, result: seeds < SEEDS_ENOUGH ? "too-few-seeds" : "confirmed" };
+  if (judged.eliminatedBy.isCertain) return { ...judged, result: "refuted" };
+  // One rare outage makes an interval too wide for "missed". It still refutes the winner if the value itself violates the bound.
+  for (const bound of study.bounds) {
+    for (const { condition, estimate } of boundedEstimates(study, bound, rows)) {
+      const { value } = withFailures(estimate);
+      if (value === null || estimate.perRun !== undefined || meets(bound, value)) continue;
+      return {
+        ...range,
+        result: "refuted",
+        bounds: judged.bounds.map((each) =>
+          each.bound === bound.text ? { ...each, condition, estimate } : each,
+        ),
+        eliminatedBy: { bound: bound.text, condition, value: estimate.value, isCertain: false },
+      };
+    }
+  }
+  return { ...judged, result: "undecided" };
+}

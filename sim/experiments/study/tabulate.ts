@@ -1,0 +1,218 @@
+/** Turns the runs of a study into the rows of its report. */
+import { mergeEvidence } from "../../engine/contract/run-evidence.ts";
+import { type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
+import { measureByName } from "../../engine/check/measures/index.ts";
+import { type Curves, NOTHING, type SeedResult } from "./cell.ts";
+import type { CostDifference } from "./cheapest.ts";
+import { createSampler, type Estimate } from "./statistics.ts";
+import type { Promised } from "./promised.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { type Candidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
+import { findDrifts } from "./drift.ts";
+import { arrivalsOf } from "./arrivals.ts";
+import { latencyByRegion } from "./regions.ts";
+import { timelineOf } from "../../engine/check/measures/timeline.ts";
+import { areWithinError, cpuModelOf } from "./model-error.ts";
+import type { BrokenTally, StudyRow } from "./study-row.ts";
+import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
+import { perRunOf } from "./per-run.ts";
+import { YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
+
+export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
+
+/** The measures of a study, followed by those that every report needs. */
+export function measuresToTake({ measures }: Study): string[] {
+  return [...new Set([...measures, "read-p50", "write-p50"])];
+}
+
+/** A candidate under a condition. All cells of a table have the same consecutive seeds. */
+export interface Cell {
+  readonly condition: Condition;
+  readonly candidate: Candidate;
+  readonly promises: readonly Promised[];
+  readonly runs: readonly SeedResult[];
+}
+
+export function tabulate(
+  study: Study,
+  cells: readonly Cell[],
+): { rows: StudyRow[]; costDifference: CostDifference } {
+  const names = measuresToTake(study);
+  const sampler = createSampler(cells[0]?.runs.length ?? 0);
+  const firstSeed = cells[0]?.runs[0]?.seed ?? 1;
+  const measures = names.map((name) => measureByName(name) as Measure);
+  const shown = measures.slice(0, study.measures.length);
+  const figuresOf = new Map(
+    cells.map((cell) => [
+      cell,
+      measures.map((_, index) => cell.runs.map((each) => each.figures[index] as Figure)),
+    ]),
+  );
+  const figures = (cell: Cell, index: number): readonly Figure[] => figuresOf.get(cell)?.[index] ?? [];
+  const estimatesOf = new Map(
+    cells.map((cell) => {
+      const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
+      const estimates = shown.map((measure, index): Estimate => {
+        const perRun = perRunOf(measure, figures(cell, index), { bounds: study.bounds, firstSeed });
+        const model = cpuModelOf(measure, scenario);
+        return {
+          ...sampler.estimate(measure, figures(cell, index)),
+          ...(perRun && { perRun }),
+          ...(model && { model }),
+        };
+      });
+      return [cell, estimates];
+    }),
+  );
+  const estimateOf = (cell: Cell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
+  const rows = cells.map((cell): StudyRow => {
+    const base = cells.find(
+      ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
+    ) as Cell;
+    /** Only the seeds that both have finished. */
+    const paired = (ours: Cell, theirs: Cell, index: number): readonly Figure[] =>
+      theirs.runs.every(({ error }) => error === null)
+        ? figures(ours, index)
+        : figures(ours, index).map((figure, run) => (theirs.runs[run]?.error === null ? figure : NOTHING));
+    const { scenarios, ...parts } = cell.condition;
+    const { name, policy, setting } = cell.candidate;
+    const scenario = scenarios.get(setting) as Scenario;
+    const { phases } = scenario;
+    const unsupported = unsupportedIn(cell);
+    const overTime = cell.runs.flatMap((run) => run.timeCounts ?? []);
+    const drifts = findDrifts(overTime, study.measures, scenario.workload.rate);
+    const regions = latencyByRegion(cell.runs.flatMap((run) => run.regions ?? []));
+    return {
+      condition: conditionName(cell.condition),
+      parts,
+      policy: name,
+      ranAs: { policy, setting, under: scenarioName(setting, cell.condition) },
+      promises: cell.promises,
+      estimates: shown.map((_, index) => estimateOf(cell, index)),
+      differences: shown.map((measure, index) => ({
+        ...sampler.difference(measure, paired(cell, base, index), paired(base, cell, index)),
+        ...(cell !== base &&
+          areWithinError(estimateOf(cell, index), estimateOf(base, index)) && {
+            isWithinError: true as const,
+          }),
+      })),
+      ...yearlyOf(study, cell, estimatesOf),
+      broken: tallyBroken(cell.runs),
+      evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
+      failed: tallyFailed(cell.runs),
+      ...(unsupported.length > 0 && { unsupported }),
+      arrivals: arrivalsOf(scenario),
+      ...(sampledChecksOf(scenario).length > 0 && { sampledChecks: sampledChecksOf(scenario) }),
+      ...tallyFaults(cell.runs),
+      curves: addCurves(cell.runs.map(({ curves }) => curves)),
+      timeline: timelineOf(overTime),
+      ...(drifts.length > 0 && { drifts }),
+      durationMs: phases.safetyMs + phases.settleMs,
+      ...(regions.length > 0 && { regions }),
+      readMs: latencies(figures(cell, names.indexOf("read-p50"))),
+      writeMs: latencies(figures(cell, names.indexOf("write-p50"))),
+    };
+  });
+  const costDifference: CostDifference = (policy, other) => {
+    const index = names.indexOf(study.cost);
+    const theirs = cells.filter(({ candidate }) => candidate.name === other);
+    const pairs = cells
+      .filter(({ candidate }) => candidate.name === policy)
+      .map((cell, place) => [cell, theirs[place] as Cell] as const)
+      .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
+    const isWithinError = pairs.every(([a, b]) => areWithinError(estimateOf(a, index), estimateOf(b, index)));
+    return {
+      ...sampler.meanDifference(
+        measures[index] as Measure,
+        pairs.map(([a, b]) => [figures(a, index), figures(b, index)]),
+      ),
+      ...(isWithinError && { isWithinError }),
+    };
+  };
+  return { rows, costDifference };
+}
+
+function yearlyOf(
+  { years, measures }: Study,
+  normal: Cell,
+  estimatesOf: ReadonlyMap<Cell, readonly Estimate[]>,
+): Pick<StudyRow, "yearly"> {
+  const year = years?.find((each) => each.normal === conditionName(normal.condition));
+  if (year === undefined) return {};
+  const own = [...estimatesOf.keys()].filter(({ candidate }) => candidate === normal.candidate);
+  const estimateOf = (cell: Cell, name: string): Estimate =>
+    estimatesOf.get(cell)?.[measures.indexOf(name)] as Estimate;
+  function partOf(cell: Cell, name: string): YearPart {
+    const figures = cell.runs.map((run) => run.figures[measures.indexOf(name)]);
+    return {
+      availability: estimateOf(cell, name),
+      requestCount:
+        sumOf(figures, (figure) => (figure?.kind === "ratio" ? figure.whole : 0)) / cell.runs.length,
+      seconds: sumOf(cell.runs, ({ windowSeconds = 0 }) => windowSeconds) / cell.runs.length,
+    };
+  }
+  const entries = YEARLY_MEASURES.filter((name) => measures.includes(name)).map((name) => {
+    const incidents = year.incidents.map(({ condition, perYear }) => {
+      const cell = own.find((each) => conditionName(each.condition) === condition) as Cell;
+      return { ...partOf(cell, name), perYear, recovery: estimateOf(cell, "time-to-recover") };
+    });
+    return [name, yearlyAvailability(partOf(normal, name), incidents)] as const;
+  });
+  return { yearly: Object.fromEntries(entries) };
+}
+
+function unsupportedIn({ runs }: Cell): string[] {
+  return [...new Set(runs.flatMap(({ unsupported = [] }) => unsupported))].sort();
+}
+
+function tallyFaults(runs: readonly SeedResult[]): Pick<StudyRow, "overBudgetCount" | "droppedFaults"> {
+  const overBudgetCount = runs.filter(({ isOverBudget }) => isOverBudget === true).length;
+  const reasons = runs.flatMap(({ dropReasons = [] }) => dropReasons);
+  const droppedFaults = [...groupBy(reasons, (reason) => reason)].map(([reason, { length }]) => ({
+    reason,
+    runCount: length,
+  }));
+  return {
+    ...(overBudgetCount > 0 && { overBudgetCount }),
+    ...(droppedFaults.length > 0 && { droppedFaults }),
+  };
+}
+
+function tallyBroken(runs: readonly SeedResult[]): BrokenTally[] {
+  const tallies = new Map<string, BrokenTally>();
+  for (const { seed, broken } of runs) {
+    for (const { name, isPromised } of broken) {
+      // Some promises hold only in some runs.
+      const tallied = `${name} ${isPromised}`;
+      const { seedCount, firstSeed } = tallies.get(tallied) ?? { seedCount: 0, firstSeed: seed };
+      tallies.set(tallied, { invariant: name, isPromised, seedCount: seedCount + 1, firstSeed });
+    }
+  }
+  return [...tallies.values()].sort((a, b) => Number(b.isPromised) - Number(a.isPromised));
+}
+
+function tallyFailed(runs: readonly SeedResult[]): StudyRow["failed"] {
+  const failed = runs.flatMap(({ seed, error }) => (error === null ? [] : [{ seed, why: error }]));
+  return { count: failed.length, first: failed[0] ?? null };
+}
+
+function addCurves(all: readonly Curves[]): Curves {
+  const sum = (name: keyof Curves): number[] =>
+    (all[0]?.[name] ?? []).map((_, bin) =>
+      all.reduce((total, curves) => total + (curves[name][bin] ?? 0), 0),
+    );
+  return {
+    hits: sum("hits"),
+    staleHits: sum("staleHits"),
+    called: sum("called"),
+    answered: sum("answered"),
+    found: sum("found"),
+    foundStale: sum("foundStale"),
+    faulty: sum("faulty"),
+  };
+}
+
+function latencies(figures: readonly Figure[]): (number | null)[] {
+  return quantilesOf(figures, LATENCY_QUANTILES).map((ms) => (ms === Infinity ? null : ms));
+}
