@@ -158,8 +158,11 @@ describe("what is given up", () => {
   test("stands with every recommendation", () => {
     const sentences = textOf(REPORT).filter((sentence) => sentence.includes("give"));
     expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
-      headline: "plain is the cheapest that meets all bounds: 3 messages.",
-      reasons: ["It can return stale values. It also gives up bounds."],
+      headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages.",
+      reasons: [
+        "It has not been confirmed on fresh seeds.",
+        "It can return stale values. It also gives up bounds.",
+      ],
       others: [
         "primary also meets all bounds, at a cost of 5 messages. It can return stale values at a failover.",
         "quorum also meets all bounds, at a cost of 7 messages. It can show concurrent writes in an inconsistent order.",

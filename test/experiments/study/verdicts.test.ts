@@ -1,0 +1,171 @@
+import { describe, expect, test } from "vitest";
+import { knownNames } from "../../../sim/cli/known.ts";
+import { type Figure, ratio, value } from "../../../sim/engine/check/measures/measure.ts";
+import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
+import { studyCsv, studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { plotsOf } from "../../../sim/experiments/report/study/plots.ts";
+import { seriesOf } from "../../../sim/experiments/report/study/series.ts";
+import { type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import { confirmRate } from "../../../sim/experiments/study/safe-load.ts";
+
+const NEVER: Figure = { kind: "value", value: null, isEndless: true };
+const CURVES = { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] };
+const CRASH = [{ kind: "crash" }];
+
+/** Runs a study on given figures. `quorum` is always cheaper than `abd`. */
+async function reportOn(
+  fields: object,
+  figuresOf: (seed: number, task: CellTask) => Record<string, Figure>,
+  windowSeconds = 10,
+): Promise<StudyReport> {
+  const input = {
+    name: "s",
+    story: "Why.",
+    policies: ["abd", "quorum"],
+    faults: { crash: CRASH },
+    measures: ["messages"],
+    seeds: 20,
+    ...fields,
+  };
+  const loaded = loadStudy(JSON.stringify(input), "s.json", knownNames);
+  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+  const perform = async (task: CellTask): Promise<CellResult> => ({
+    promises: [],
+    runs: Array.from({ length: task.lastSeed - task.firstSeed + 1 }, (_, index) => {
+      const seed = task.firstSeed + index;
+      const given: Record<string, Figure> = {
+        messages: ratio(task.policy === "abd" ? 9 : 5, 1),
+        ...figuresOf(seed, task),
+      };
+      return {
+        seed,
+        figures: task.measures.map((name) => given[name] ?? NOTHING),
+        broken: [],
+        curves: CURVES,
+        windowSeconds,
+        error: null,
+      };
+    }),
+  });
+  return explore(loaded.value, { pool: { slotCount: 1, perform, close: async () => undefined } });
+}
+
+const textOf = (report: StudyReport): string => studyMarkdown(JSON.parse(JSON.stringify(report)), "s.json");
+const GAP = { bounds: ["failover-gap < 150ms"] };
+const slowIn =
+  (...seeds: number[]) =>
+  (seed: number, { policy }: CellTask) => ({
+    "failover-gap": value(policy === "quorum" && seeds.includes(seed) ? 280 + seed : 10),
+  });
+
+test("a worst case must meet its bound in every run", async () => {
+  expect(textOf(await reportOn(GAP, slowIn(3, 11)))).toContain(
+    'quorum misses "failover-gap < 150ms": it fails in 2 of 20 runs, at worst 291ms with seed 11 (crash).',
+  );
+});
+
+test("a run that never recovers shows in tables, CSV and plots", async () => {
+  const sweeps = { load: { points: { 1: {} }, plots: ["recovery"] } };
+  const report = await reportOn({ sweeps, policies: ["abd"] }, (seed) => ({
+    recovery: seed === 2 ? NEVER : value(0),
+  }));
+  expect(textOf(report)).toContain("| abd | no end in 1 of 20 runs |");
+  expect(studyCsv(report)).toContain("recovery,Infinity,");
+  expect(seriesOf(report).flatMap(plotsOf)).toMatchObject([
+    { lines: [{ points: [[0.5, 1, { label: "∞" }]] }] },
+  ]);
+});
+
+test.each([["abd"], ["abd", "quorum"], ["quorum", "abd"]])(
+  "rivals do not change a verdict: %s %s",
+  async (...policies) => {
+    const { search } = await reportOn({ policies, bounds: ["availability >= 99.9%"] }, (_, { policy }) => ({
+      availability: ratio(policy === "abd" ? 300 : 3, 300),
+    }));
+    expect(search).toMatchObject({ cheapest: "abd", isConfirmed: true });
+  },
+);
+
+test("a bound that no condition of a candidate can check is not met", async () => {
+  const settings = { plain: {}, backed: { origin: { concurrency: 1, serviceTime: "1ms" } } };
+  const scenario = { workload: { rate: 5, mix: { get: 1 } } };
+  const report = await reportOn({ scenario, settings, bounds: ["origin-load < 5"] }, () => ({
+    "origin-load": ratio(1, 1),
+  }));
+  expect(report.search?.cheapest).toBe("quorum (backed)");
+  expect(textOf(report)).toContain('quorum (plain) has no evidence for "origin-load < 5"');
+});
+
+describe("a winner", () => {
+  test("gives way to the next candidate if a fresh seed refutes it", async () => {
+    const report = await reportOn(GAP, slowIn(40));
+    expect(report.search).toMatchObject({ cheapest: "abd", isConfirmed: true });
+    expect(textOf(report)).toMatch(/not recommended. On the fresh seeds 21 to 40, it misses .* with seed 40/);
+  });
+
+  test("is refuted by one outage that takes its availability below the bound", async () => {
+    const { search } = await reportOn({ bounds: ["availability > 99%"] }, (seed) => ({
+      availability: ratio(seed === 30 ? 50 : 100, 100),
+    }));
+    expect(search?.cheapest).toBeNull();
+  });
+
+  test.each([0, 19])("is provisional with %i fresh seeds", async (confirmSeeds) => {
+    expect(textOf(await reportOn({ ...GAP, confirmSeeds }, slowIn(40)))).toContain(
+      "**Provisional: quorum is the cheapest",
+    );
+  });
+});
+
+test("a safe rate is lowered until fresh seeds survive it", async () => {
+  const confirm = (limit: number) =>
+    confirmRate({ from: 50, precision: 0.25 }, { passed: 100, failed: 120 }, async (rate) => rate < limit);
+  expect(await confirm(70)).toEqual({ passed: 64, failed: 80 });
+  expect(await confirm(40)).toEqual({ passed: null, failed: 50 });
+});
+
+describe("availability over a year", () => {
+  const YEAR = {
+    faults: { none: [], crash: CRASH },
+    frequencies: { crash: "2/month" },
+    bounds: ["availability >= 99.9%"],
+  };
+  /** A crash fails all of 100 requests a second for 5 s. */
+  const yearOf = (fields: object, seconds = 10, recovery = value(0)) =>
+    reportOn(
+      { ...YEAR, ...fields },
+      (_, { scenario }) => ({
+        availability: ratio(100 * seconds - 500 * scenario.faults.length, 100 * seconds),
+        "time-to-recover": recovery,
+      }),
+      seconds,
+    );
+
+  test.each([10, 600])("has 24 times 5 s of downtime, from runs of %i s", async (seconds) => {
+    const report = await yearOf({}, seconds);
+    expect(report.rows[0]?.yearly?.["availability"]?.value).toBeCloseTo(1 - 120 / 31_536_000, 12);
+    expect(report.search?.cheapest).toBe("quorum");
+    expect(textOf(report)).toContain("| 2 min |");
+  });
+
+  test.each([
+    ["frequent incidents", { frequencies: { crash: "1/hour" } }, value(0), "missed"],
+    ["a bound on the incident itself", { bounds: ["availability > 90% in crash"] }, value(0), "missed"],
+    ["an incident that never ends", {}, NEVER, "missed"],
+    ["an unknown recovery", {}, NOTHING, "no-evidence"],
+  ])("does not excuse %s", async (_, fields, recovery, verdict) => {
+    const { search } = await yearOf(fields, 10, recovery);
+    expect(search?.candidates[0]?.bounds).toMatchObject([{ verdict }]);
+  });
+
+  test.each([
+    [{ frequencies: { crash: "often" } }, "such as 2/month"],
+    [{ frequencies: { crsh: "1/day" } }, "crash"],
+    [{ faults: { crash: CRASH } }, "no condition is left"],
+    [{ faults: { ...YEAR.faults, other: CRASH } }, '"other" has faults or rate changes but no frequency'],
+  ])("rejects %j", async (fields, message) => {
+    await expect(yearOf(fields)).rejects.toThrow(message);
+  });
+});
