@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { cli, emptyFolder, root } from "../support/cli.ts";
+import { cli, emptyFolder, execute, root } from "../support/cli.ts";
 
 const moduleUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
 
@@ -10,18 +10,41 @@ const HOOKS = moduleUrl(`import { appendFileSync } from "node:fs";
 /** Every thread runs this preload, so the list includes the modules of workers. */
 const PRELOAD = moduleUrl(`import { register } from "node:module"; register("${HOOKS}");`);
 
-test("a failing cache campaign loads no module from services, in any thread", async () => {
-  const cwd = emptyFolder();
-  const command =
-    "run partition-heal --policy naive --strict --seeds 1 --workers 1 --html --json --output html=a.html";
-  await cli(command.split(" "), { cwd, env: { NODE_OPTIONS: `--import=${PRELOAD}` } });
+function sourcesLoadedIn(cwd: string): string[] {
   const sources = JSON.parse(readFileSync(join(root, "dist/bundle-sources.json"), "utf8")) as Record<
     string,
     string[]
   >;
   const bundled = readFileSync(join(cwd, "loaded.txt"), "utf8").match(/(?<=\/dist\/bundle\/).+/g) ?? [];
-  const loaded = bundled.flatMap((file) => sources[file] ?? []).map((path) => path.replaceAll("\\", "/"));
+  return bundled.flatMap((file) => sources[file] ?? []).map((path) => path.replaceAll("\\", "/"));
+}
+
+test("a failing cache campaign loads no module from services, in any thread", async () => {
+  const cwd = emptyFolder();
+  const command =
+    "run partition-heal --policy naive --strict --seeds 1 --workers 1 --html --json --output html=a.html";
+  await cli(command.split(" "), { cwd, env: { NODE_OPTIONS: `--import=${PRELOAD}` } });
+  const loaded = sourcesLoadedIn(cwd);
   for (const file of ["cli/worker.ts", "report/html/page-payload.ts", "report/campaign/outputs.ts"])
     expect(loaded).toContainEqual(expect.stringContaining(file));
+  expect(loaded.filter((path) => path.includes("/sim/services/"))).toEqual([]);
+});
+
+test("a failing script for the cache loads no module from services", async () => {
+  const cwd = emptyFolder();
+  mkdirSync(join(cwd, "node_modules"));
+  symlinkSync(root, join(cwd, "node_modules/cache-sim"), "junction");
+  writeFileSync(
+    join(cwd, "script.mjs"),
+    `import { simulate } from "cache-sim/sim";
+    await simulate({ seed: 1, scenario: "crash-restart" }, async (sim) => {
+      await sim.node("n1").set("k", 1);
+      throw new Error("planted");
+    }).catch(({ report }) => console.log(report));`,
+  );
+  const { stdout } = await execute(process.execPath, [`--import=${PRELOAD}`, "script.mjs"], { cwd });
+  expect(stdout).toContain(".html");
+  const loaded = sourcesLoadedIn(cwd);
+  expect(loaded).toContainEqual(expect.stringContaining("script/run-script.ts"));
   expect(loaded.filter((path) => path.includes("/sim/services/"))).toEqual([]);
 });

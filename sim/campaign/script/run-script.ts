@@ -24,7 +24,7 @@ import { run } from "../../engine/run/run.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import { replay } from "../../engine/trace/replay.ts";
 import { type Script, scriptDriver } from "./script-driver.ts";
-import { scriptGaps, type ScriptNotes } from "./script-gaps.ts";
+import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
 import type { ScriptSetup, ScriptSystem } from "./script-target.ts";
 
 /** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
@@ -58,9 +58,16 @@ export async function runScript<Api>(
   const missing = missingEvidence(withRequested(evidence, { invariants: required, isShipped }));
   if (setup.scenario.faults.length > 0 && !hasMetFault)
     unchecked.add("the faults of the scenario, because none of them happened while the script ran");
-  if (missing.length === 0) return;
-  const error = new Error(missingEvidenceText("The script", subject, missing));
-  throw Object.assign(error, { seed: seeds.first, violations: [] });
+  const [gap] = reportGaps(setup, setup.gaps?.() ?? [], unchecked);
+  const reason = missing.length > 0 ? missingEvidenceText("The script", subject, missing) : gap;
+  if (reason !== undefined) throw Object.assign(new Error(reason), { seed: seeds.first, violations: [] });
+}
+
+/** Adds the gaps to `unchecked`. @returns the messages of those that fail the test */
+function reportGaps({ options }: ScriptSetup, gaps: readonly Gap[], unchecked: Set<string>): string[] {
+  for (const gap of gaps) unchecked.add(outputText(gap.unchecked));
+  if (options.onUnchecked !== undefined) return [];
+  return gaps.flatMap(({ failure }) => (failure === undefined ? [] : outputText(failure)));
 }
 
 async function runSeed<Api>(
@@ -83,11 +90,7 @@ async function runSeed<Api>(
   const whyExpected = excusesOf(setup, outcome);
   const violations = outcome.violations.filter((each) => whyExpected(each) === null);
   const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
-  for (const { unchecked: what } of gaps) notes.unchecked.add(what);
-  const [reason] = [
-    ...(instance.problems?.(outcome) ?? []),
-    ...(setup.options.onUnchecked === undefined ? gaps.flatMap(({ failure }) => failure ?? []) : []),
-  ];
+  const [reason] = [...(instance.problems?.(outcome) ?? []), ...reportGaps(setup, gaps, notes.unchecked)];
   if (reason !== undefined && violations.length === 0)
     notes.failure ??= { error: new Error(reason), isTooLong: false };
   if (notes.failure === null && violations.length === 0) return outcome;

@@ -67,7 +67,9 @@ export function scriptDriver<Api>(
       await target.boot();
       const startUs = kernel.nowUs;
       scenarioFaults.begin();
-      await loop.run(() => script({ ...createSim(run, target), ...target.api }));
+      await loop.run(async () => {
+        notes.hasReturnedFalse = (await script({ ...createSim(run, target), ...target.api })) === false;
+      });
       timeline.end(loop.endUs, loop.failure);
       notes.hasMetFault = timeline.hasScenarioFault(startUs, loop.endUs);
       notes.failure = loop.failure;

@@ -17,6 +17,7 @@ export interface ScriptNotes {
   failure: ScriptFailure | null;
   /** What the script left running because of a missing `await`. */
   unawaited?: string | null;
+  hasReturnedFalse?: boolean;
   timeline?: Timeline;
   /** Whether a fault of the scenario was active while the script ran. */
   hasMetFault?: boolean;
@@ -25,8 +26,13 @@ export interface ScriptNotes {
   readonly unchecked: Set<string>;
 }
 
-export function scriptGaps({ unsettled = [], unawaited }: ScriptNotes): Gap[] {
+export function scriptGaps({ unsettled = [], unawaited, hasReturnedFalse }: ScriptNotes): Gap[] {
   const gaps: Gap[] = [];
+  if (hasReturnedFalse === true)
+    gaps.push({
+      unchecked: "the script's result, which was false",
+      failure: untested("it returned false. Assert the condition, or return nothing."),
+    });
   if (unawaited)
     gaps.push({
       unchecked: `the code after ${unawaited}, which the script did not await`,

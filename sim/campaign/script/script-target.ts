@@ -32,6 +32,8 @@ export interface ScriptSetup<Api = unknown> {
   planFor(seed: number): Plan;
   /** Called once for each run. */
   instantiate(): ScriptSystem<Api>;
+  /** What no seed has tested. Called after all seeds have passed. */
+  gaps?(): Gap[];
 }
 
 export interface ScriptSystem<Api> {

@@ -11,6 +11,7 @@ import type { Definition } from "../machine-file/assemble.ts";
 import { SCRIPT_FETCH } from "../machine-file/bind-services.ts";
 import { calledMachines } from "../machine-file/deployment.ts";
 import { FINAL_CHECK } from "../workloads/generated-workload.ts";
+import type { CallMistakes } from "./call-mistakes.ts";
 import { RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 import type { CallOptions, SystemSim } from "./system-sim.ts";
 
@@ -21,6 +22,7 @@ export function createCall(
   { simulation, loop, calls }: ScriptRun,
   definition: Definition,
   clients: ScriptClients,
+  mistakes: CallMistakes,
 ): SystemSim["call"] {
   const { plan, world } = simulation;
   const machines = calledMachines(definition.deployment);
@@ -46,11 +48,13 @@ export function createCall(
   }
 
   return function call<Output>(name: string, given?: unknown, options?: CallOptions) {
-    const f = operationNamed(definition, name);
-    const target = readOptions(options);
-    if (given !== undefined && !isData(given))
-      throw new RangeError(`sim.call: the input of ${name} must be JSON data, got ${shown(given)}`);
-    const copy = structuredClone(given);
+    const f = mistakes.validate(() => operationNamed(definition, name));
+    const target = mistakes.validate(() => readOptions(options));
+    const copy = mistakes.validate(() => {
+      if (given !== undefined && !isData(given))
+        throw new RangeError(`sim.call: the input of ${name} must be JSON data, got ${shown(given)}`);
+      return structuredClone(given);
+    });
     const generate = definition.services.operations[f]?.input;
     const input = (id: string): Data =>
       copy === undefined ? (generate?.(createDraw(plan.seed).at(id), id) ?? null) : copy;

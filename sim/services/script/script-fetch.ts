@@ -13,6 +13,8 @@ import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts"
 import { answerOf, answerOfError, unknownOutcome } from "../machine-file/service-answer.ts";
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
+import type { CallMistakes } from "./call-mistakes.ts";
+import type { RouteResults } from "./route-results.ts";
 import { RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 
 /** During a run, the global classes are guarded, or belong to a program. */
@@ -23,16 +25,35 @@ interface Head extends Pick<Response, "status" | "statusText" | "url" | "redirec
   readonly hasBody: boolean;
 }
 
-export function createFetch(run: ScriptRun, clients: ScriptClients): typeof fetch {
+export function createFetch(
+  run: ScriptRun,
+  clients: ScriptClients,
+  mistakes: CallMistakes,
+  routes: RouteResults,
+): typeof fetch {
   return function fetch(input, init) {
-    const request = new ScriptRequest(input, init);
-    const machine = machineAt(run.simulation, new URL(request.url).hostname);
+    const request = mistakes.validate(() => new ScriptRequest(input, init));
+    const url = new URL(request.url);
+    const machine = mistakes.validate(() => machineAt(run.simulation, url.hostname));
+    mistakes.addTarget(machine, url);
+    function noted(settled: Settled): Settled {
+      if ("value" in settled) {
+        const isAfterFault = run.faults.all.some(({ startMs }) => startMs * 1000 <= run.loop.kernel.nowUs);
+        routes.addResponse(
+          `${request.method} ${url.origin}${url.pathname}`,
+          (settled.value as Response).status,
+          isAfterFault,
+        );
+      }
+      return settled;
+    }
     const call: ScriptCall = {
       machine,
       what: `${request.method} ${request.url}`,
       isRead: request.method === "GET",
       isSystemError: (error) => error instanceof TypeError,
-      send: (done) => void new Exchange(run, request, done).start(clients, machine),
+      send: (done) =>
+        void new Exchange(run, request, (settled) => done(noted(settled))).start(clients, machine),
     };
     return run.calls.call(call, fetch) as Promise<Response>;
   };

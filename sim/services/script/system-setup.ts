@@ -20,6 +20,7 @@ import { loadServices } from "../machine-file/bind-services.ts";
 import { variantOf } from "../machine-file/deployment.ts";
 import { FINAL_ID } from "../workloads/generated-workload.ts";
 import { learnPortCounts } from "./readiness.ts";
+import { RouteResults } from "./route-results.ts";
 import type { SimulateSystemOptions, SystemApi } from "./system-sim.ts";
 import { type PreparedSystem, SystemUnderScript } from "./system-target.ts";
 
@@ -56,6 +57,7 @@ export async function setUpSystemScript(
     ],
     planFor: (seed) => scriptPlan(withInvariantNames(planOf(registry, job, seed), names)),
     instantiate: () => new SystemUnderScript(prepared),
+    gaps: () => prepared.routes.gaps(),
   };
 }
 
@@ -122,6 +124,7 @@ async function prepare(
     settleMs: phases.settleMs - phases.healMs,
     finalCheck: operations.find(({ id }) => id === FINAL_ID),
     hasTrouble,
+    routes: new RouteResults(),
   };
 }
 

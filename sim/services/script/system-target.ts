@@ -13,7 +13,9 @@ import { checkRun } from "../machine-file/check-run.ts";
 import { calledMachines } from "../machine-file/deployment.ts";
 import type { ServiceExtras, ServiceHost } from "../machine-file/service-host.ts";
 import { STARTUP_MS } from "../workloads/listening.ts";
+import { CallMistakes } from "./call-mistakes.ts";
 import { portCountOf, type PortCounts } from "./readiness.ts";
+import type { RouteResults } from "./route-results.ts";
 import { createCall, DEFAULT_KEY } from "./script-call.ts";
 import { ScriptClients } from "./script-clients.ts";
 import { createFetch } from "./script-fetch.ts";
@@ -31,12 +33,16 @@ export interface PreparedSystem {
   readonly finalCheck: PlanOperation | undefined;
   /** Whether providers fail at random while the script runs. */
   readonly hasTrouble: boolean;
+  /** Shared by all seeds. */
+  readonly routes: RouteResults;
 }
 
 /** Stands for a time that has not come yet. It is short enough for a timer of Node.js. */
 const LATER_MS = 2_000_000_000;
 /** A database server opens its port before it has replayed its log, and rejects clients until then. */
 const WARM_UP_MS = 1000;
+/** Some seeds keep running after the audit, so that delayed jobs and timeouts can fail. Idle time is too costly for every seed. */
+const LINGER = { ms: 60_000, seedPeriod: 10 };
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
   readonly system: System;
@@ -44,6 +50,8 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   private readonly clients = new ScriptClients();
   /** The host reads these while it runs. They are filled in as the phases end. */
   private readonly phases = { healMs: LATER_MS, settleMs: LATER_MS, endMs: LATER_MS };
+  private readonly mistakes = new CallMistakes();
+  private scriptStartUs = Infinity;
   private turns: ScriptTurns | undefined;
   private simulation: Simulation | undefined;
   private unrecovered: readonly string[] = [];
@@ -67,7 +75,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   attach(run: ScriptRun): ScriptTarget<SystemApi> {
     const { simulation, loop } = run;
     const { kernel, world } = (this.simulation = simulation);
-    const { system, portCounts, startupMs, hasTrouble } = this.prepared;
+    const { system, portCounts, startupMs, hasTrouble, routes } = this.prepared;
     loop.beginTurn = this.turns?.beginTurn;
     const nodes = [...portCounts.keys()];
     const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
@@ -78,11 +86,11 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
       return nodes.filter((name) => !isReady(name));
     }
-    const fetch = createFetch(run, this.clients);
+    const fetch = createFetch(run, this.clients, this.mistakes, routes);
     return {
       nodes,
       fetch,
-      api: { fetch, call: createCall(run, system.definition, this.clients) },
+      api: { fetch, call: createCall(run, system.definition, this.clients, this.mistakes) },
       boot: async () => {
         await kernel.run(1000 * startupMs[hasRule(simulation.plan, "after-first-start") ? "later" : "first"]);
         const [late] = await waitForMachines(STARTUP_MS * 1000);
@@ -90,17 +98,23 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
           throw new Error(`${late} did not start within ${STARTUP_MS} ms${this.lastWordsOf(late)}`);
         if (backends.length > 0) await kernel.run(kernel.nowUs + WARM_UP_MS * 1000);
         this.isTroubled = hasTrouble;
+        this.scriptStartUs = kernel.nowUs;
       },
       hasRestarted: (name, waitedMs) =>
         (isReady(name) && (waitedMs >= WARM_UP_MS || !backends.includes(name))) ||
         waitedMs * 1000 >= RECOVERY_US,
       recover: async () => {
+        for (const { id, f, result } of simulation.clients.history())
+          if (result === "ok" && !this.clients.fetchIds.has(id)) routes.addSuccess(f ?? id);
         this.isTroubled = false;
         this.phases.healMs = kernel.nowUs / 1000;
         await kernel.run(kernel.nowUs + this.prepared.settleMs * 1000);
         this.unrecovered = await waitForMachines(RECOVERY_US + startupMs.first * 1000);
       },
-      audit: () => this.audit(simulation),
+      audit: async () => {
+        await this.audit(simulation);
+        if (simulation.plan.seed % LINGER.seedPeriod === 1) await kernel.run(kernel.nowUs + LINGER.ms * 1000);
+      },
       history: () => simulation.clients.history(),
     };
   }
@@ -138,7 +152,27 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         gaps.push({
           unchecked: `${invariant}, because the faults exceeded what the system claims to survive`,
         });
-    return gaps;
+    const { deadEnds } = (this.simulation as Simulation).world.sockets;
+    return [
+      ...gaps,
+      ...this.mistakes.gaps(deadEnds, system.definition.deployment.machines),
+      ...this.exitGaps(record),
+    ];
+  }
+
+  /** A program that logs its fatal errors and exits has no uncaught error. After a fault, such an exit may be by design. */
+  private exitGaps({ endings = [], plan }: RunRecord): Gap[] {
+    const exits = endings.filter(({ how }) => how !== "with code 0");
+    const exit = exits.find(({ atUs }) => atUs >= this.scriptStartUs);
+    if (exit === undefined) return [];
+    const { machine, atUs, how, lastWords } = exit;
+    const details = lastWords === "" ? "" : `: ${lastWords}`;
+    const unchecked = `why ${machine} exited ${how}${details}`;
+    const mayStillBeStarting =
+      this.prepared.portCounts.get(machine) === 0 && exits.find((each) => each.machine === machine) !== exit;
+    if (mayStillBeStarting || plan.faults.some(({ startMs }) => startMs * 1000 <= atUs))
+      return [{ unchecked }];
+    return [{ unchecked, failure: untested(`${machine} exited ${how} before any fault${details}`) }];
   }
 
   private lastWordsOf(name: string): string {
