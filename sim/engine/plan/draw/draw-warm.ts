@@ -75,7 +75,7 @@ function keyRatesOf(
       return { key, readsPerMs: reads * eachPerMs, writesPerMs: (own.length - reads) * eachPerMs };
     });
   }
-  const { get = 0, set = 0, delete: deletes = 0 } = workload.mix;
+  const { get, set, delete: deletes } = workload.mix;
   const readShare = get / (get + set + deletes);
   return keyShares(workload.popularity, keys.length).map((share, index) => ({
     key: keys[index] as string,
