@@ -13,6 +13,7 @@ import type { World } from "../../engine/world/world.ts";
 import { type Attempt, type CacheResponse, stepsOf } from "./access-patterns.ts";
 import { createNodeLoads } from "./node-loads.ts";
 import { createOriginData } from "./origin-data.ts";
+import { createQueryWeights } from "./query-weights.ts";
 import { createRetryPolicy, type RetryPolicy } from "./retry-policy.ts";
 import { warmCache } from "./warm-cache.ts";
 
@@ -37,6 +38,8 @@ export function createApplication(
   const retryPolicies = new Map<string, RetryPolicy>();
   const data = createOriginData();
   const loads = origin && createNodeLoads(world, origin);
+  const { sampling } = plan;
+  const weights = sampling && createQueryWeights(sampling);
   const requests: OpenRequest[] = [];
   const setOptions = { ...(ttlMs !== undefined && { ttlMs }) };
   const loadOptions = {
@@ -83,9 +86,11 @@ export function createApplication(
         if (f === "getOrLoad" && loads !== undefined) {
           operation.input = { value, ...loadOptions };
           operation.deadlineMs = timeoutMs;
-          operation.load = (machine) => loads.load(machine, { id, onStart });
+          operation.load = (machine) => loads.load(machine, { id, onStart, weight: weights?.noteMiss(key) });
         }
         sendToCache(operation, (response) => {
+          if (f === "delete") weights?.noteWrite(key);
+          else if (response.hit !== undefined) weights?.noteHit(key);
           if (!isOver) then?.(response);
         });
       },
@@ -94,7 +99,8 @@ export function createApplication(
         if (kernel.nowUs >= timesOutUs) return;
         abandonQuery = origin?.submit({
           id,
-          ...(kind === "read" && { onStart }),
+          patienceUs: timesOutUs - kernel.nowUs,
+          ...(kind === "read" && { onStart, weight: weights?.noteMiss(key) }),
           onEnd(failure) {
             if (kind === "write" && failure === null) data.commit(key, kernel.nowUs);
             if (isOver) return;
@@ -104,6 +110,19 @@ export function createApplication(
         });
       },
     };
+  }
+
+  /** In a sampled run, a client sends too few requests for a budget of its own, so all clients share one. */
+  function retryPolicyOf(client: string): RetryPolicy | undefined {
+    if (retries === undefined) return undefined;
+    if (sampling === undefined)
+      return memoized(retryPolicies, client, () => createRetryPolicy(retries, retryDraw));
+    return memoized(retryPolicies, "", () => {
+      const senders = new Set(
+        plan.operations.flatMap((each) => (each.atMs < plan.phases.settleMs ? each.client : [])),
+      );
+      return createRetryPolicy(retries, retryDraw, senders.size / sampling.factor);
+    });
   }
 
   function open({ id, client, f, key }: PlanOperation): OpenRequest {
@@ -153,8 +172,7 @@ export function createApplication(
     request(planned, done) {
       const request = open(planned);
       requests.push(request);
-      const policy =
-        retries && memoized(retryPolicies, planned.client, () => createRetryPolicy(retries, retryDraw));
+      const policy = retryPolicyOf(planned.client);
       policy?.noteRequest();
       const steps = stepsOf(reads, planned.f);
       const attempt = (): void => steps(createAttempt(request, onEnd));

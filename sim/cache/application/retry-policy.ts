@@ -13,12 +13,14 @@ export interface RetryPolicy {
   pauseUs(request: string, attempts: number): number | null;
 }
 
-export function createRetryPolicy(retries: Retries, draw: Draw): RetryPolicy {
+/** @param burstScale multiplies the size of the bucket, which always holds at least two retries */
+export function createRetryPolicy(retries: Retries, draw: Draw, burstScale = 1): RetryPolicy {
   const { count, jitter, budget } = retries;
-  let tokens = BURST * TOKEN;
+  const tokensMax = Math.max(2, BURST * burstScale) * TOKEN;
+  let tokens = tokensMax;
   return {
     noteRequest() {
-      if (budget !== undefined) tokens = Math.min(BURST * TOKEN, tokens + Math.round(budget * TOKEN));
+      if (budget !== undefined) tokens = Math.min(tokensMax, tokens + Math.round(budget * TOKEN));
     },
     pauseUs(request, attempts) {
       if (attempts > count || tokens < TOKEN) return null;

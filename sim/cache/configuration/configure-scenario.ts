@@ -1,4 +1,5 @@
 /** Turns a deployed configuration into the fields of a scenario, so that its plans need no other file. */
+import { realKeyCountOf } from "../../engine/plan/sampling-factor.ts";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/index.ts";
 import { resolveOptions } from "../../../src/node/resolve-options.ts";
 import { completeOptions } from "../../../src/node/setup.ts";
@@ -134,7 +135,8 @@ const VALUE_BYTES_MIN = 64;
 function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
   const { keys, valueLength, protocol = "redis", trace } = workload;
   // A load also stores a lease, and each machine has a client that writes a key of its own to show progress.
-  const records = 2 * (keys.length + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
+  const records =
+    2 * (realKeyCountOf({ workload }) + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
   const keyBytes = 3 * keys.reduce((longest, key) => Math.max(longest, key.length), 0);
   const bytes = records * (keyBytes + VALUE_BYTES_MIN + (valueLength?.max ?? 0));
   const hasOnlyOwnKeys =

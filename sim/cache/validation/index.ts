@@ -9,6 +9,7 @@ import { validatePlacement } from "./placement.ts";
 import { validateAvailability } from "./quorum-availability.ts";
 import type { ValidationTable } from "./tables.ts";
 import { validateMetastable } from "./metastable.ts";
+import { validateSampling } from "./sampling.ts";
 import { validateQueueing } from "./queueing.ts";
 
 /** A part of the validation, as data that can be sent to a worker thread. */
@@ -52,6 +53,8 @@ export async function validate(
       return validateLostWrites(system);
     case "queueing":
       return validateQueueing(system);
+    case "sampling":
+      return validateSampling(system);
     case "metastable":
       return validateMetastable(system);
   }

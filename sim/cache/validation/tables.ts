@@ -11,6 +11,7 @@ export const validationTables = [
   "lost-writes",
   "queueing",
   "metastable",
+  "sampling",
 ] as const;
 export type ValidationTable = (typeof validationTables)[number];
 

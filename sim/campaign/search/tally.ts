@@ -109,6 +109,8 @@ export interface OperationCounts {
   /** Added up over the runs that checked only a sample of their keys: the keys in it, and the others. */
   readonly sampledKeys?: number | undefined;
   readonly uncheckedKeys?: number | undefined;
+  /** The sampling factors of all runs that simulated only a sample of the keys, added up. */
+  readonly samplingFactors?: number | undefined;
   /** The number of long measurements that had only the basic monitors. Left out if there are none. */
   readonly longRuns?: number | undefined;
   /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
@@ -185,6 +187,7 @@ export function tallyOutcome(
     operations: {
       ...statistics.operations,
       ...(isQuiet(plan) && { quietRuns: 1 }),
+      ...(plan.sampling !== undefined && { samplingFactors: plan.sampling.factor }),
       ...(plan.keySample !== undefined && {
         sampledKeys: plan.keySample.keys.length,
         uncheckedKeys: plan.keySample.of - plan.keySample.keys.length,
@@ -393,6 +396,7 @@ function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts 
       "quietRuns",
       "sampledKeys",
       "uncheckedKeys",
+      "samplingFactors",
       "longRuns",
       "progressRuns",
       "keptFaultRuns",

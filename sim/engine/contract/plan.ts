@@ -12,6 +12,7 @@ import { releaseSchema } from "./release.ts";
 import type { Opaque } from "./opaque.ts";
 import { applicationSchema } from "./application.ts";
 import { originSchema } from "../world/origin/origin-settings.ts";
+import { samplingSchema } from "./sampling.ts";
 import { KEYS_MAX, trafficSchema } from "./traffic.ts";
 
 /**
@@ -205,6 +206,8 @@ export const planSchema = z.strictObject({
   operations: z.array(planOperationSchema).max(1_200_000),
   /** Further operations, which the run draws when they are due. A client sends its listed operations after them. */
   traffic: trafficSchema.optional(),
+  /** Set if the operations and capacities are a sample of a larger workload. The origin has its real size. */
+  sampling: samplingSchema.optional(),
   /** Consistency is checked only on these keys, out of `of`. Default: on all. */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
   /** With this, operations have no times, and the system drives the run. `SystemLoader.planSchema` validates it. */

@@ -3,6 +3,7 @@ import type { Plan } from "../contract/plan.ts";
 import type { Rate, Traffic } from "../contract/traffic.ts";
 import type { Draw } from "../kernel/draw.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import { samplingFactorOf } from "./sampling-factor.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 
 export type Arrivals = Pick<Traffic, "rate" | "fromMs" | "untilMs" | "clients" | "operations">;
@@ -86,7 +87,11 @@ export function arrivalCount(arrivals: Arrivals): number {
 /** The expected number of operations in a run, without the final reads. */
 export function scenarioOperationCount(scenario: Scenario): number {
   const { rate, clients, operations } = scenario.workload;
-  return rate === undefined ? clients * operations : arrivalCount(arrivalsOf(scenario, rate));
+  if (rate === undefined) return clients * operations;
+  const factor = samplingFactorOf(scenario);
+  return Math.round(
+    arrivalCount({ ...arrivalsOf(scenario, rate), operations: operations * factor }) / factor,
+  );
 }
 
 /** The operations that a plan lists, and those that are expected of its traffic. */

@@ -1,4 +1,5 @@
 /** Builds what a plan runs on: the kernel, the world with the system's nodes, and the clients. */
+import { originSamplingOf } from "../contract/sampling.ts";
 import { createOverridingChooser, type OverridingChooser } from "../kernel/choices.ts";
 import { createKernel, type Kernel, type KernelOptions } from "../kernel/kernel.ts";
 import { createTripwire, type Tripwire } from "../kernel/tripwire.ts";
@@ -184,7 +185,9 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
       ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
-      origin: plan.origin && createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin")),
+      origin:
+        plan.origin &&
+        createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin"), originSamplingOf(plan)),
       syncLatency: plan.disk?.sync,
       diskCapacityBytes: plan.disk?.capacityBytes,
       createCpuMeter:

@@ -35,6 +35,7 @@ import {
   type StudyInput,
   studySchema,
 } from "./study.ts";
+import { checkSampling } from "../../engine/plan/scenario/scenario-check-sampling.ts";
 import { checkScenario } from "../../engine/plan/scenario/scenario-check.ts";
 import { atRate } from "./safe-load.ts";
 import { measuresOf, type Sweep, sweepOf } from "./sweep.ts";
@@ -171,8 +172,10 @@ function checkSafeLoad(
         ),
       ];
     }
-    const [tooHigh] = checkScenario(atRate(scenario, to), known);
+    const [tooHigh] = [...checkScenario(atRate(scenario, to), known), ...checkSampling(atRate(scenario, to))];
     if (tooHigh !== undefined) return [problem(["safeLoad", "to"], tooHigh.message)];
+    const [tooLow] = checkSampling(atRate(scenario, safeLoad.from));
+    if (tooLow !== undefined) return [problem(["safeLoad", "from"], tooLow.message)];
   }
   return [];
 }

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { steadyState, validateQueueing } from "../../../sim/cache/validation/queueing.ts";
+import { validateSampling } from "../../../sim/cache/validation/sampling.ts";
 import { validateMetastable } from "../../../sim/cache/validation/metastable.ts";
 
 test("the queueing formulas agree with the closed forms for small queues", () => {
@@ -10,14 +11,13 @@ test("the queueing formulas agree with the closed forms for small queues", () =>
 });
 
 test.each([
-  ["queueing", validateQueueing],
-  ["metastable", validateMetastable],
+  ["queueing", validateQueueing, 7],
+  ["metastable", validateMetastable, 7],
+  ["sampling", validateSampling, 9],
 ])(
   "every row of the validation table %s agrees",
-  async (_table, validate) => {
-    expect(await validate(cacheSystem)).toMatchObject(
-      Array.from({ length: 7 }, () => ({ verdict: "agrees" })),
-    );
+  async (_table, validate, length) => {
+    expect(await validate(cacheSystem)).toMatchObject(Array.from({ length }, () => ({ verdict: "agrees" })));
   },
   300_000,
 );

@@ -1,3 +1,4 @@
+import { samplingRateText } from "../../../engine/contract/sampling.ts";
 import { groupFindings, seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
@@ -148,6 +149,10 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
         "first. Make the phases longer to test them",
     );
   }
+  if (operations.samplingFactors !== undefined)
+    texts.push(
+      `${samplingRateText(operations.samplingFactors / seedCount)} of the keys were simulated. Measures are scaled to the real traffic, or have no evidence if a sample cannot show them`,
+    );
   if (sampledKeys > 0) {
     const sum = seedCount > 1 ? ", added up over the runs" : "";
     texts.push(

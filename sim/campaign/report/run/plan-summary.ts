@@ -1,3 +1,4 @@
+import { samplingRateText } from "../../../engine/contract/sampling.ts";
 import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
 import { scenarioOfTrials, TRIAL_SCENARIOS } from "../../trials/trials.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
@@ -46,6 +47,11 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
       "clients",
       [
         `${counted(clients.length, "client")} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")} in total;`,
+        ...(plan.sampling === undefined
+          ? []
+          : [
+              `${samplingRateText(plan.sampling.factor)} of ${count(plan.sampling.realKeys)} keys are simulated;`,
+            ]),
         ...(plan.keySample === undefined
           ? []
           : [`${count(plan.keySample.keys.length)} of ${count(plan.keySample.of)} keys are checked;`]),

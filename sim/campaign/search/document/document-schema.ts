@@ -192,6 +192,11 @@ const tally = z.strictObject({
     uncheckedKeys: count
       .optional()
       .describe("Keys that were not checked, in runs that checked only a sample."),
+    samplingFactors: count
+      .optional()
+      .describe(
+        "With workload.sample: the real requests that each simulated one stands for, added up over the runs.",
+      ),
     longRuns: count
       .optional()
       .describe("The number of long measurement runs, which had only the basic monitors."),

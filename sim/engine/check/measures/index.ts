@@ -30,6 +30,7 @@ import {
 } from "./recovery.ts";
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
 import type { Measure, Need } from "./measure.ts";
+import { withSampling } from "./sampled.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
 import { goodput, oldestOriginRead, originLoad, originStaleReads, peakOriginLoad } from "./origin.ts";
 import { neverRecovers, timeToRecover } from "./time-to-recover.ts";
@@ -336,8 +337,14 @@ const DEFINITIONS: readonly Definition[] = [
   },
 ];
 
-export const measures: readonly Measure[] = DEFINITIONS.map(
-  ({ name, summary, unit, better = "less", ...others }) => ({ name, summary, unit, better, ...others }),
+export const measures: readonly Measure[] = withSampling(
+  DEFINITIONS.map(({ name, summary, unit, better = "less", ...others }) => ({
+    name,
+    summary,
+    unit,
+    better,
+    ...others,
+  })),
 );
 
 export function measureByName(name: string): Measure | undefined {

@@ -112,7 +112,9 @@ function observeQueue({ origin, plan }: RunRecord, control: ControlLevels, lastD
   if (origin === undefined || plan.application === undefined) return [];
   const timeoutUs = plan.application.timeoutMs * 1000;
   const waitUsMax = Math.min(2 * control.waitUs, timeoutUs / 2) + timeoutUs / 4;
-  const indexOf = (us: number): number => Math.floor(Math.min(us, lastDueUs) / INTERVAL_US);
+  // Short intervals of a sampled run would mostly have no query, and so would hide rejections.
+  const intervalUs = plan.sampling === undefined ? INTERVAL_US : Math.max(INTERVAL_US, timeoutUs / 2);
+  const indexOf = (us: number): number => Math.floor(Math.min(us, lastDueUs) / intervalUs);
   const intervals = Array.from({ length: indexOf(lastDueUs) }, () => ({ arrived: 0, rejected: 0 }));
   const congested = new Uint8Array(intervals.length);
   for (const { fromUs, untilUs, isRejected } of origin.waits) {
@@ -126,7 +128,7 @@ function observeQueue({ origin, plan }: RunRecord, control: ControlLevels, lastD
     const usual = control.rejectedQueries * arrived;
     // A full queue rejects queries in bursts, so an origin that usually rejects some gets a wide margin.
     const rejectedMax = TOLERANCE * arrived + (usual === 0 ? 0 : 1 + usual + DEVIATIONS * Math.sqrt(usual));
-    return { atUs: index * INTERVAL_US, isBad: congested[index] === 1 || rejected > rejectedMax };
+    return { atUs: index * intervalUs, isBad: congested[index] === 1 || rejected > rejectedMax };
   });
 }
 

@@ -54,6 +54,7 @@ export const INTERVALS_MAX = 40;
 
 export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX): TimeCounts {
   const { phases, faults, origin, measuredFromMs = 0 } = record.plan;
+  const weight = record.plan.sampling?.factor ?? 1;
   const intervalMs = phases.settleMs / intervalCount;
   const operations = workloadOperations(record);
   const lastDueUs = operations.reduce((last, each) => Math.max(last, dueUsOf(each)), 0);
@@ -75,13 +76,13 @@ export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX):
   for (const operation of operations) {
     const interval = intervalAt(dueUsOf(operation));
     if (interval === undefined) continue;
-    interval.due++;
-    if (isRead(operation)) interval.reads++;
+    interval.due += weight;
+    if (isRead(operation)) interval.reads += weight;
     if (!isAnswered(operation)) continue;
-    interval.succeeded++;
-    if (isRead(operation) && isHit(operation)) interval.hits++;
+    interval.succeeded += weight;
+    if (isRead(operation) && isHit(operation)) interval.hits += weight;
     const latencyMs = Number(((receivedUsOf(operation) - dueUsOf(operation)) / 1000).toPrecision(2));
-    interval.latencies.set(latencyMs, (interval.latencies.get(latencyMs) ?? 0) + 1);
+    interval.latencies.set(latencyMs, (interval.latencies.get(latencyMs) ?? 0) + weight);
   }
   for (const us of record.origin?.arrivalsUs ?? []) {
     const interval = intervalAt(us);

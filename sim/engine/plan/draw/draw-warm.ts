@@ -13,12 +13,16 @@ const PER_MS_MIN = 1e-9;
 /** The typical length of a value without padding, and the quotes around a stored value. */
 const VALUE_BYTES = { unpadded: 9, quotes: 2 };
 
-/** @param keys the keys of the workload, the most popular first */
+/**
+ * @param keys the keys of the workload, the most popular first
+ * @param shares each key's share of the requests, if `workload.popularity` does not give it
+ */
 export function drawWarm(
   scenario: Scenario,
   keys: readonly string[],
   operations: readonly PlanOperation[],
   draw: Draw,
+  shares?: readonly number[],
 ): Pick<ApplicationSettings, "warm"> {
   const { warm = false, reads, ttl } = scenario.application ?? {};
   if (warm === false || reads === "direct") return {};
@@ -26,7 +30,7 @@ export function drawWarm(
   const untilMs = beginsMs - warmUpMs;
   const count = warm === true ? keys.length : warm;
   const retention = retentionOf(scenario, keys);
-  const rates = keyRatesOf(scenario, keys, operations).slice(0, count);
+  const rates = keyRatesOf(scenario, keys, operations, shares).slice(0, count);
   const keepsAll =
     ttl === undefined &&
     keys.length <= retention.capacity &&
@@ -64,6 +68,7 @@ function keyRatesOf(
   { workload }: Scenario,
   keys: readonly string[],
   operations: readonly PlanOperation[],
+  shares: readonly number[] = keyShares(workload.popularity, keys.length),
 ): KeyRates[] {
   const perMs = Math.max(PER_MS_MIN, requestsPerMs(workload, operations));
   if (workload.trace !== undefined) {
@@ -77,7 +82,7 @@ function keyRatesOf(
   }
   const { get, set, delete: deletes } = workload.mix;
   const readShare = get / (get + set + deletes);
-  return keyShares(workload.popularity, keys.length).map((share, index) => ({
+  return shares.map((share, index) => ({
     key: keys[index] as string,
     readsPerMs: perMs * share * readShare,
     writesPerMs: perMs * share * (1 - readShare),

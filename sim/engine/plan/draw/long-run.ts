@@ -2,6 +2,8 @@
 import type { Plan } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { scenarioOperationCount } from "../arrivals.ts";
+import { samplingRateText } from "../../contract/sampling.ts";
+import { realKeyCountOf, samplingFactorOf } from "../sampling-factor.ts";
 import { isMeasurement, type Scenario } from "../scenario/scenario.ts";
 
 const LONG_FROM_OPERATIONS = 20_000;
@@ -39,11 +41,17 @@ function samplesKeys(scenario: Scenario, keyCount: number): boolean {
 
 /** How the checks of a scenario are reduced, in phrases for reports. */
 export function sampledChecksOf(scenario: Scenario): string[] {
-  const { keys, trace } = scenario.workload;
+  const { trace } = scenario.workload;
+  const [factor, keyCount] = [samplingFactorOf(scenario), realKeyCountOf(scenario)];
   // Each seed takes another part of a trace, with its own number of keys.
   const condition = trace === undefined ? "" : ` where a run had over ${ALL_KEYS_MAX.measurement}`;
   return [
-    ...(samplesKeys(scenario, trace === undefined ? keys.length : Infinity)
+    ...(factor > 1
+      ? [
+          `${samplingRateText(factor)} of the ${keyCount.toLocaleString("en-US")} keys were simulated (measures are scaled to the real traffic, or have no evidence if a sample cannot show them)`,
+        ]
+      : []),
+    ...(samplesKeys(scenario, trace === undefined ? keyCount / factor : Infinity)
       ? [`consistency was checked on a sample of ${SAMPLE.popular + SAMPLE.others} keys${condition}`]
       : []),
     ...(skipsCostlyMonitors(scenario) ? ["only the basic monitors ran"] : []),

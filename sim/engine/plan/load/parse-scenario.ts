@@ -1,5 +1,6 @@
 /** Turns the content of a scenario file, or one condition of a study, into a checked scenario. */
 import { dirname } from "node:path";
+import { checkSampling } from "../scenario/scenario-check-sampling.ts";
 import { checkScenario } from "../scenario/scenario-check.ts";
 import { ConfigurationError, isMapping, OPTIONS_FIELD } from "../scenario/scenario-configuration.ts";
 import { type Scenario, scenarioSchema } from "../scenario/scenario.ts";
@@ -18,6 +19,13 @@ interface ParsedScenario {
 
 /** @param file the path of a `config` file is relative to it */
 export function parseScenario(content: unknown, file: string, known: Known): ParsedScenario {
+  const parsed = parseConfigured(content, file, known);
+  if (parsed.scenario === undefined || parsed.problems.length > 0) return parsed;
+  // The size of a sample depends on the configured limits.
+  return { ...parsed, problems: checkSampling(parsed.scenario) };
+}
+
+function parseConfigured(content: unknown, file: string, known: Known): ParsedScenario {
   if (!isMapping(content) || (content[OPTIONS_FIELD] ?? content["config"]) === undefined)
     return parseFields(content, known);
   const { [OPTIONS_FIELD]: options, config, ...own } = content;

@@ -1,3 +1,4 @@
+import { realKeyCountOf } from "../sampling-factor.ts";
 import { faultKind } from "../../world/faults/index.ts";
 import { problem } from "../load/load-names.ts";
 import type { ContentProblem, Path } from "../load/load-problem.ts";
@@ -29,10 +30,10 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
     at(["measure"], `a scenario with ${subject} is always a measurement: remove this field`);
   if (timeout < 1) at(["application", "timeout"], "expected at least 1ms");
   if (ttl === 0) at(["application", "ttl"], "expected more than 0ms");
-  if (typeof warm === "number" && workload.trace === undefined && warm > workload.keys.length)
+  if (typeof warm === "number" && workload.trace === undefined && warm > realKeyCountOf({ workload }))
     at(
       ["application", "warm"],
-      `expected at most the ${workload.keys.length} keys of the workload, got ${warm}`,
+      `expected at most the ${realKeyCountOf({ workload })} keys of the workload, got ${warm}`,
     );
   if (warm !== false && workload.warmUpMs !== undefined && workload.warmUpMs === workload.beginsMs)
     at(["application", "warm"], "needs time before the warm-up: set workload.begins later");

@@ -187,9 +187,9 @@ function checkRate(scenario: Scenario): ContentProblem[] {
       `the step at ${durationText(late.atMs)} has no effect, because arrivals end at ${durationText(arrivals.untilMs)}: lengthen phases.safety`,
     );
   const count = arrivalCount({ ...arrivals, operations: Infinity });
-  if (count > OPERATIONS_MAX && clients * operations >= OPERATIONS_MAX)
+  if (workload.sample === undefined && count > OPERATIONS_MAX && clients * operations >= OPERATIONS_MAX)
     messages.push(
-      `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}: lower the rate, or shorten the phases`,
+      `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}: lower the rate, ${scenario.origin === undefined ? "" : "set workload.sample to auto, "}or shorten the phases`,
     );
   return messages.map((message) => problem(["workload", "rate"], message));
 }

@@ -3,9 +3,15 @@ import { countBetween } from "../../world/quantities/quantity.ts";
 import { parseCount } from "../../world/quantities/quantity-text.ts";
 
 /** A list of machines or keys. A scenario gives either their number or their names. */
-export const nameList = (what: string, item: z.ZodType<string>, least: number, most: number) =>
+export const nameList = (
+  what: string,
+  item: z.ZodType<string>,
+  least: number,
+  most: number,
+  listedMost = most,
+) =>
   z
-    .union([countBetween(least, most), z.array(item).min(1).max(most)], {
+    .union([countBetween(least, most), z.array(item).min(1).max(listedMost)], {
       error: ({ input }) =>
         wrongCount(input, least, most) ?? `expected a number of ${what} or a list of their names`,
     })

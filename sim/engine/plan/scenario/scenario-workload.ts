@@ -14,6 +14,7 @@ import { nameList, namesFrom } from "./scenario-names.ts";
 import { scenarioTrace, type ScenarioTrace } from "./scenario-trace.ts";
 import { TWITTER_CLUSTERS, type TwitterCluster } from "./twitter-clusters.ts";
 import { KEYS_MAX, OPERATIONS_MAX } from "../../contract/traffic.ts";
+import { REAL_KEYS_MAX } from "../../contract/sampling.ts";
 import { scenarioRate } from "./scenario-rate.ts";
 
 const uniform = z.strictObject({ kind: z.literal("uniform") });
@@ -31,7 +32,12 @@ const zipf = z.strictObject({
 
 const hot = z.strictObject({
   kind: z.literal("hot"),
-  keys: z.int().min(1).max(KEYS_MAX).default(1).describe("How many keys, the first of the list, are hot."),
+  keys: z
+    .int()
+    .min(1)
+    .max(REAL_KEYS_MAX)
+    .default(1)
+    .describe("How many keys, the first of the list, are hot."),
   share: share.describe(
     "Share of the operations on the hot keys; the others are spread over the other keys.",
   ),
@@ -182,7 +188,13 @@ export const scenarioWorkload = z
         "How clients reach the system: by direct calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
           "connection to the server on their machine.",
       ),
-    keys: nameList("keys", z.string().min(1).max(1024), 1, KEYS_MAX).prefault(3),
+    keys: nameList("keys", z.string().min(1).max(1024), 1, REAL_KEYS_MAX, KEYS_MAX).prefault(3),
+    sample: z
+      .union([z.literal("auto"), share], { error: "expected auto, or a share such as 1%" })
+      .optional()
+      .describe(
+        "The share of the keys that is simulated, or auto for the smallest reliable one. Needs an origin and a rate. Default: auto with over 100,000 keys, otherwise 100%.",
+      ),
     like: z
       .string()
       .check(checkedBy(profileProblem))
@@ -262,7 +274,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
       rate: { ...input.rate, arrivals: input.arrivals ?? "poisson" },
     }),
     ...(input.from !== undefined && { from: input.from }),
-    keys: namesFrom(input.keys, "k"),
+    ...keysOf(input),
     ...operationsOf(input),
     /** Milliseconds from an answer to the client's next operation. Undefined if clients act at given times. */
     think: input.think,
@@ -287,6 +299,18 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     impatient: input.impatient,
     ...(input.protocol !== CALLS && { protocol: input.protocol }),
   };
+}
+
+interface WorkloadKeys {
+  /** With `sample`, only the first key. Each seed draws its own. */
+  keys: string[];
+  sample?: { readonly share: number | "auto"; readonly realKeys: number };
+}
+
+function keysOf({ keys, sample }: z.infer<typeof scenarioWorkload>): WorkloadKeys {
+  const realKeys = typeof keys === "number" ? keys : keys.length;
+  if (realKeys <= KEYS_MAX && (sample ?? 1) === 1) return { keys: namesFrom(keys, "k") };
+  return { keys: ["k1"], sample: { share: sample ?? "auto", realKeys } };
 }
 
 const NO_MIX = mix.parse({});

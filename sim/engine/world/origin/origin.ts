@@ -3,6 +3,7 @@ import type { Cause } from "../../kernel/cause.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { latencySampler } from "../network/latency.ts";
+import { createFullTraffic, type OriginSampling } from "./full-traffic.ts";
 import type { OriginSettings } from "./origin-settings.ts";
 
 export type OriginFailure = "origin-overloaded" | "origin-down";
@@ -10,6 +11,10 @@ export type OriginFailure = "origin-overloaded" | "origin-down";
 export interface Query {
   /** Unique in the run. With the seed, it decides the service time. */
   readonly id: string;
+  /** In a sampled run: how many real queries this one stands for. Default: the sampling factor. */
+  readonly weight?: number | undefined;
+  /** In a sampled run: after how long the caller will give up, if ever. */
+  readonly patienceUs?: number;
   /** Called when a worker takes the query. */
   readonly onStart?: () => void;
   /** Called in an event of its own, unless the query was abandoned and the origin dropped it. */
@@ -42,13 +47,26 @@ interface Job {
   readonly query: Query;
   readonly cause: Cause;
   readonly wait: QueueWait;
+  /** In a sampled run: how many queries of the full traffic came before this one. */
+  readonly position: number;
   /** The work that was left at `sinceUs`, at full speed. */
   leftUs: number;
   sinceUs: number;
   end: Scheduled | null;
 }
 
-export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Draw): Origin {
+/** A waiting query of a sampled run may start late by this share of its wait, which saves most events during an overload. */
+const LATENESS_SHARE = 0.02;
+const POLL_US_MAX = 100_000;
+
+export function createOrigin(
+  kernel: Kernel,
+  settings: OriginSettings,
+  draw: Draw,
+  sampling?: OriginSampling,
+): Origin {
+  const traffic = sampling && createFullTraffic(settings, sampling, draw);
+  let poll: Scheduled | null = null;
   const { concurrency, queueMax = Infinity, abandoned } = settings;
   const serviceMs = latencySampler(settings.serviceTime);
   const running = new Set<Job>();
@@ -90,8 +108,27 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
     job.leftUs -= (kernel.nowUs - job.sinceUs) / slowdown;
   }
 
+  /** Whether the oldest waiting query gets a worker now. If it waits behind the full traffic, this schedules the next check. */
+  function hasWorker(): boolean {
+    if (traffic === undefined) return running.size < concurrency;
+    const { nowUs } = kernel;
+    const queue = traffic.queueAt(nowUs);
+    const { position, wait, cause } = queued.values().next().value as Job;
+    if (queue.reachedCount >= position) return true;
+    const delayUs = Math.min(
+      POLL_US_MAX,
+      Math.max(queue.nextEndUs() - nowUs, LATENESS_SHARE * (nowUs - wait.fromUs)),
+    );
+    if (poll !== null) kernel.cancel(poll);
+    poll = kernel.schedule(nowUs + Math.ceil(delayUs), 0, WORLD_LANE, cause, () => {
+      poll = null;
+      startQueued();
+    });
+    return false;
+  }
+
   function startQueued(): void {
-    while (queued.size > 0 && running.size < concurrency) {
+    while (queued.size > 0 && hasWorker()) {
       const job = oldest.next().value as Job;
       queued.delete(job);
       running.add(job);
@@ -113,6 +150,9 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
     const all = [...impairments.values()];
     isDown = all.includes("down");
     slowdown = all.filter((each) => each !== "down").reduce((product, factor) => product * factor, 1);
+    const queue = traffic?.queueAt(kernel.nowUs);
+    queue?.setSlowdown(slowdown);
+    queue?.setDown(isDown);
     if (isDown) {
       for (const job of [...running, ...queued]) fail(job, "origin-down");
       running.clear();
@@ -123,14 +163,26 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
 
   return {
     submit(query) {
-      arrivalsUs.push(kernel.nowUs);
+      const weight = query.weight ?? sampling?.factor ?? 1;
+      for (let copy = 0; copy < weight; copy++) arrivalsUs.push(kernel.nowUs);
+      traffic?.note(kernel.nowUs, weight, query.patienceUs);
+      const queue = traffic?.queueAt(kernel.nowUs);
       if (kernel.isTracing) kernel.trace("origin.query", null, { id: query.id, queued: queued.size });
       const leftUs = 1000 * serviceMs(draw.at(query.id).uniform("service"));
       const wait = { fromUs: kernel.nowUs, untilUs: Infinity, isRejected: false };
       waits.push(wait);
-      const job: Job = { query, wait, cause: kernel.cause, leftUs, sinceUs: 0, end: null };
+      const job: Job = {
+        query,
+        wait,
+        cause: kernel.cause,
+        position: queue?.enteredCount ?? 0,
+        leftUs,
+        sinceUs: 0,
+        end: null,
+      };
       if (isDown) fail(job, "origin-down");
-      else if (running.size + queued.size >= concurrency + queueMax) fail(job, "origin-overloaded");
+      else if (queue?.isFull() ?? running.size + queued.size >= concurrency + queueMax)
+        fail(job, "origin-overloaded");
       else queued.add(job);
       startQueued();
       return () => abandon(job);
@@ -144,6 +196,6 @@ export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Dra
     },
     arrivalsUs,
     waits,
-    levels: () => ({ running: running.size, queued: queued.size }),
+    levels: () => traffic?.queueAt(kernel.nowUs).levels() ?? { running: running.size, queued: queued.size },
   };
 }

@@ -1,0 +1,38 @@
+import { z } from "zod";
+import type { Fault } from "../world/faults/index.ts";
+import type { OriginSampling } from "../world/origin/full-traffic.ts";
+
+export const REAL_KEYS_MAX = 100_000_000;
+/** The origin's queue is simulated at full size, so its cost grows with the real traffic. */
+export const REAL_REQUESTS_MAX = 20_000_000;
+export const SAMPLING_FACTOR_MAX = 10_000;
+
+/** How a plan that simulates only a sample of the keys relates to the real workload. */
+export const samplingSchema = z.strictObject({
+  /** Each request stands for this many real ones, and so does each key that is not in `hotKeys`. */
+  factor: z.int().min(2).max(SAMPLING_FACTOR_MAX),
+  realKeys: z.int().min(1).max(REAL_KEYS_MAX),
+  /** The keys that stand for fewer real ones, each with that number. */
+  hotKeys: z.record(z.string(), z.int().min(1).max(SAMPLING_FACTOR_MAX)),
+  /** When the rate of requests changes. */
+  changesMs: z.array(z.number().min(0)),
+});
+
+export type Sampling = z.infer<typeof samplingSchema>;
+
+export function originSamplingOf(plan: {
+  readonly sampling?: Sampling | undefined;
+  readonly faults: readonly Fault[];
+}): OriginSampling | undefined {
+  if (plan.sampling === undefined) return undefined;
+  const { factor, changesMs } = plan.sampling;
+  return {
+    factor,
+    changesMs: [...changesMs, ...plan.faults.flatMap(({ startMs, endMs }) => [startMs, endMs])],
+  };
+}
+
+/** For example "0.5%". */
+export function samplingRateText(factor: number): string {
+  return `${Number((100 / factor).toPrecision(3))}%`;
+}

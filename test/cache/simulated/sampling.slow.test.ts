@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { cacheSystem as system } from "../../../sim/cache/cache.ts";
+import { measureByName } from "../../../sim/engine/check/measures/index.ts";
+import { estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
+import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
+import { type ScenarioInput, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+
+/** Runs 0.5% of a million keys in front of an origin that serves 2,500 queries a second. */
+async function measured(changes: Partial<ScenarioInput>): Promise<(name: string) => number | null> {
+  const scenario = scenarioSchema.parse({
+    name: "large",
+    story: "A large cache.",
+    cluster: { machines: 1 },
+    monitors: "basic",
+    phases: { safety: "80s" },
+    ...changes,
+    origin: { concurrency: 25, serviceTime: "10ms", ...changes.origin },
+    workload: {
+      keys: 1_000_000,
+      sample: "0.5%",
+      mix: { get: 1 },
+      begins: "20s",
+      warmUp: "15s",
+      ...changes.workload,
+    },
+  });
+  const outcome = await run(drawPlan(scenario, { seed: 1, system, policy: "quorum", invariants: [] }), {
+    system,
+    invariants: [],
+  });
+  return (name) => {
+    const measure = measureByName(name) as Measure;
+    return estimate(measure, [measure.figure(outcome)]);
+  };
+}
+
+test("a sampled run gives real numbers, invents no queue, and has no evidence of peaks", async () => {
+  const valueOf = await measured({
+    thresholds: { recordsMax: 200_000, stubsMax: 1_000_000 },
+    application: { warm: true },
+    workload: { rate: 2500 },
+  });
+  expect(Number(valueOf("origin-load")) / (0.8 * 2500)).toBeCloseTo(1, 1);
+  expect(Number(valueOf("goodput")) / 2500).toBeCloseTo(1, 2);
+  expect(valueOf("read-p99")).toBeLessThan(20);
+  expect(["origin-load-peak", "read-p99.9", "messages"].map(valueOf)).toEqual([null, null, null]);
+});
+
+test("an origin at twice its capacity rejects half of the queries, and the others wait for its whole queue", async () => {
+  const valueOf = await measured({
+    origin: { queueMax: 500 },
+    application: { reads: "direct" },
+    workload: { rate: 5000 },
+  });
+  expect(valueOf("availability")).toBeCloseTo(0.5, 1);
+  expect(Number(valueOf("read-ok-p50")) / 210).toBeCloseTo(1, 1);
+});
+
+test("each real hot key is loaded once for each TTL", async () => {
+  const valueOf = await measured({
+    application: { reads: "getOrLoad", ttl: "30s" },
+    workload: { rate: 5000, popularity: { kind: "hot", keys: 100, share: "100%" } },
+  });
+  expect(Number(valueOf("origin-load")) / (100 / 30)).toBeCloseTo(1, 1);
+});
