@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { registry, knownNames } from "../../../sim/cli/known.ts";
 import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
@@ -16,12 +15,9 @@ const names = readdirSync(`${root}studies`)
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => file.replace(/\.yaml$/, ""));
 
-/** What a row says without the others: the interval of what no run showed, or every run, depends on theirs. */
+/** The parts of a row that do not depend on the baseline. */
 function ownFigures({ estimates, broken, curves }: StudyRow): unknown {
-  const own = estimates.map(({ value, ...interval }) =>
-    value === 0 || value === 1 ? { value } : { value, ...interval },
-  );
-  return { estimates: own, broken, curves };
+  return { estimates, broken, curves };
 }
 
 /** A row of each, with all of its seeds: another one for each study. */
@@ -41,6 +37,9 @@ test.each(names.map((name, index) => ({ name, index })))(
     const part = {
       ...study,
       baseline: policy,
+      candidates: [candidate],
+      confirmSeeds: 0,
+      safeLoad: undefined,
       conditions: [{ ...last, scenarios }],
     };
     const pool = {
@@ -48,16 +47,11 @@ test.each(names.map((name, index) => ({ name, index })))(
       perform: (task: CellTask) => runCell(task, registry),
       close: async () => undefined,
     };
-    async function measure(candidates: readonly Candidate[]): Promise<StudyRow> {
-      const { rows } = await explore({ ...part, candidates }, { pool });
-      return JSON.parse(JSON.stringify(rows.find((each) => each.policy === policy))) as StudyRow;
-    }
-    const alone = await measure([candidate]);
+    const { rows } = await explore(part, { pool });
+    const alone = JSON.parse(JSON.stringify(rows[0])) as StudyRow;
     const expected = ownFigures(
       defined(committed.rows.find((each) => each.policy === policy && each.condition === alone.condition)),
     );
-    // The interval of a rare event depends on the worst run of any policy, so such a row needs the other policies too.
-    const again = isDeepStrictEqual(ownFigures(alone), expected) ? alone : await measure(study.candidates);
-    expect(ownFigures(again)).toEqual(expected);
+    expect(ownFigures(alone)).toEqual(expected);
   },
 );

@@ -274,6 +274,21 @@ describe("lost writes", () => {
     await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
   });
 
+  test("a new primary that deletes a key discards the write that it never received", async () => {
+    const base = planWith("async-primary", {
+      measure: true,
+      cluster: { leader: "n1" },
+      phases: { safety: "15s", settle: "12s" },
+    });
+    const key = base.operations[0]?.key ?? "";
+    const operations = [
+      { id: "lost", client: "c1", atMs: 4000, f: "set", key, input: { value: "a" } },
+      { id: "delete", client: "c2", atMs: 11_000, f: "delete", key },
+      { id: "kept", client: "c1", atMs: 24_000, f: "set", key, input: { value: "b" } },
+    ];
+    await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 1 / 2 });
+  });
+
   test("probes are not evicted from a small cache", async () => {
     const thresholds = { recordsMax: 10, stubsMax: 10 };
     await expectMeasures(planWith("abd", { thresholds, workload: even(10, { mix: { set: 1 } }) }), {
