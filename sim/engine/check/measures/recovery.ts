@@ -47,7 +47,7 @@ function recoveryUs(outcome: Outcome): number | null {
   const healUs =
     outcome.plan.faults.length > 0 ? healUsOf(outcome) : recoveryPeriods(outcome, dueUsOf(last))[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
-  // The last request may be a cache hit, which says nothing about the origin.
+  // The last request may be a hit, which says nothing about the origin.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts.reduce(
     (us, each) => (isAnswered(each) ? us : Math.max(us, receivedUsOf(each) - healUs)),

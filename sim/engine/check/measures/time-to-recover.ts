@@ -1,6 +1,6 @@
 /**
  * A system has recovered when it does about as well as in the control run, which has the same seed but no trigger. Reads, writes
- * and the origin's queue are judged separately, because cache hits can keep the overall success rate high while the origin is dead.
+ * and the origin's queue are judged separately, because hits can keep the overall success rate high while the origin is dead.
  */
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
@@ -106,7 +106,7 @@ function isWrite(request: Operation): boolean {
 
 /**
  * An interval is bad if a query in the queue has waited far longer than in the control run, or if far more queries are rejected.
- * The queue is observed by time and not by query, because a cache that has refilled may send no further queries.
+ * The queue is observed by time and not by query, because a system that has refilled may send no further queries.
  */
 function observeQueue({ origin, plan }: RunRecord, control: ControlLevels, lastDueUs: number): Observation[] {
   if (origin === undefined || plan.application === undefined) return [];
