@@ -39,7 +39,7 @@ import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
-import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
+import { type PlanSource, withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import {
   type ExpectationTally,
@@ -161,6 +161,10 @@ export async function checkScenario(
   let tested: Tested | undefined;
   const expectations = expectationsFor(job.scenario, job.policy);
   let measured: readonly ExpectationTally[] = [];
+  const sourceOf = ({ seed }: Plan): PlanSource => ({
+    scenario: job.scenario,
+    draw: (variant) => planOf(registry, { ...job, scenario: variant }, seed),
+  });
 
   async function failureOf(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
@@ -175,10 +179,7 @@ export async function checkScenario(
           outcome,
           expectations.map(({ measure }) => measure),
           runOptions,
-          {
-            scenario: job.scenario,
-            draw: (variant) => planOf(registry, { ...job, scenario: variant }, plan.seed),
-          },
+          sourceOf(plan),
         );
     } catch (error) {
       const file = keep();

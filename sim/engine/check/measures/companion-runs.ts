@@ -15,7 +15,7 @@ import { controlLevelsOf, timeToRecoverUs } from "./time-to-recover.ts";
 import { rateChangesOf, withoutTriggers } from "./triggers.ts";
 
 /** The scenario of a run, and a way to draw a variant of it with the same seed and policy. */
-interface PlanSource {
+export interface PlanSource {
   readonly scenario: Scenario;
   readonly draw: (scenario: Scenario) => Plan;
 }

@@ -31,11 +31,10 @@ test.each([
 });
 
 test("the interval of a study weighs the buckets of histograms by their counts", () => {
-  const { value, low, high } = createSampler(2).estimate(
-    measureByName("read-p50") as Measure,
-    [histogram, histogram],
-    null,
-  );
+  const { value, low, high } = createSampler(2).estimate(measureByName("read-p50") as Measure, [
+    histogram,
+    histogram,
+  ]);
   for (const each of [value, low, high]) expect(each).toBeCloseTo(25_000, -2);
 });
 
