@@ -69,7 +69,7 @@ async function compareLoads(system: System): Promise<Comparison[]> {
         return arrivalsUs.length / (untilS - fromS);
       }),
     ),
-    ...["origin-load", "hit-ratio", "goodput", "read-p90"].map((name) => {
+    ...["origin-load", "hit-ratio", "goodput", "availability"].map((name) => {
       const measure = measureByName(name) as Measure;
       return compare(name, (outcome) => estimate(measure, [measure.figure(outcome)]) ?? Number.NaN);
     }),

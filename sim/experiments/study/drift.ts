@@ -74,7 +74,10 @@ export function findDrifts(runs: readonly TimeCounts[], measures: readonly strin
     const larger = Math.max(before.value, after.value);
     // A cold start makes the early counts vary widely. So their noise is taken from the late half, and is at least Poisson's.
     const variance = quantity.isCount
-      ? Math.max(2 * after.variance, larger / before.whole + larger / after.whole)
+      ? Math.max(
+          2 * after.variance,
+          (runs[0]?.samplingFactor ?? 1) * (larger / before.whole + larger / after.whole),
+        )
       : before.variance + after.variance;
     const limit = Math.max(CHANGE_MIN.share * larger, CHANGE_MIN.standardErrors * Math.sqrt(variance));
     const change = after.value - before.value;

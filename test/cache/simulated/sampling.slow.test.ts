@@ -1,13 +1,15 @@
 import { expect, test } from "vitest";
 import { cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
-import { estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
+import { estimate, type Measure, quantileOf } from "../../../sim/engine/check/measures/measure.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { type ScenarioInput, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 
 /** Runs 0.5% of a million keys in front of an origin that serves 2,500 queries a second. */
-async function measured(changes: Partial<ScenarioInput>): Promise<(name: string) => number | null> {
+async function measured(
+  changes: Partial<ScenarioInput>,
+): Promise<{ valueOf: (name: string) => number | null; waitsMs: number[] }> {
   const scenario = scenarioSchema.parse({
     name: "large",
     story: "A large cache.",
@@ -29,36 +31,41 @@ async function measured(changes: Partial<ScenarioInput>): Promise<(name: string)
     system,
     invariants: [],
   });
-  return (name) => {
+  const waitsMs = (outcome.record.origin?.waits ?? [])
+    .filter(({ fromUs, isRejected }) => fromUs > 20e6 && !isRejected)
+    .map(({ fromUs, untilUs }) => (untilUs - fromUs) / 1000)
+    .sort((a, b) => a - b);
+  const valueOf = (name: string): number | null => {
     const measure = measureByName(name) as Measure;
     return estimate(measure, [measure.figure(outcome)]);
   };
+  return { valueOf, waitsMs };
 }
 
 test("a sampled run gives real numbers, invents no queue, and has no evidence of peaks", async () => {
-  const valueOf = await measured({
+  const { valueOf, waitsMs } = await measured({
     thresholds: { recordsMax: 200_000, stubsMax: 1_000_000 },
     application: { warm: true },
     workload: { rate: 2500 },
   });
   expect(Number(valueOf("origin-load")) / (0.8 * 2500)).toBeCloseTo(1, 1);
   expect(Number(valueOf("goodput")) / 2500).toBeCloseTo(1, 2);
-  expect(valueOf("read-p99")).toBeLessThan(20);
-  expect(["origin-load-peak", "read-p99.9", "messages"].map(valueOf)).toEqual([null, null, null]);
+  expect(quantileOf(waitsMs, 0.99)).toBeLessThan(10);
+  expect(["origin-load-peak", "read-p50", "messages"].map(valueOf)).toEqual([null, null, null]);
 });
 
 test("an origin at twice its capacity rejects half of the queries, and the others wait for its whole queue", async () => {
-  const valueOf = await measured({
+  const { valueOf, waitsMs } = await measured({
     origin: { queueMax: 500 },
     application: { reads: "direct" },
     workload: { rate: 5000 },
   });
   expect(valueOf("availability")).toBeCloseTo(0.5, 1);
-  expect(Number(valueOf("read-ok-p50")) / 210).toBeCloseTo(1, 1);
+  expect(Number(quantileOf(waitsMs, 0.5)) / 200).toBeCloseTo(1, 1);
 });
 
 test("each real hot key is loaded once for each TTL", async () => {
-  const valueOf = await measured({
+  const { valueOf } = await measured({
     application: { reads: "getOrLoad", ttl: "30s" },
     workload: { rate: 5000, popularity: { kind: "hot", keys: 100, share: "100%" } },
   });

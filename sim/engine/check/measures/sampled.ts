@@ -5,9 +5,6 @@ import { type Figure, type Measure, ratio, samples, value } from "./measure.ts";
 /** Each sampled request has the same weight, so these need no correction. The origin records real numbers itself. */
 const UNCHANGED: ReadonlySet<string> = new Set([
   ...["", "read-", "write-", "fault-", "majority-", "minority-"].map((kind) => `${kind}availability`),
-  ...["read", "write", "read-ok", "write-ok"].flatMap((kind) =>
-    [50, 90, 99].map((rank) => `${kind}-p${rank}`),
-  ),
   "hit-ratio",
   "origin-load",
   "time-to-recover",
@@ -16,7 +13,7 @@ const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
 
 /**
  * Makes the measures above give real numbers for a sampled run. All others give no evidence, because they depend on extremes, on
- * races for hot keys, or on background work that does not shrink with the sample.
+ * races for hot keys, on messages that delay each other, or on background work that does not shrink with the sample.
  */
 export function withSampling(measures: readonly Measure[]): Measure[] {
   // Measures that share a figure function must keep sharing one, so that it is computed once for a run.

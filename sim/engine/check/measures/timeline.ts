@@ -17,6 +17,8 @@ export interface TimeCounts {
   readonly intervals: readonly IntervalCounts[];
   /** Queries per second. Only with an origin. */
   readonly originCapacity?: number;
+  /** If set, the counts are scaled from a sample by this factor, and the latencies are not those of the real traffic. */
+  readonly samplingFactor?: number;
 }
 
 interface IntervalCounts {
@@ -88,13 +90,20 @@ export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX):
     const interval = intervalAt(us);
     if (interval !== undefined && us >= measuredFromMs * 1000 && us <= lastDueUs) interval.originQueries++;
   }
-  return { intervalMs, intervals, ...(origin !== undefined && { originCapacity: originCapacity(origin) }) };
+  return {
+    intervalMs,
+    intervals,
+    ...(weight > 1 && { samplingFactor: weight }),
+    ...(origin !== undefined && { originCapacity: originCapacity(origin) }),
+  };
 }
 
 /** Pools runs of the same scenario. */
 export function timelineOf(runs: readonly TimeCounts[]): Timeline {
-  const { intervalMs = 0, intervals = [], originCapacity: capacity } = runs[0] ?? {};
+  const { intervalMs = 0, intervals = [], originCapacity: capacity, samplingFactor } = runs[0] ?? {};
   const pooled = intervals.map((_, index) => runs.flatMap((run) => run.intervals[index] ?? []));
+  const latencies = (quantile: number): TimeValues =>
+    pooled.map((all) => (samplingFactor === undefined ? latencyAt(all, quantile) : null));
   const perSecond = (count: "succeeded" | "originQueries"): TimeValues =>
     pooled.map((all) => {
       const measuredMs = sumOf(all, (each) => each.measuredMs);
@@ -106,8 +115,8 @@ export function timelineOf(runs: readonly TimeCounts[]): Timeline {
     intervalMs,
     faults: pooled.map((all) => all.filter(({ hasFault }) => hasFault).length / all.length),
     goodput: perSecond("succeeded"),
-    p50Ms: pooled.map((all) => latencyAt(all, 0.5)),
-    p99Ms: pooled.map((all) => latencyAt(all, 0.99)),
+    p50Ms: latencies(0.5),
+    p99Ms: latencies(0.99),
     hitRatio: pooled.map((all) =>
       ratio(
         sumOf(all, ({ hits }) => hits),
