@@ -16,6 +16,7 @@ import { createOriginData } from "./origin-data.ts";
 import { createQueryWeights } from "./query-weights.ts";
 import { createRetryPolicy, type RetryPolicy } from "./retry-policy.ts";
 import { warmCache } from "./warm-cache.ts";
+import { createWriteMisses } from "./write-misses.ts";
 
 type OpenRequest = Mutable<ApplicationRequest>;
 
@@ -41,6 +42,7 @@ export function createApplication(
   const { sampling } = plan;
   const weights = sampling && createQueryWeights(sampling);
   const requests: OpenRequest[] = [];
+  const writeMisses = sampling && createWriteMisses(sampling, requests, createDraw(plan.seed).at("misses"));
   const setOptions = { ...(ttlMs !== undefined && { ttlMs }) };
   const loadOptions = {
     ...setOptions,
@@ -89,14 +91,16 @@ export function createApplication(
           operation.load = (machine) => loads.load(machine, { id, onStart, weight: weights?.noteMiss(key) });
         }
         sendToCache(operation, (response) => {
-          if (f === "delete") weights?.noteWrite(key);
+          const isMiss = f === "get" && response.hit !== undefined && writeMisses?.isMiss(key, id) === true;
+          if (f === "delete" || isMiss) weights?.noteWrite(key);
           else if (response.hit !== undefined) weights?.noteHit(key);
-          if (!isOver) then?.(response);
+          if (!isOver) then?.(isMiss ? { error: null } : response);
         });
       },
       queryOrigin(kind, then) {
         // A cache call that used the whole timeout leaves no time for a query.
         if (kernel.nowUs >= timesOutUs) return;
+        const sentUs = kernel.nowUs;
         abandonQuery = origin?.submit({
           id,
           patienceUs: timesOutUs - kernel.nowUs,
@@ -104,6 +108,7 @@ export function createApplication(
           onEnd(failure) {
             if (kind === "write" && failure === null) data.commit(key, kernel.nowUs);
             if (isOver) return;
+            if (failure === null) writeMisses?.noteLoad(kernel.nowUs - sentUs);
             if (failure === null) then();
             else end({ error: failure });
           },

@@ -27,7 +27,7 @@ const NODE_LOSS: Setup = {
   origin: { concurrency: 4, serviceTime: "10ms" },
   application: { timeout: "2s", ttl: "5m", warm: true },
   workload: { rate: 500, mix: { get: 99, set: 1 } },
-  faults: [{ kind: "crash", among: "n1", count: 1, between: "20s..21s", lasts: "10s" }],
+  faults: [{ kind: "crash", among: "n1", count: 1, between: "20s..30s", lasts: "10s" }],
   phases: { safety: "50s", settle: "2s" },
 };
 const PERIODS = [

@@ -14,6 +14,8 @@ export const samplingSchema = z.strictObject({
   realKeys: z.int().min(1).max(REAL_KEYS_MAX),
   /** The keys that stand for fewer real ones, each with that number. */
   hotKeys: z.record(z.string(), z.int().min(1).max(SAMPLING_FACTOR_MAX)),
+  /** For each hot key, the share of all requests that are writes to it. */
+  hotWriteShares: z.record(z.string(), z.number().min(0)).optional(),
   /** When the rate of requests changes. */
   changesMs: z.array(z.number().min(0)),
 });

@@ -71,3 +71,11 @@ test("each real hot key is loaded once for each TTL", async () => {
   });
   expect(Number(valueOf("origin-load")) / (100 / 30)).toBeCloseTo(1, 1);
 });
+
+test("reads of a hot key miss while it is reloaded after each of its real writes", async () => {
+  const { valueOf } = await measured({
+    workload: { rate: 5000, mix: { get: 99, set: 1 }, popularity: { kind: "hot", keys: 2, share: "100%" } },
+  });
+  // A key is absent for the 10 ms of a query, is stored again and again for 10 ms, and then waits 40 ms for a write.
+  expect(valueOf("hit-ratio")).toBeCloseTo(50 / 60, 1);
+});

@@ -29,6 +29,10 @@ export function drawSample(real: Scenario, machineOf: (key: string) => string, d
   const [factor, realKeys] = [samplingFactorOf(real), realKeyCountOf(real)];
   const groups = [...keyGroups(popularity, realKeys, factor)];
   const keys = drawKeys(groups, cumulativeShare(popularity, realKeys), machineOf, draw.at("keys"));
+  const hot = groups.flatMap((group, index) =>
+    group.size < factor ? { ...group, key: keys[index] as string } : [],
+  );
+  const writeShare = 1 - mix.get / (mix.get + mix.set + mix.delete);
   const warm = application?.warm;
   const { sample: _, ...unsampled } = workload;
   return {
@@ -45,9 +49,8 @@ export function drawSample(real: Scenario, machineOf: (key: string) => string, d
     sampling: {
       factor,
       realKeys,
-      hotKeys: Object.fromEntries(
-        groups.flatMap(({ size }, index) => (size < factor ? [[keys[index] as string, size] as const] : [])),
-      ),
+      hotKeys: Object.fromEntries(hot.map(({ key, size }) => [key, size])),
+      hotWriteShares: Object.fromEntries(hot.map(({ key, share }) => [key, share * writeShare])),
       changesMs: (rate.changes ?? []).flatMap(({ atMs, rampMs }) => [atMs, atMs + rampMs]),
     },
     requests: evenRequests(keys, groups, mix, draw.at("requests")),
