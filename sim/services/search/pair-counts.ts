@@ -19,6 +19,9 @@ export function pairCounts(
 ): Partial<JobTally> {
   const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
   const writes = requests?.writes;
+  // Trials of a write that never worked have not tested it.
+  const isSearched = (label: string): boolean =>
+    routes.includes(label) && requests?.worked.includes(label) === true;
   const counts = {
     pairs: 0,
     orders: 0,
@@ -26,7 +29,7 @@ export function pairCounts(
     pairsInAll: pairs.length,
     ordersInAll: sumOf(pairs, ({ orderCount }) => orderCount),
     ...own,
-    ...(writes && { writes, searched: writes.filter((label) => routes.includes(label)) }),
+    ...(writes && { writes, searched: writes.filter(isSearched) }),
     ...(watchedMs !== undefined && { watchedMs }),
     ...(skipped.length > 0 && { skipped }),
     ...(unreached.length > 0 && { unreached }),

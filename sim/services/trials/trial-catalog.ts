@@ -61,6 +61,8 @@ export interface SurveyedRequests {
   readonly writes: readonly string[];
   /** The labels of the writes that were accepted and had an effect. Each of them gets a trial. */
   readonly searchable: readonly string[];
+  /** The labels of the writes that were seen to change stored data or memory. */
+  readonly effective?: readonly string[];
 }
 
 /** What a survey has seen of the user's code, as ids that change with it. */

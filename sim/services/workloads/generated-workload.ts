@@ -109,6 +109,8 @@ export interface Outcome {
   readonly refusal?: { readonly status: number; readonly text: string };
   /** It was accepted, but nothing was seen to change. */
   readonly isWithoutEffect?: boolean;
+  /** A write that works only once, which runs with random faults send while they sign in. */
+  readonly isSentAtSignIn?: boolean;
   /** It is a step of a recorded sign-in, which is listed only if it was refused. */
   readonly isSignIn?: boolean;
   /** The machine file leaves it out. */

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { pairCounts } from "../../../sim/services/search/pair-counts.ts";
 import {
   searchShortfallOf,
   withInventory,
@@ -21,6 +22,17 @@ test("a write that the survey dropped stays in the total, and a read that no tri
   expect(requests).toMatchObject({ writes: ["POST /pay", "POST /refund"], searchable: ["POST /pay"] });
   expect(requests.worked).toContain("GET /balance");
 });
+
+test.each([[[]], [["POST /pay"]]])(
+  "a write without an effect in the replay has worked and is searched only if the survey saw one: %j",
+  (effective: string[]) => {
+    const surveyed = { worked: ["pay"], writes: ["POST /pay"], searchable: ["POST /pay"], effective };
+    const own = withInventory(surveyed, labels, inventoryOf([{ label: "POST /pay", isWithoutEffect: true }]));
+    const catalog = { scenario: "races", pairs: [{ routes: ["POST /pay"], orderCount: 1 }], requests: own };
+    expect(own.worked.filter((name) => name === "POST /pay")).toEqual(effective);
+    expect(pairCounts(catalog as never, 1, {})).toMatchObject({ races: { searched: effective } });
+  },
+);
 
 test("searchedWrites names a write that works but cannot be searched", () => {
   const catalog = { requests, skipped: [{ request: "POST /refund", why: "never accepted (HTTP 409)" }] };

@@ -71,12 +71,12 @@ beforeAll(async () => {
   server.closeAllConnections();
 });
 
-const systemOf = (source: string): string =>
+const systemOf = (source: string, server = WIKI): string =>
   fileOf(
     `${source}.sim.mjs`,
     `import { defineSystem, program, recorded } from "cache-sim/node";
     export const system = defineSystem({
-      machines: { api: program("${WIKI}", { env: { PORT: 3000, WIKI_PORT: 3000 } }) },
+      machines: { api: program("${server}", { env: { PORT: 3000, WIKI_PORT: 3000 } }) },
       operations: recorded("./${source}"),
     });`,
   );
@@ -116,4 +116,25 @@ test("the same visit works from curl lines, which have no responses", async () =
   fileOf("wiki.sh", curlLines.filter((line) => !line.includes("/sync")).join("\n"));
   const { options } = await drawn(systemOf("wiki.sh"), "calm");
   expect(String(options.system.notes)).toContain("7 of 7 operations succeed");
+});
+
+test.each([
+  ["two-routes", ["/claim", "/redeem"], ["POST /claim", "POST /redeem"]],
+  ["one-route", ["/claim?seat=1", "/claim?seat=2"], ["POST /claim"]],
+])("writes that work only once count as working writes: %s", async (name, paths, writes) => {
+  const server = fileOf(
+    "once.mjs",
+    `import { createServer } from "node:http";
+    const used = new Set();
+    createServer(({ url }, response) => {
+      response.writeHead(used.has(url) ? 409 : 201).end();
+      used.add(url);
+    }).listen(3000);`,
+  );
+  const steps = paths.map((path, at) => `  - name: step-${at}\n    request: POST ${path}\n`);
+  fileOf(`${name}.yaml`, `requests:\n${steps.join("")}`);
+  const { plan, options } = await drawn(systemOf(`${name}.yaml`, resolve(server)), "calm");
+  expect(await options.system.trials?.findPairs(plan.policy, "races")).toMatchObject({
+    requests: { writes, searchable: writes, worked: expect.arrayContaining(writes) },
+  });
 });

@@ -31,12 +31,14 @@ export function countAttempts(
   planned: readonly string[],
   { labels, inventory, hide }: Known,
 ): Pick<Tested, "operations" | "worked" | "writes" | "refused"> & { readonly routes: Route[] } {
-  const { writes = [], unsent = [], withoutEffect = [] } = inventory ?? {};
+  const { writes = [], unsent = [], withoutEffect = [], sentAtSignIn = [] } = inventory ?? {};
   const namesOf = (some: readonly Attempt[]): string[] => some.map(({ name }) => name);
   const labelOf = (name: string): string => labels?.get(name) ?? name;
   const unlisted = attempts.filter(({ name }) => inventory === undefined || labels?.has(name) !== true);
   const accepted = namesOf(attempts.filter(({ hasWorked }) => hasWorked));
   const worked = new Set(accepted.map(labelOf).filter((label) => !withoutEffect.includes(label)));
+  // A generated operation is sent only after the sign-in has succeeded.
+  if (accepted.some((name) => labels?.has(name))) for (const label of sentAtSignIn) worked.add(label);
   const byLabel = groupBy(planned, labelOf);
   /** A route counts once. It goes by the name of its operation, if it has one alone and works whenever that does. */
   function nameOf(label: string): string {

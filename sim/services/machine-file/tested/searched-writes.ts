@@ -24,7 +24,10 @@ export function withInventory(
     ...surveyed.worked,
     ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
   ];
-  const routes = names.map((f) => labels.get(f) ?? f).filter((label) => !withoutEffect.includes(label));
+  // The survey can undo a write, so it also sees an effect that occurs only once.
+  const routes = names
+    .map((f) => labels.get(f) ?? f)
+    .filter((label) => !withoutEffect.includes(label) || surveyed.effective?.includes(label) === true);
   return {
     worked: sortedNames([...names, ...routes]),
     writes,

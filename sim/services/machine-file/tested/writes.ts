@@ -57,6 +57,8 @@ export interface Inventory {
   readonly writes: readonly string[];
   /** The reads and writes that succeeded in the run without faults. */
   readonly working?: readonly string[];
+  /** The working writes that are no operations of runs with random faults, since the sign-in sends them. */
+  readonly sentAtSignIn?: readonly string[];
   /** Reads too. */
   readonly unsent: readonly string[];
   /** The writes whose answers look like a success, though they have done nothing in the run without faults. */
@@ -67,8 +69,12 @@ export function inventoryOf(outcomes: readonly Outcome[]): Inventory {
   const labelsOf = (some: readonly Outcome[]): string[] => some.map(({ label }) => label);
   const writes = writesAmong(outcomes);
   const sent = new Set(labelsOf(outcomes.filter(isSent)));
+  const sentAtSignIn = labelsOf(
+    writes.filter((each) => each.isSentAtSignIn === true && causeOf(each) === undefined),
+  );
   return {
     writes: labelsOf(writes),
+    ...(sentAtSignIn.length > 0 && { sentAtSignIn }),
     working: labelsOf(outcomes.filter((each) => causeOf(each) === undefined)),
     unsent: labelsOf(outcomes).filter((label) => !sent.has(label)),
     withoutEffect: labelsOf(writes.filter((each) => ["no-effect", "redirect"].includes(causeOf(each) ?? ""))),

@@ -195,6 +195,9 @@ export async function loadRecorded(
   // Nobody has recorded a second sign-up, and a first administrator has none.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
+  const sentOnce = new Map(
+    [...operations].filter(([, same]) => same.some(({ name }) => first.service.templates.get(name)?.isSetup)),
+  );
   for (const [f, { step }] of templatesOf(operations, first))
     if (step.isSignIn || step.isSignOut === true) operations.delete(f);
   const templates = templatesOf(operations, first);
@@ -205,13 +208,16 @@ export async function loadRecorded(
       : 1;
   function outcomesOf(variant: string): Outcome[] {
     const baseline = baselines.get(variant) as Baseline;
+    const chosenLabels = new Set([...operations.values()].map(([step]) => labelOf(step)));
     const uncalled = uncalledAmong(script.notRecorded ?? [], script.steps);
     return [
       ...failedSignIn(operations, baseline).map(([step, sent]) => ({
         ...outcomeOf(step, sent),
         isSignIn: true,
       })),
-      ...routeOutcomes(operations, baseline),
+      ...routeOutcomes(new Map([...operations, ...sentOnce]), baseline).map((outcome) =>
+        chosenLabels.has(outcome.label) ? outcome : { ...outcome, isSentAtSignIn: true },
+      ),
       ...[...excluded].map((step) => ({ ...outcomeOf(step, undefined), isExcluded: true })),
       ...uncalled.map((label) => ({ label, hasNoRequest: true })),
     ];

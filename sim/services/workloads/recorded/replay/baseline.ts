@@ -5,7 +5,8 @@ import { waitUntilListening } from "../../listening.ts";
 import type { ReadResult } from "../../read-back.ts";
 import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
-import { type RecordedStep, VISITOR } from "../script/script.ts";
+import { isMeantToFail, type RecordedStep, VISITOR } from "../script/script.ts";
+import { formOf } from "../script/to-script.ts";
 import { type Behaviours, behavioursOf } from "./faithful-values.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
@@ -88,13 +89,19 @@ export async function measureBaseline(
   await numbers.correctAll();
 
   const witnesses: Played[] = [];
+  const usedUp: string[] = [];
   let hasRepeated = false;
   for (const template of working()) {
     if (template.isRead ? linksTo(template, service).length === 0 : isDeletion(template)) continue;
     const { learned, witness, isUnique } = await learnToRepeat(template, working(), player, caller);
     templates.set(template.step.name, learned);
-    const writes = working().filter(({ isRead, step }) => !isRead && step.account !== VISITOR);
-    if (isUnique === true && !hasRepeated && template.step.account !== VISITOR && writes.length > 1)
+    if (isUnique === true && isUsedUp(template, player)) usedUp.push(template.step.name);
+    if (
+      isUnique === true &&
+      !hasRepeated &&
+      template.step.account !== VISITOR &&
+      leavesOtherWrite(template, working(), service)
+    )
       moveToSetup(learned, templates, player);
     else hasRepeated ||= !template.isRead && !onlyAsks(template.step);
     if (witness !== undefined && readerOf(learned, service) !== undefined) witnesses.push(witness);
@@ -144,7 +151,7 @@ export async function measureBaseline(
     ),
   );
   // It comes last, so that nothing which is learned above depends on it.
-  const effective = await seeEffects(player, working(), caller);
+  const effective = new Set([...(await seeEffects(player, working(), caller)), ...usedUp]);
   for (const step of steps.filter(({ isSignOut }) => isSignOut)) {
     await user.signIn(caller);
     for (const [each, sent] of await learnLinks([step], learning)) refused.set(each, sent);
@@ -187,6 +194,22 @@ async function findSignOut(
     return (await user.signIn(caller)) === undefined ? last : undefined;
   }
   return undefined;
+}
+
+/** A write that was accepted and is now rejected has changed something, unless the session, a rate limit or an error is the reason. */
+function isUsedUp({ step }: Template, { log }: Player): boolean {
+  const last = log.played.findLast(({ template }) => template.step.name === step.name);
+  return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;
+}
+
+/** Whether ordinary runs still have a write to choose if this one joins the sign-in. Steps of one form are a single operation there. */
+function leavesOtherWrite(template: Template, working: readonly Template[], { templates }: Service): boolean {
+  const moved = [template, ...[...templates.values()].filter(({ isSetup }) => isSetup === true)];
+  const forms = new Set(moved.map(({ step }) => formOf(step)));
+  return working.some(
+    ({ isRead, step }) =>
+      !isRead && step.account !== VISITOR && !isMeantToFail(step) && !forms.has(formOf(step)),
+  );
 }
 
 /** What works only once, and comes before all that can be repeated, is what the others may depend on. */

@@ -105,7 +105,8 @@ export async function seeEffects(
     }
   }
   // An update may change something only the first time. But what comes late may have been of the request before it.
-  for (const template of working)
+  const sentOnce = [...service.templates.values()].filter(({ isSetup }) => isSetup === true);
+  for (const template of [...working, ...sentOnce])
     if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))
       seen.add(template.step.name);
   return seen;
