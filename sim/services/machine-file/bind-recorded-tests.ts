@@ -13,6 +13,7 @@ import { send, valuesOf } from "../workloads/recorded-tests/send.ts";
 import { storesOf } from "../workloads/recorded-tests/states.ts";
 import { readSuite, type Suite, type TestRequest } from "../workloads/recorded-tests/suite.ts";
 import { type ReplaySummary, summaryOf } from "../workloads/recorded-tests/summary.ts";
+import { requestIdIn, variedRequest } from "../workloads/recorded-tests/varied-request.ts";
 import { assemble } from "./assemble.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import { type Deployment, withPrograms } from "./deployment.ts";
@@ -45,9 +46,10 @@ const ONLY_TRIALS =
 function withSuite(deployment: Deployment, suite: Suite, found: Found): Deployment {
   const requests = new Map<unknown, TestRequest>(suite.requests.map((each) => [each.id, each]));
   function requestOf(id: Data | undefined): TestRequest & { readonly state: readonly number[] } {
-    const request = requests.get(id);
+    const input = typeof id === "string" ? id : "";
+    const request = requests.get(requestIdIn(input));
     if (request !== undefined && typeof request.state !== "string")
-      return { ...request, state: request.state };
+      return { ...variedRequest(request, input), state: request.state };
     throw new SystemFileError(
       `${deployment.file}: the recording lacks the request ${JSON.stringify(id)} of this plan. If its test was renamed or removed, search again`,
     );

@@ -1,6 +1,7 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../campaign/trials/trials.ts";
 import type { TrialCatalog } from "./trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
@@ -12,12 +13,20 @@ import { listJobs } from "./jobs/list-jobs.ts";
 import { findSchedule } from "./jobs/schedule.ts";
 import { findLeftOut, leftOutOf } from "./left-out.ts";
 import { idsOf, latestFirst, type ListedPair } from "./listed-pair.ts";
-import { type Candidate, hasEffect, isPlainWrite, referencesOf, type Surveyed } from "./surveyed.ts";
+import {
+  type Candidate,
+  hasEffect,
+  isPlainWrite,
+  referencesOf,
+  storesMoreThan,
+  type Surveyed,
+} from "./surveyed.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { TrialResponse } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
 import { listPairs } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
+import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
 import { listDependents } from "./scale-out/dependents.ts";
 import { listSequences } from "./scale-out/sequences.ts";
 import {
@@ -95,7 +104,11 @@ export async function findPairs(
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
   // Only requests of the same test are paired.
   const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
-  const refused = await survey.survey(choose?.(taken, survey) ?? taken, userCount);
+  const { operations, overLimit } = withRepeats(taken);
+  const refused = await survey.survey(choose?.(operations, survey) ?? operations, userCount);
+  const isRepeat = (f: string): boolean => sources.some(({ repeats }) => repeats?.has(f));
+  const rejectedRepeats = new Map([...refused].filter(([f]) => isRepeat(f)));
+  for (const f of rejectedRepeats.keys()) refused.delete(f);
   if (survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces) && refused.size > 0) {
     const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
     throw new NotReadyError(`${why}${site.troubles()}`);
@@ -154,7 +167,16 @@ export async function findPairs(
   const labelsOf = ({ requests, pair }: Pick<ListedPair, "requests" | "pair">): string[] =>
     requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => labelOf(f));
 
-  function catalogOf(scenario: TrialScenario, listed: readonly ListedPair[]): TrialCatalog {
+  const testsRepeat = ({ requests, pair }: ListedPair): boolean =>
+    requests.some(({ id, f }) => pair.requests.includes(id) && isRepeat(f));
+  const ofReads = survey.operations.flatMap(({ isRead, seen }) => (isRead ? seen : []));
+  /** A redirect may hide a failure, and store only its message. */
+  const changesState = ({ isRemembered, answer, seen }: Surveyed): boolean =>
+    answer.status < 300 && (isRemembered || storesMoreThan(ofReads, seen, isIgnored));
+
+  function catalogOf(scenario: TrialScenario, trials: readonly ListedPair[]): TrialCatalog {
+    // One request of each shape is searched first.
+    const listed = [...trials.filter((each) => !testsRepeat(each)), ...trials.filter(testsRepeat)];
     const field = SETTINGS_FIELD[scenario];
     const { accept = [], ignore = [] } = settings[field] ?? {};
     const hasFaults = scenario === PARTIAL_FAILURES;
@@ -206,6 +228,7 @@ export async function findPairs(
         ),
         writes,
         searchable: labelsWhere((each) => isPlainWrite(each) && hasEffect(each)),
+        effective: labelsWhere((each) => isPlainWrite(each) && changesState(each)),
       },
       skipped: [
         ...[...untried].map(([f, answer]) => ({
@@ -216,6 +239,10 @@ export async function findPairs(
         ...all
           .slice(taken.length)
           .map(([, f]) => ({ request: labelOf(f), why: `beyond the limit of ${OPERATIONS_MAX} operations` })),
+        ...[...groupBy(overLimit, labelOf)].map(([request, { length }]) => ({
+          request,
+          why: `${length} beyond the limit of ${REPEATED_MAX} repeated requests`,
+        })),
       ],
       notes: [
         ...noteOf("never accepted, so not tried", refusalsOf(untried, labelOf)),
@@ -238,6 +265,14 @@ export async function findPairs(
         ...noteOf(
           `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
           all.slice(taken.length).map(([, f]) => labelOf(f)),
+        ),
+        ...noteOf(
+          `not searched, beyond the limit of ${REPEATED_MAX} repeated requests (${overLimit.length} in all)`,
+          [...new Set(overLimit.map(labelOf))],
+        ),
+        ...noteOf(
+          "these repeated requests were rejected in their recorded state",
+          refusalsOf(rejectedRepeats, labelOf),
         ),
         ...noteOf(
           "no faults are injected into these requests, since they have no effect or make no backend call",
@@ -291,6 +326,21 @@ export async function findPairs(
       ...listDependents(survey.operations, runner.setup),
     ]),
   ];
+}
+
+/** Adds the repeated requests of a recording. Reads come before the writes whose effects they show, and repeated writes come last. */
+function withRepeats(firsts: readonly Operation[]): { operations: Operation[]; overLimit: string[] } {
+  const [source] = firsts.find(([{ repeats }]) => repeats !== undefined) ?? [];
+  if (source?.repeats === undefined) return { operations: [...firsts], overLimit: [] };
+  const names = new Set(firsts.map(([, f]) => f));
+  const { reads, writes, leftOut } = chooseRepeats(
+    new Map([...source.repeats].filter(([, { first }]) => names.has(first))),
+  );
+  const withReads = firsts.flatMap((first) => [
+    first,
+    ...reads.filter((f) => source.repeats?.get(f)?.first === first[1]).map((f): Operation => [source, f]),
+  ]);
+  return { operations: [...withReads, ...writes.map((f): Operation => [source, f])], overLimit: leftOut };
 }
 
 /** Without the body, which may hold secrets. */

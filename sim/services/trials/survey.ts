@@ -18,6 +18,7 @@ import {
   storesMoreThan,
   type Surveyed,
 } from "./surveyed.ts";
+import { isRepeat, RepeatedWrites, withOtherRows } from "./repeated-requests.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, quotaCallsOf, sentCallsIn } from "./observation.ts";
@@ -98,10 +99,12 @@ export class Survey {
       { source: RequestSource; choices: RequestChoice[]; answer: TrialResponse | null }
     >();
     const { refusals } = this.runner.requester;
+    const repeated = new RepeatedWrites(this.runner, this.afterEffects, (request) => this.planned(request));
     for (const [source, f] of all) {
       const status = source.onlyForRaces?.get(f) ?? null;
       if (status !== null) refusals.set(f, status);
       if (source.checkpointsOf !== undefined) {
+        if (await repeated.isCovered(source, f, this.checkpointsOf(source, f)[0] ?? [])) continue;
         const answer = await this.addRecorded(source, f, source.session ? places.slice(1) : []);
         if (answer !== undefined)
           refused.set(f, { source, choices: source.session ? [USUAL_CHOICE] : [], answer });
@@ -279,10 +282,9 @@ export class Survey {
         requestIn(read, before, (made) => this.planned(made)).map((request) => ({ ...read, request })),
       )
       .filter((each) => score(each) > 0);
-    return reads
-      .toSorted((a, b) => score(b) - score(a))
-      .slice(0, READS_MAX)
-      .map(({ request }) => request);
+    const ranked = reads.toSorted((a, b) => score(b) - score(a));
+    const firsts = ranked.filter((each) => !isRepeat(each)).slice(0, READS_MAX);
+    return withOtherRows(firsts, ranked, writes).map(({ request }) => request);
   }
 
   /** @returns the refusals, or null if one of the choices is accepted */

@@ -1,6 +1,7 @@
 /** Where the requests of trials come from. A source makes the same request in several ways, so that two of them collide. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { Effect } from "../effects/effect.ts";
 
 /** Its input may refer to the output of an earlier one: see `referenceTo`. */
 export type TrialRequest = Pick<PlanOperation, "f" | "key" | "input" | "user">;
@@ -46,7 +47,7 @@ export interface ReplayedRequest {
   readonly request: PlanOperation;
   readonly output: Data;
   /** The rows that it has added, or removed if the count is negative. */
-  readonly effects: readonly { readonly table: string; readonly count: number }[];
+  readonly effects: readonly Effect[];
 }
 
 /** Sends a request in the state after `before`. @returns null if it is rejected */
@@ -89,11 +90,22 @@ export interface RecordedSession {
 /** Whether a request in `before` replays a recorded session. The state after each such request is a checkpoint. */
 export const isReplayed = ({ client }: PlanOperation): boolean => client === "setup";
 
+/** A recorded request with the same shape as an earlier one. */
+export interface Repeat {
+  /** The operation of the first request with this shape. */
+  readonly first: string;
+  readonly isRead: boolean;
+  /** It changes the same row as a write of another shape, and no earlier request of its own shape does. */
+  readonly hasNewConflict?: boolean;
+}
+
 export interface RequestSource {
   /** The names of its operations. Those that only read come first, if that is known. */
   readonly operations: readonly string[];
   /** Those of them that only the search for races sends, such as a login, each with the status that must refuse it, or null. */
   readonly onlyForRaces?: ReadonlyMap<string, number | null>;
+  /** The recorded requests that `operations` omits, by name. The survey adds the reads, and the writes that behave differently. */
+  readonly repeats?: ReadonlyMap<string, Repeat>;
   /** Further operations, which connect a client that stays. What it receives is an effect on the machine of the clients. */
   readonly listeners?: readonly string[];
   readonly styleCount: number;

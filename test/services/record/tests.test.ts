@@ -9,6 +9,7 @@ import {
 import { StateWriter, storesOf } from "../../../sim/services/workloads/recorded-tests/states.ts";
 import type { TestRequest } from "../../../sim/services/workloads/recorded-tests/suite.ts";
 import { summaryOf } from "../../../sim/services/workloads/recorded-tests/summary.ts";
+import { variedRequest } from "../../../sim/services/workloads/recorded-tests/varied-request.ts";
 import { defined } from "../../support/defined.ts";
 
 describe("states", () => {
@@ -67,6 +68,20 @@ describe("the search", () => {
       ["list", "any", "wrong"],
       new Map([["wrong", 401]]),
     ]);
+  });
+
+  test("leaves it to the survey whether a second write of a kind behaves like the first", () => {
+    expect(source.repeats).toEqual(new Map([["last", { first: "any", isRead: false }]]));
+  });
+
+  test.each([
+    ['{"locker":"north","member":"kim"}', '{"locker":"north","member":"a b"}'],
+    ["locker=north&member=kim", "locker=north&member=a+b"],
+    ["plain text", "plain text"],
+  ])("varies one field of the body %s", (body, expected) => {
+    const input = defined(source.withField)("last", { path: ["member"], value: "a b" }) as string;
+    expect(atob(variedRequest({ ...all[1][0], body: btoa(body) }, input).body)).toBe(expected);
+    expect(defined(source.ofTests).readsAfter(input)).toMatchObject([{ input: "list" }]);
   });
 
   test("pairs the writes of one test, also if the second was refused there", () => {

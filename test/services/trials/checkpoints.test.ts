@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
+import { chooseRepeats } from "../../../sim/services/trials/repeated-requests.ts";
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
 import type { Client, WorkloadCall } from "../../../sim/services/workloads/generated-workload.ts";
 import { type Template, templateOf } from "../../../sim/services/workloads/recorded/replay/template.ts";
@@ -10,7 +11,7 @@ import { createTrialClient } from "../../../sim/services/workloads/recorded/repl
 import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
 import type { Service } from "../../../sim/services/workloads/recorded/replay/user.ts";
 import type { RecordedStep } from "../../../sim/services/workloads/recorded/script/script.ts";
-import { LOG_IN } from "../../../sim/services/workloads/request-source.ts";
+import { LOG_IN, type Repeat } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
 import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
 
@@ -150,6 +151,88 @@ test("a request is repeated with its recorded quantity until only one more fits"
   expect(pairsIn(await racesOf({ order }, post("order", { quantity: 2 })))).toContain(
     "order, order, order: order + order",
   );
+});
+
+const event: Routes[string] = async ({ write, read, body }) => {
+  await write({ events: { left: Number(body["left"]) } });
+  return (await read("events")).at(-1);
+};
+
+const book: Routes[string] = async ({ read, write, body }) => {
+  const row = (await read("events")).find(({ id }) => id === body["id"]);
+  const left = Number(row?.["left"]);
+  return left > 0 ? write({ events: { ...row, left: left - 1 } }) : 409;
+};
+
+test.each([
+  [
+    [400, 1],
+    ["book0", "book1"],
+  ],
+  [
+    [1, 400],
+    ["book0", "book1"],
+  ],
+  [[400, 300], ["book0"]],
+  [
+    [400, 5, 4],
+    ["book0", "book1"],
+  ],
+])("of bookings with %j tickets left, %j are searched in this order", async (counts, expected) => {
+  const catalog = await racesOf(
+    { event, book },
+    ...counts.map((left, at) => post(`event${at}`, { left })),
+    ...counts.map((_, at) => post(`book${at}`, { id: `{{event${at}.body.id}}` })),
+  );
+  const searched = pairsIn(catalog).flatMap((pair) => /: (book\d) \+ \1$/.exec(pair)?.[1] ?? []);
+  expect(searched.filter((name, at) => name !== searched[at - 1])).toEqual(expected);
+});
+
+/** Steps with one path have the same shape, but each has its own handler. */
+const constant = (name: string, method: string, path: string): Template => post(name, {}, { method, path });
+const seed: Routes[string] = async ({ write }) => {
+  for (let id = 1; id <= 8; id++) await write({ rows: { id, state: "open" } });
+};
+
+test("a repeated write is searched if only its row is also changed by another route", async () => {
+  const cancel: Routes[string] = async ({ read, write }) => {
+    await read("rows");
+    await write({ rows: { id: 2, state: "cancelled" } });
+  };
+  const catalog = await racesOf(
+    { seed, payA: closing("rows", 1), payB: closing("rows", 2), cancel },
+    post("seed"),
+    constant("payA", "POST", "/pay"),
+    constant("payB", "POST", "/pay"),
+    post("cancel"),
+  );
+  expect(pairsIn(catalog)).toContain("seed, payA: cancel + payB");
+});
+
+test("the read of the changed row follows a trial, although it was recorded after seven others", async () => {
+  const ids = [1, 2, 3, 4, 5, 6, 7, 8];
+  const shows = Object.fromEntries(ids.map((id) => [`GET show/${id}/`, listing("rows")]));
+  const catalog = await racesOf(
+    { seed, pay: closing("rows", 8), ...shows },
+    post("seed"),
+    post("pay"),
+    ...ids.map((id) =>
+      post(`GET show/${id}/`, {}, { method: "GET", path: "/show", query: { row: String(id) } }),
+    ),
+  );
+  const { pair } = defined(catalog.pairs[pairsIn(catalog).indexOf("seed: pay + pay")]);
+  expect(pair.reads.join()).toContain("GET show/8/");
+});
+
+test("a frequent request does not use up the budget of a rare one", () => {
+  const frequent = Array.from(
+    { length: 2000 },
+    (_, at) => [`a${at}`, { first: "a", isRead: false }] as const,
+  );
+  const { writes, leftOut } = chooseRepeats(
+    new Map<string, Repeat>([...frequent, ["b2", { first: "b", isRead: false }]]),
+  );
+  expect([writes.length, writes.at(-1), leftOut.length]).toEqual([200, "b2", 1801]);
 });
 
 const ONCE: Template = { ...post("claim", {}, { isSignIn: true }), isSetup: true };

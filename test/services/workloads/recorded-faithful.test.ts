@@ -54,6 +54,15 @@ test("a JSON-RPC method stays only if the project or its packages have the name"
   expect(steps.map(({ body }) => body)).toEqual([call, { ...call, method: "{{word}}" }]);
 });
 
+test.each([
+  [["/notes/1", "/notes/2", "/notes/1"], 2],
+  [["/notes?owner=marta", "/notes?owner=piotr"], 2],
+  [["/notes?_=1798823665001", "/notes?_=1798823665002"], 1],
+])("of the reads %j, %i stay", async (paths, count) => {
+  const reads = paths.map((path) => ({ ...post(path, ""), method: "GET" }));
+  expect(await stepsOf(...reads)).toHaveLength(count);
+});
+
 test("all accepted writes stay in their order, and one rejected write of each form", async () => {
   const [accepted, rejected] = [post("/notes", {}), post("/notes", {}, { status: 402 })];
   const steps = await stepsOf(

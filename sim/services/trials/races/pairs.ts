@@ -9,6 +9,7 @@ import {
 import { stateBefore } from "../../workloads/recorded-tests/choose.ts";
 import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflict, ordersOf } from "../orders.ts";
+import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
 import { type Candidate, referencesOf, type Surveyed } from "../surveyed.ts";
 import { readsOfOwners } from "./owned-data.ts";
@@ -93,7 +94,9 @@ export async function listPairs(
     if (orderCount > 0) all.push(listedPair(sent, rest, orderCount, candidates));
   }
 
-  const waiting = operations.filter(({ isAtomic }) => !isAtomic);
+  // A read of another row that stores nothing only serves to show the outcome of a trial.
+  const racing = operations.filter((each) => !(each.isRead && isRepeat(each) && each.writes.size === 0));
+  const waiting = racing.filter(({ isAtomic }) => !isAtomic);
   const writes = waiting.filter((each) => !each.isRead && (each.writes.size > 0 || each.isRemembered));
   for (const each of waiting)
     if (writes.includes(each) || each.writes.size > 0 || each.calls.length > 2)
@@ -107,7 +110,7 @@ export async function listPairs(
     if (limit !== null) add(...limit);
   }
   if (survey.ofTests !== undefined) return addOfTests(survey.ofTests).then(() => all);
-  for (const [at, a] of operations.entries()) for (const b of operations.slice(at + 1)) await addAcross(a, b);
+  for (const [at, a] of racing.entries()) for (const b of racing.slice(at + 1)) await addAcross(a, b);
   for (const each of writes) {
     // With two resources of one kind in a request, this is the opposite direction.
     const resource = each.choice.resource === 0 ? 1 : 0;

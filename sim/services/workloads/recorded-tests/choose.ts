@@ -1,7 +1,8 @@
 /** Chooses which requests of a suite are replayed, and which of those are searched. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { LOAD_STATE, type RequestSource, type TrialRequest } from "../request-source.ts";
+import { LOAD_STATE, type Repeat, type RequestSource, type TrialRequest } from "../request-source.ts";
 import type { TestRequest } from "./suite.ts";
+import { inputWithField, requestIdIn } from "./varied-request.ts";
 
 /** How a request has fared in its own state. */
 export type Replayed =
@@ -56,6 +57,23 @@ export function distinctOf(requests: readonly TestRequest[], replays: Replays): 
   return distinct;
 }
 
+/** The other accepted writes of each kind. Many tests begin with the same request in the same state, which counts once. */
+function repeatsAmong(requests: readonly TestRequest[], replays: Replays): Map<string, Repeat> {
+  const byKind = groupBy(requests, ({ id, isRead, isAccepted }) => {
+    const replayed = replays.get(id);
+    return isRead || !isAccepted || replayed === undefined || "cause" in replayed ? null : replayed.kind;
+  });
+  const contentOf = (each: TestRequest): string =>
+    JSON.stringify([each.state, each.path, each.body, sentHeaders(each)]);
+  return new Map(
+    [...byKind.values()].flatMap((same) =>
+      [...groupBy(same, contentOf).values()]
+        .slice(1)
+        .map(([{ id }]) => [id, { first: same[0].id, isRead: false }] as const),
+    ),
+  );
+}
+
 export function createSource(requests: readonly TestRequest[], replays: Replays): RequestSource {
   const distinct = distinctOf(requests, replays);
   const accepted = groupBy(
@@ -91,6 +109,8 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
     onlyForRaces: new Map(
       [...distinct.values()].flatMap(({ id, isAccepted, status }) => (isAccepted ? [] : [[id, status]])),
     ),
+    repeats: repeatsAmong(requests, replays),
+    withField: inputWithField,
     styleCount: 1,
     prepare: () => Promise.resolve(1),
     request: (f, { half, hasKey, recorded }) =>
@@ -100,7 +120,8 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
       pairs: [...groupBy(pairs, (pair) => pair.map(kindOf).join()).values()].map((same) =>
         same.slice(0, SAMPLES_MAX).map(([a, b]) => [planned(a), planned(b)]),
       ),
-      readsAfter(id) {
+      readsAfter(input) {
+        const id = requestIdIn(input);
         const own = known.find((each) => each.some((request) => request.id === id)) ?? [];
         const later = own.slice(own.findIndex((request) => request.id === id) + 1);
         return later

@@ -3,6 +3,7 @@ import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
   type RecordedSession,
+  type Repeat,
   type Replay,
   type ReplayedRequest,
   type RequestChoice,
@@ -12,7 +13,7 @@ import {
 } from "../../request-source.ts";
 import { onlyAsks } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
-import { formOf } from "../script/to-script.ts";
+import { formOf, targetOf } from "../script/to-script.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
 import { lineageOf, needsOf, sourcesOf } from "./sources.ts";
 import { hasKeys, linksOf, type Template } from "./template.ts";
@@ -47,6 +48,8 @@ export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
   private byName = new Map<string, Checkpoint>();
+  /** The writes, and the reads of other rows, that follow the first request of their group. Known after the replay. */
+  repeats: ReadonlyMap<string, Repeat> = new Map();
   /** By the state and the request. Null if it was rejected. */
   private readonly copies = new Map<string, PlanOperation | null>();
 
@@ -77,6 +80,7 @@ export class Checkpoints implements RecordedSession {
     }
     const adopt = (): void => {
       [this.byName, builder.replayed, builder.adjustments] = [byName, before, adjustments];
+      this.repeats = this.findRepeats();
     };
     return { requests: before, missCount, adopt };
   }
@@ -113,7 +117,7 @@ export class Checkpoints implements RecordedSession {
     return [fullest.before, own.before];
   }
 
-  /** Requests of one form are one operation, unless they change different tables, or one inserts where the other updates. */
+  /** Groups the requests by shape: their form, the tables that they change, and whether they insert or update. */
   groups(): [Template, ...Template[]][] {
     const changesOf = ({ step, isRead }: Template): string => {
       const effects = isRead ? [] : (this.byName.get(step.name)?.result?.effects ?? []);
@@ -128,7 +132,39 @@ export class Checkpoints implements RecordedSession {
       .sort(([a], [b]) => this.templates.indexOf(a) - this.templates.indexOf(b));
   }
 
+  private findRepeats(): Map<string, Repeat> {
+    const groups = this.groups();
+    const rowsOfGroups = groups.map((group) => new Set(group.flatMap((each) => this.changedRowsOf(each))));
+    const repeats = new Map<string, Repeat>();
+    for (const [own, group] of groups.entries()) {
+      const first = group[0].step.name;
+      const [targets, conflicts] = [new Set<string>(), new Set([own])];
+      for (const template of group) {
+        const { step, isRead } = template;
+        if (!this.hasWorked(step.name) || isMeantToFail(step) || step.account === VISITOR) continue;
+        if (isRead && targets.has(targetOf(step))) continue;
+        targets.add(targetOf(step));
+        const knownCount = conflicts.size;
+        // A trial can aim a link at the resource of the other request, but it cannot aim a constant id.
+        const isFixed = sourcesOf(template, this.builder.service).every((source) => source.isRead);
+        for (const row of isFixed ? this.changedRowsOf(template) : [])
+          for (const [other, rows] of rowsOfGroups.entries()) if (rows.has(row)) conflicts.add(other);
+        if (step.name !== first)
+          repeats.set(step.name, { first, isRead, hasNewConflict: conflicts.size > knownCount });
+      }
+    }
+    return repeats;
+  }
+
+  /** The keys of the rows that a request updated or deleted in the replay. */
+  private changedRowsOf({ step }: Template): string[] {
+    return (this.byName.get(step.name)?.result?.effects ?? [])
+      .filter(({ count, keyFields }) => count < 0 && keyFields.length > 0)
+      .map(({ table, row, keyFields }) => JSON.stringify([table, keyFields.map((name) => row[name])]));
+  }
+
   repeatsOf(f: string): string[] {
+    if (this.repeats.has(f)) return [f];
     return (
       this.groups()
         .find(([first]) => first.step.name === f)

@@ -55,6 +55,9 @@ export function createRecordedRequests(
         .sort((a, b) => Number(b.isRead) - Number(a.isRead));
       return [...searched, ...others].map(({ step }) => step.name);
     },
+    get repeats() {
+      return session.repeats;
+    },
     onlyForRaces: new Map(
       others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
     ),

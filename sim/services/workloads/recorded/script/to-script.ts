@@ -1,4 +1,5 @@
 /** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
+import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
@@ -18,6 +19,7 @@ import { withRejectedWrites } from "./rejected-writes.ts";
 import type { Times } from "./samples.ts";
 import {
   isMeantToFail,
+  PLACEHOLDER,
   placeholdersIn,
   type RecordedValues,
   sourcesOf,
@@ -103,7 +105,12 @@ export function toScript(
     .filter((each) => each === logout || !harmful.includes(each))
     .map(({ step }) => step);
   const essential = withoutRepeats(harmless, drafts);
-  const kept = withOtherWrites(essential, harmless, drafts);
+  const otherReads = readsOfOtherRows(essential, harmless);
+  const { kept, overLimit } = withOthers(
+    essential,
+    [...otherWritesAmong(essential, harmless), ...otherReads],
+    drafts,
+  );
   const requests = kept.filter((step) => !step.isSignIn && step !== logout?.step);
   const signIn = kept.filter(({ isSignIn }) => isSignIn);
   const signUp = drafts.find(({ role, step }) => role === "sign-up" && step.isSignIn)?.step;
@@ -150,6 +157,10 @@ export function toScript(
       ...noteOf(
         `left out, beyond the limit of ${STEPS_MAX} requests`,
         missing(requests.slice(STEPS_MAX).map(labelOf)),
+      ),
+      ...noteOf(
+        `repeated requests that are left out, beyond the limit of ${STEPS_MAX} requests (${overLimit.length} in all)`,
+        [...new Set(overLimit.map(labelOf))],
       ),
     ],
   };
@@ -371,6 +382,16 @@ export function formOf(step: RecordedStep): string {
   return JSON.stringify([step.account, labelOf(step), [...new Set([...fields, ...flags])].sort()]);
 }
 
+/** Equal for reads that ask for the same rows. A time in milliseconds in the query only makes the URL unique. */
+export function targetOf(step: RecordedStep): string {
+  const { account, path, query, headers, body, recorded = [] } = step;
+  let at = 0;
+  const [inPath, inQuery = "", , inBody] = [path, query, headers, body].map((part) =>
+    JSON.stringify(part ?? null).replaceAll(PLACEHOLDER, (text) => String(recorded[at++] ?? text)),
+  );
+  return JSON.stringify([account, inPath, inQuery.replaceAll(/\b1\d{12}\b/g, ""), inBody]);
+}
+
 /** @param all also those that are left out, which stay only if a link needs them */
 function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): RecordedStep[] {
   const counts = new Map<string, number>();
@@ -397,14 +418,26 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   return all.map(({ step }) => step).filter(({ name }) => needed.has(name));
 }
 
-/** Up to the limit, adds one rejected write of each form, and all repeated writes: a purchase may need the third top-up. */
-function withOtherWrites(
+/** The reads that have the form of an essential one, but another target: only the recipient's account shows that a transfer arrived. */
+function readsOfOtherRows(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],
-  all: readonly Draft[],
 ): RecordedStep[] {
-  const byName = new Map(all.map(({ step }) => [step.name, step]));
-  const kept = new Set(essential);
+  const isPlainRead = (step: RecordedStep): boolean => isRead(step) && !step.isSignIn && !isMeantToFail(step);
+  const known = essential.filter(isPlainRead);
+  const [forms, targets] = [new Set(known.map(formOf)), new Set(known.map(targetOf))];
+  const others = steps.filter(
+    (step) => isPlainRead(step) && forms.has(formOf(step)) && !targets.has(targetOf(step)),
+  );
+  return [...groupBy(others, targetOf).values()].map(([first]) => first);
+}
+
+/** One rejected write of each form, and all repeated writes: a purchase may need the third top-up. */
+function otherWritesAmong(
+  essential: readonly RecordedStep[],
+  steps: readonly RecordedStep[],
+): RecordedStep[] {
+  const writes: RecordedStep[] = [];
   const used = new Set(essential.flatMap(placeholdersIn));
   const rejections = new Set<string>();
   for (const step of steps.filter((each) => !each.isSignIn && !isRead(each))) {
@@ -415,12 +448,29 @@ function withOtherWrites(
       if (rejections.has(form) || needsVariable) continue;
       rejections.add(form);
     } else if (isMeantToFail(step)) continue;
+    writes.push(step);
+  }
+  return writes;
+}
+
+/** Up to the limit, adds the other steps and those that they link to. */
+function withOthers(
+  essential: readonly RecordedStep[],
+  others: readonly RecordedStep[],
+  all: readonly Draft[],
+): { kept: RecordedStep[]; overLimit: RecordedStep[] } {
+  const byName = new Map(all.map(({ step }) => [step.name, step]));
+  const kept = new Set(essential);
+  for (const step of others) {
     const needed = new Set([step]);
     for (const each of needed) for (const name of sourcesOf(each)) needed.add(byName.get(name) ?? each);
     const added = [...needed].filter((each) => !kept.has(each));
     if (kept.size + added.length <= STEPS_MAX) for (const each of added) kept.add(each);
   }
-  return [...byName.values()].filter((step) => kept.has(step));
+  return {
+    kept: [...byName.values()].filter((step) => kept.has(step)),
+    overLimit: others.filter((step) => !kept.has(step)),
+  };
 }
 
 /** Signing up is an operation too, since two visitors may choose the same name at once. */

@@ -1,0 +1,144 @@
+/**
+ * Decides which recorded requests need a search although an earlier one has the same shape. Booking one of 400 tickets and booking
+ * the last ticket look alike, and only sending them again tells them apart.
+ */
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import {
+  type Repeat,
+  type RequestSource,
+  type TrialRequest,
+  USUAL_CHOICE,
+} from "../workloads/request-source.ts";
+import type { AfterEffects } from "./after-effects.ts";
+import { type Observation, sentCallsIn, type TrialResponse } from "./observation.ts";
+import { patternOf } from "./orders.ts";
+import { type Candidate, referencesOf, type Surveyed } from "./surveyed.ts";
+import type { TrialRunner } from "./trial-runner.ts";
+
+/** The number of repeated requests that one survey examines. */
+export const REPEATED_MAX = 200;
+/** The request twice, and then with other values, as often as the search for a limit sends it. */
+const PROBE_VALUES = [0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+/** The number of repeated reads that follow a trial, besides the first reads of their shapes. */
+const OTHER_ROWS_MAX = 4;
+
+export const isRepeat = ({ source, request }: Surveyed): boolean => source.repeats?.has(request.f) === true;
+
+const shapeOf = (source: RequestSource, f: string): string => source.repeats?.get(f)?.first ?? f;
+
+/** Divides the budget evenly between the shapes, so that a frequent request cannot displace a rare one. */
+export function chooseRepeats(
+  repeats: ReadonlyMap<string, Repeat>,
+): Record<"reads" | "writes" | "leftOut", string[]> {
+  const leftOut = [...groupBy([...repeats], ([, { first }]) => first).values()]
+    .flatMap((same) => same.map(([f], rank) => ({ f, rank })))
+    .sort((a, b) => a.rank - b.rank)
+    .slice(REPEATED_MAX)
+    .map(({ f }) => f);
+  const chosen = [...repeats].filter(([f]) => !leftOut.includes(f));
+  return {
+    reads: chosen.flatMap(([f, { isRead }]) => (isRead ? f : [])),
+    writes: chosen.flatMap(([f, { isRead }]) => (isRead ? [] : f)),
+    leftOut,
+  };
+}
+
+/** Equal for two series of requests with the same statuses, calls and source lines. Five tickets left count the same as four. */
+function behaviorOf({ answers, calls, waits = [], effects }: Observation): string {
+  function stepsOf({ operation, status, isAccepted }: TrialResponse): string {
+    const made = calls
+      .filter(
+        ({ activity, from, request }) =>
+          activity === operation && from !== CLIENTS && request.isHousekeeping !== true,
+      )
+      .map(({ request, origin }) =>
+        [patternOf(request.kind), ...origin.stack.map(({ file, line }) => `${file}:${line}`)].join(),
+      );
+    const awaited = waits.flatMap(({ activity, kind }) => (activity === operation ? patternOf(kind) : []));
+    return JSON.stringify([status, isAccepted, [...new Set([...made, ...awaited])].sort()]);
+  }
+  const [first, second, ...later] = answers.flatMap((answer) => (answer ? stepsOf(answer) : []));
+  const tables = new Set(effects.map(({ table }) => table));
+  return JSON.stringify([first, second, [...new Set([second, ...later])], [...tables].sort()]);
+}
+
+export class RepeatedWrites {
+  private readonly runner: TrialRunner;
+  private readonly afterEffects: AfterEffects;
+  private readonly plan: (request: TrialRequest) => PlanOperation;
+  private readonly behaviors = new Map<string, string>();
+
+  constructor(runner: TrialRunner, afterEffects: AfterEffects, plan: RepeatedWrites["plan"]) {
+    this.runner = runner;
+    this.afterEffects = afterEffects;
+    this.plan = plan;
+  }
+
+  /** Whether a surveyed write of the same shape behaves as `f` does at its checkpoint `before`. */
+  async isCovered(source: RequestSource, f: string, before: readonly PlanOperation[]): Promise<boolean> {
+    const repeat = source.repeats?.get(f);
+    if (repeat === undefined || repeat.isRead || repeat.hasNewConflict === true) return false;
+    for (const known of this.afterEffects.operations) {
+      if (known.source !== source || shapeOf(source, known.request.f) !== repeat.first) continue;
+      const expected = await this.probe(known.request.f, known.before, known);
+      if (expected === (await this.probe(f, before, known))) return true;
+    }
+    return false;
+  }
+
+  /** @param like a surveyed write of this shape, which tells how to clean up afterwards */
+  private async probe(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<string> {
+    const known = this.behaviors.get(f);
+    if (known !== undefined) return known;
+    const { runner, afterEffects } = this;
+    const requests = PROBE_VALUES.flatMap(
+      (values) => like.source.request(f, { ...USUAL_CHOICE, values, before }) ?? [],
+    ).map((request) => this.plan(request));
+    await afterEffects.enter(before);
+    runner.site.calls.traceSources(true);
+    const seen = await afterEffects.observe(requests, [], like.settleMs, new Set(requests).size === 1);
+    runner.site.calls.traceSources(false);
+    if (like.isRemembered || seen.answers.some((answer) => answer?.status === 429))
+      runner.requireEmptyMemory();
+    // A request that is rejected at once has shown nothing, so it equals no other.
+    const behavior = seen.answers[0]?.isAccepted === true ? behaviorOf(seen) : f;
+    this.behaviors.set(f, behavior);
+    return behavior;
+  }
+}
+
+const wordsIn = (value: unknown): string[] => JSON.stringify(value).match(/[\p{L}\d-]+/gu) ?? [];
+
+/**
+ * Adds reads of other rows to the reads that follow a trial, first those that name a row which the writes change.
+ *
+ * @param ranked all reads that may show the writes, the best first
+ */
+export function withOtherRows(
+  chosen: readonly Surveyed[],
+  ranked: readonly Surveyed[],
+  writes: readonly Candidate[],
+): Surveyed[] {
+  const repeats = ranked.filter(isRepeat);
+  if (repeats.length === 0) return [...chosen];
+  const effects = writes.flatMap(({ seen }) => seen.effects);
+  const keys = new Set(wordsIn(effects.map(({ row, keyFields }) => keyFields.map((name) => row[name]))));
+  const values = new Set(wordsIn(effects.map(({ row }) => Object.values(row))));
+  const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
+  function relevanceOf({ request, seen }: Surveyed): number {
+    const sent = wordsIn(sentCallsIn(seen).map((call) => [call.request.summary, call.request.body ?? ""]));
+    const countIn = (words: ReadonlySet<string>): number => sent.filter((word) => words.has(word)).length;
+    return countIn(keys) + countIn(values) + 2 * Number(referencesOf(request).some((id) => named.has(id)));
+  }
+  // Links are resolved for the state of the trial, where two reads may end up at the same resource.
+  const targetOf = ({ source, request }: Surveyed): string =>
+    referencesOf(request).length === 0
+      ? request.f
+      : JSON.stringify([shapeOf(source, request.f), request.input]);
+  const all = [...chosen, ...repeats.sort((a, b) => relevanceOf(b) - relevanceOf(a))];
+  return [...groupBy(all, targetOf).values()]
+    .map(([first]) => first)
+    .slice(0, chosen.length + OTHER_ROWS_MAX);
+}
