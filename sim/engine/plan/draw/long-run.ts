@@ -48,7 +48,7 @@ export function sampledChecksOf(scenario: Scenario): string[] {
   return [
     ...(factor > 1
       ? [
-          `${samplingRateText(factor)} of the ${keyCount.toLocaleString("en-US")} keys were simulated (measures are scaled to the real traffic, or have no evidence if a sample cannot show them)`,
+          `${samplingRateText(factor)} of the ${String(keyCount).replaceAll(/\B(?=(\d{3})+$)/g, ",")} keys were simulated (measures are scaled to the real traffic, or have no evidence if a sample cannot show them)`,
         ]
       : []),
     ...(samplesKeys(scenario, trace === undefined ? keyCount / factor : Infinity)
