@@ -66,7 +66,7 @@ function sent(template: Template) {
 
 describe("the sources of a project", () => {
   const folder = projectOf({
-    "package.json": "{}",
+    "package.json": '{ "author": { "name": "jonas" }, "name": "@marta/notes-api" }',
     ".gitignore": "local.js\n",
     "src/server.ts":
       '// epilepsy\nconst kinds = ["gold", "cannot"] /* é asthma */; import "x"; require("./plans.json");',
@@ -94,6 +94,10 @@ describe("the sources of a project", () => {
     "lack %s",
     (text) => expect(sources.has(text)).toBe(false),
   );
+
+  test("have the name of the package, but not its scope or author", () => {
+    expect(["notes", "marta", "jonas"].map((name) => sources.hasName(name))).toEqual([true, false, false]);
+  });
 
   test("have the names of their folders, and names that are put together", () => {
     expect(

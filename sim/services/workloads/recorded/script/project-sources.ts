@@ -110,7 +110,7 @@ export function readSources({ folders, recording, countsTests = false, loaded }:
   }
   const own = sourcesIn(
     [...files.values()],
-    [...files.keys()].map((path) => found.get(path) ?? ""),
+    [...[...files.keys()].map((path) => found.get(path) ?? ""), ...[...found.keys()].flatMap(packageNameIn)],
   );
   if (loaded === undefined) return own;
   const isInPackages = searchIn(
@@ -123,6 +123,17 @@ export function readSources({ folders, recording, countsTests = false, loaded }:
     packagesQuote: (word) => isInPackages(`"${word}"`) || isInPackages(`'${word}'`),
     packagesHaveName: (name) => isMadeOf(name, (word) => own.hasName(word) || isInPackages(word)),
   };
+}
+
+/** A service is often named after its resource. The scope is left out, since it may be a person's user name. */
+function packageNameIn(path: string): string[] {
+  if (basename(path) !== "package.json") return [];
+  try {
+    const { name } = JSON.parse(textOf(path).trim()) as { name?: unknown };
+    return typeof name === "string" ? [name.replace(/^@.*\//, "")] : [];
+  } catch {
+    return [];
+  }
 }
 
 /** Programs put names together, as `createOneNote`, `note_ids` or `notes.list`. */
