@@ -101,7 +101,13 @@ export type Event =
   | { readonly type: "variable"; readonly name: string; readonly value?: string }
   | { readonly type: "listen"; readonly port: number }
   | { readonly type: "peer"; readonly peer: Peer }
-  | { readonly type: "served"; readonly port: number; readonly exchange: RecordedCall }
+  | {
+      readonly type: "served";
+      readonly port: number;
+      readonly exchange: RecordedCall;
+      /** Set if the response came before the end of the request body. A later event with the same id has the whole body. */
+      readonly early?: { readonly id: string; readonly isComplete: boolean } | undefined;
+    }
   | { readonly type: "call"; readonly call: RecordedCall }
   | { readonly type: "code"; readonly path: string }
   /** `isLate` if requests may use it, and not only the start or the exit. */

@@ -53,11 +53,20 @@ export class Processes {
   readonly ofTests: (readonly [SeenProcess, TestEvent])[] = [];
   private readonly sockets = new SocketRequests();
   private readonly keepsCall = createCallLimit();
+  /** The requests that were answered before their body had arrived, by id, until it has. */
+  private readonly incomplete = new Map<string, Served>();
   private readonly counts = new Map<string, number>();
   private readonly logs = new Map<string, { offset: number; rest: Buffer[] }>();
 
   get notes(): string[] {
-    return noteOf("the recorder has missed something", [...this.problems]);
+    const labels = [...this.incomplete.values()].flatMap(({ label, isWrite }) => (isWrite ? label : []));
+    return [
+      ...noteOf("the recorder has missed something", [...this.problems]),
+      ...noteOf(
+        "recorded without the whole request body, since the service responded first and never read the rest",
+        [...new Set(labels)],
+      ),
+    ];
   }
 
   /** Reads what has been written since the last call. */
@@ -92,9 +101,9 @@ export class Processes {
     }
   }
 
-  private isRare(kind: string): boolean {
-    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-    return (this.counts.get(kind) as number) <= REPEATS_MAX;
+  private count(kind: string, change: number): number {
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + change);
+    return this.counts.get(kind) as number;
   }
 
   add(pid: number, event: Event): void {
@@ -117,14 +126,34 @@ export class Processes {
     else if (event.type === "call") {
       if (this.keepsCall(event.call)) seen.calls.push(event.call);
     } else if (event.type === "socket") this.serve(seen, this.sockets.ofEvent(event));
-    else if (isPolling(event.exchange)) this.serve(seen, this.sockets.ofPolling(event.port, event.exchange));
-    else this.serve(seen, [{ port: event.port, request: requestOf(event.exchange) }]);
+    else this.addExchange(seen, event);
+  }
+
+  private addExchange(
+    seen: SeenProcess,
+    { port, exchange, early }: Extract<Event, { type: "served" }>,
+  ): void {
+    if (isPolling(exchange))
+      return early?.isComplete === false
+        ? undefined
+        : this.serve(seen, this.sockets.ofPolling(port, exchange));
+    const { served } = seen;
+    const outdated = early && this.incomplete.get(early.id);
+    // The complete request takes the place of the incomplete one. Its label may differ, as with GraphQL.
+    const later = outdated === undefined ? [] : served.splice(served.indexOf(outdated)).slice(1);
+    if (outdated !== undefined) this.count(`${port} ${outdated.label}`, -1);
+    const index = served.length;
+    this.serve(seen, [{ port, request: requestOf(exchange) }]);
+    const added = served[index];
+    if (early?.isComplete === false && added !== undefined) this.incomplete.set(early.id, added);
+    else if (early !== undefined) this.incomplete.delete(early.id);
+    served.push(...later);
   }
 
   private serve(seen: SeenProcess, requests: readonly OnPort[]): void {
     for (const { port, request } of requests) {
       const kind = kindOf(request);
-      if (kind !== undefined && this.isRare(`${port} ${kind.label}`))
+      if (kind !== undefined && this.count(`${port} ${kind.label}`, 1) <= REPEATS_MAX)
         seen.served.push({ port, atMs: request.atMs as number, ...kind, request });
     }
   }

@@ -2,6 +2,7 @@
 import { subscribe } from "node:diagnostics_channel";
 import { type IncomingMessage, type Server, ServerResponse } from "node:http";
 import net from "node:net";
+import { threadId } from "node:worker_threads";
 import { Body } from "../../wire/http-body.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
@@ -54,11 +55,9 @@ function hold(server: Server, ready: Promise<void>): void {
 
 /**
  * Calls `record` once, before the client can have the whole response. The event "finish" comes later than that, and a script that
- * stops the service after its last response would lose the last request. "finish" is still used if the request's body is incomplete.
+ * stops the service after its last response would lose the last request.
  */
 function beforeLastByte(response: ServerResponse, written: Body, hooks: Hooks, record: () => void): void {
-  const { req: request } = response;
-  const hasBody = "transfer-encoding" in request.headers || Number(request.headers["content-length"]) > 0;
   let [isEnding, isRecorded] = [false, false];
   function recordOnce(): void {
     if (isRecorded) return;
@@ -69,15 +68,20 @@ function beforeLastByte(response: ServerResponse, written: Body, hooks: Hooks, r
   // Node.js passes all bytes to the socket through this method, after it has fixed the headers.
   hooks.before(response, "_send", () => {
     const isLast = isEnding || written.length >= Number(CONTENT_LENGTH.exec(headOf(response))?.[1]);
-    if (isLast && !response.destroyed && (request.complete || !hasBody)) recordOnce();
+    if (isLast && !response.destroyed) recordOnce();
   });
   response.prependOnceListener("finish", () => hooks.safely(recordOnce));
 }
+
+const isBodyComplete = ({ complete, headers }: IncomingMessage, received: Body): boolean =>
+  complete ||
+  (!("transfer-encoding" in headers) && received.length >= Number(headers["content-length"] ?? 0));
 
 /** @param ofTests undefined unless the command runs tests */
 export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginRequest | undefined): void {
   const now = Date.now;
   let hasWaited = false;
+  let earlyCount = 0;
   /** The parameters of each request's route, as Fastify has them. */
   const routed = new WeakMap<object, unknown>();
 
@@ -100,7 +104,12 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     const scheme = "encrypted" in Object(socket) ? "https" : "http";
     const url = `${scheme}://${request.headers.host ?? `localhost:${port}`}${request.url}`;
     const [atMs, sent, answer] = [now(), new Body(UPLOAD_BYTES_MAX), new Body(BODY_BYTES_MAX)];
-    hooks.before(request, "push", ([chunk, encoding]) => sent.add(chunk, encoding));
+    /** Set once the request has been recorded with an incomplete body. It is recorded again when the body ends. */
+    let earlyId: string | undefined;
+    hooks.before(request, "push", ([chunk, encoding]) => {
+      sent.add(chunk, encoding);
+      if (earlyId !== undefined && isBodyComplete(request, sent)) finished();
+    });
     for (const name of ["write", "end"])
       hooks.before(response, name, ([chunk, encoding]) => answer.add(chunk, encoding));
 
@@ -114,8 +123,12 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
       const { statusCode: status } = response;
       const exchange = { atMs, method, url, headers, body, status, answerHeaders, answer: text };
       ofTest?.end(exchange, [...parameters, ...textsIn(routed.get(request))]);
-      if (server)
-        log.note({ type: "served", port, exchange: ofTest ? { ...exchange, answer: "" } : exchange });
+      if (server === undefined) return;
+      if (ofTest) return log.note({ type: "served", port, exchange: { ...exchange, answer: "" } });
+      const isComplete = isBodyComplete(request, sent);
+      const id = isComplete ? earlyId : `${process.pid}-${threadId}-${++earlyCount}`;
+      earlyId = isComplete ? undefined : id;
+      log.note({ type: "served", port, exchange, early: id === undefined ? undefined : { id, isComplete } });
     }
     if (ofTest === undefined) return beforeLastByte(response, answer, hooks, finished);
     response.prependOnceListener("finish", () => hooks.safely(finished));
