@@ -1,4 +1,4 @@
-/** In large tables only the written rows are read. The effects must equal the difference between two dumps by a real driver. */
+/** Large tables, and unusual kinds of tables. The effects must equal the difference between two dumps by a real driver. */
 import { expect, test } from "vitest";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { type Effect, netOf } from "../../sim/services/effects/effect.ts";
@@ -42,7 +42,7 @@ async function checkerOf({ host, call, wait }: RunningStore, dump: () => Promise
     await wait(3000);
     expect([await effects.take(), changeTo(await dump())]).toEqual([[], []]);
   }
-  return { check, checkAndUndo, checkReboot };
+  return { effects, check, checkAndUndo, checkReboot };
 }
 
 const [ROW_COUNT, NOTE_BYTES] = [100, 700];
@@ -91,6 +91,59 @@ test.runIf(isFull)(
       await checkAndUndo("run", "delete from `no-key` where n = 2");
     }),
 );
+
+const periodOf = (type: string): string =>
+  `, since ${type} as row start invisible, until ${type} as row end invisible, period for system_time (since, until)`;
+
+test("MariaDB: effects cover system-versioned tables and changes that keep the checksum", () =>
+  withRunningStore(storeFile("sql"), async (running) => {
+    const rowsOf = async (sql: string) => (await running.call("run", sql)) as Effect["row"][];
+    const definitions = {
+      plain: ")",
+      implicit: ") with system versioning",
+      explicit: `${periodOf("timestamp(6)")}) with system versioning`,
+      parted: ") with system versioning partition by system_time",
+      by_transaction: `${periodOf("bigint unsigned")}) with system versioning`,
+      large: ") with system versioning",
+    };
+    const tables = Object.keys(definitions);
+    await running.wait(3000);
+    for (const [table, rest] of Object.entries(definitions)) {
+      await rowsOf(`create table ${table} (id int auto_increment primary key, a text, b text ${rest};
+        insert into ${table} values (1, 'old', ''), (2, 'é', null)`);
+      await rowsOf(`update ${table} set a = 'new' where id = 1`);
+    }
+    await rowsOf(`insert into large select n + 2, '', ${FILL}; create table mysql.stray (n int)`);
+    const { effects, check, checkAndUndo, checkReboot } = await checkerOf(running, async () => {
+      const dump: Dump = [];
+      for (const table of tables)
+        for (const row of await rowsOf(`select * from ${table}`)) dump.push([table, row]);
+      return dump;
+    });
+    const histories = () =>
+      rowsOf(`select *, row_start, row_end from implicit for system_time all
+        union all select *, row_start, row_end from parted for system_time all
+        union all select *, since, until from explicit for system_time all order by row_start, id`);
+    const before = await histories();
+    expect(before).toHaveLength(3 * 3);
+    const onAll = (sql: string): string => tables.map((table) => sql.replaceAll("$", table)).join(";");
+    await checkAndUndo("run", onAll("update $ set b = a, a = '' where id = 1"));
+    await checkAndUndo("run", onAll("delete from $ where id = 2; insert into $ (a) values ('more')"));
+    expect(await histories()).toEqual(before);
+    await checkReboot("run", onAll("insert into $ (a) values ('more')"));
+    expect(await histories()).toEqual(before);
+    await rowsOf("alter table plain rename column b to c");
+    expect(await effects.take()).toEqual([]);
+    await rowsOf("alter table plain rename column c to b");
+    await check("run", "do 1");
+    expect(await effects.uncaptured()).toEqual([
+      "table mysql.stray on db",
+      ...tables
+        .slice(1)
+        .sort()
+        .map((table) => `the history of table ${table} on db`),
+    ]);
+  }));
 
 const increment = { $inc: { amount: 1 } };
 const update = (q: Data, more: object = {}): Data => ({
@@ -142,3 +195,55 @@ test.runIf(isFull).each(["standalone", "replica-set"])(
       expect(await check("run", { ping: 1 })).toMatchObject([{ count: -1, row: { n: 4 } }]);
     }),
 );
+
+test.each(isFull ? ["standalone", "replica-set"] : ["standalone"])(
+  "MongoDB, %s: effects cover time-series collections",
+  (name) =>
+    withRunningStore(storeFile(name), async (running) => {
+      await running.wait(3000);
+      await running.call("run", { create: "readings", timeseries: { timeField: "at", metaField: "meter" } });
+      await running.call("measure", [{ _id: 1, meter: "a", z: 1, y: 2 }, { meter: "b" }]);
+      const { effects, checkAndUndo, checkReboot } = await checkerOf(running, async () => {
+        const { cursor } = (await running.call("run", { find: "readings" })) as {
+          cursor: { firstBatch: Effect["row"][] };
+        };
+        return cursor.firstBatch.map((row) => [
+          "app.readings",
+          Object.fromEntries(Object.entries(row).sort(([a], [b]) => (a < b ? -1 : 1))),
+        ]);
+      });
+      await checkAndUndo("measure", [{ _id: 1, meter: "a", k: 3, y: 1 }, { meter: "b" }]);
+      await checkAndUndo("run", { delete: "readings", deletes: [{ q: { meter: "a" }, limit: 0 }] });
+      await checkReboot("measure", [{ meter: "c" }]);
+      expect(await effects.uncaptured()).toEqual([]);
+      await running.call("run", { insert: "stray", documents: [{}] }, "admin");
+      expect(await effects.uncaptured()).toEqual(["collection admin.stray on db"]);
+    }),
+);
+
+test("PostgreSQL: effects cover sessions without triggers, and unwatched data is named", () =>
+  withRunningStore("./test/fixtures/effects/postgres.sim.mjs", async ({ host, call, wait }) => {
+    await wait(3000);
+    const effects = await host.watchEffects();
+    await call(
+      "run",
+      "create table later (n int); set local session_replication_role = replica; insert into later values (1)",
+    );
+    const taken = await effects.take();
+    expect(taken).toMatchObject([{ table: "later", row: { n: 1 }, count: 1 }]);
+    await call("run", "create database unused");
+    expect([await effects.undo(taken), await effects.take(), await effects.uncaptured()]).toEqual([
+      true,
+      [],
+      [],
+    ]);
+    await call(
+      "run",
+      "create materialized view totals as select 1; select lo_create(0); alter table items disable trigger all",
+    );
+    expect(await effects.uncaptured()).toEqual([
+      "large objects on db",
+      "materialized view public.totals on db",
+      "table public.items on db",
+    ]);
+  }));

@@ -23,6 +23,8 @@ export interface TrialCounts {
   /** Of scale-out: the shortest wait for jobs. */
   readonly watchedMs?: number | undefined;
   readonly skipped?: readonly SkippedRequest[] | undefined;
+  /** The data on database servers whose changes the trials cannot see. */
+  readonly uncaptured?: readonly string[] | undefined;
   readonly unreached?: readonly string[] | undefined;
   /** The labels of all known writes, and of the writes in a judged trial. Earlier reports have neither. */
   readonly writes?: readonly string[] | undefined;

@@ -29,6 +29,8 @@ export interface SystemEffects {
   undo(effects: readonly Effect[]): Promise<boolean>;
   /** Sets the wall clocks, and makes these rows the only ones of their tables. The next `take` reports it. @throws Error */
   load(state: StoredState): Promise<void>;
+  /** Names the data whose changes `take` cannot see, such as `large objects on db`. */
+  uncaptured(): Promise<string[]>;
   /** Gives each sequence a range of its own from 100,000 on, so that the value of a new id tells its table. */
   separateIds(): Promise<void>;
   /**

@@ -6,7 +6,7 @@ import type { Rows } from "./store.ts";
 const LARGE_BYTES = 2 ** 16;
 const KEYS_PER_QUERY = 200;
 
-export function isLarge({ stored }: Rows): boolean {
+export function isLarge({ stored }: Pick<Rows, "stored">): boolean {
   let bytes = 0;
   return stored.some(({ length }) => (bytes += length) > LARGE_BYTES);
 }

@@ -10,8 +10,12 @@ import { type ServerAccess, UnavailableError } from "../backends/store-access.ts
 import { batchesOf, isLarge, KeyedRows } from "./keyed-rows.ts";
 import { ANY_MEMBER, EXACT, followWrites, forget, noWrites, type Writes } from "./mongodb-writes.ts";
 import { type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
+import { surplus, visibleCollection } from "./stored-state.ts";
 
 const OWN_DATABASES = new Set(["admin", "config", "local"]);
+/** The collections that the server fills by itself. */
+const SYSTEM_COLLECTION =
+  /^(?:[^.]+\.system\.(?!js$).+|local\.(?:startup_log|oplog\.rs|replset\..+)|config\.(?:transactions|image_collection|clusterParameters))$/;
 /** A write waits for open transactions that have touched its document. */
 const WRITE = { maxTimeMS: 1, bypassDocumentValidation: true };
 const DUPLICATE_KEY = 11_000;
@@ -36,6 +40,7 @@ export function openMongodb(access: ServerAccess): Store {
   const snapshot = new Snapshot();
   const hashes = new Map<string, string | undefined>();
   const tracked = new Map<string, Tracked>();
+  const timeSeries = new Set<string>();
   let collectWrites: (() => void) | undefined;
 
   /** @returns null after the error that is allowed */
@@ -78,10 +83,27 @@ export function openMongodb(access: ServerAccess): Store {
     return raw.map((bytes) => Buffer.from(bytes).toString("latin1"));
   }
 
+  /** The field order of a measurement changes whenever the server rewrites its bucket, so the fields are sorted. */
+  function findMeasurements(database: string, collection: string): string[] {
+    return find(database, collection, {}).map((stored) => {
+      const fields = Object.entries(documentOf(stored)).sort(([a], [b]) => (a < b ? -1 : 1));
+      return Buffer.from(serialize(Object.fromEntries(fields))).toString("latin1");
+    });
+  }
+
+  /** Rewrites the whole collection, since measurements cannot be replaced and need not have unique ids. */
+  function undoMeasurements(table: string, { added, removed }: { added: string[]; removed: string[] }): void {
+    const [database, collection] = partsOf(table);
+    const wanted = [...surplus(findMeasurements(database, collection), added), ...removed];
+    run(database, { delete: collection, deletes: [{ q: {}, limit: 0 }] });
+    for (const batch of batchesOf(wanted))
+      run(database, { insert: collection, documents: batch.map(documentOf) });
+  }
+
   function read(database: string, collection: string): void {
     const table = `${database}.${collection}`;
     snapshot.update(table, {
-      stored: find(database, collection, {}),
+      stored: timeSeries.has(table) ? findMeasurements(database, collection) : find(database, collection, {}),
       describe: (stored) => ({
         table,
         row: JSON.parse(JSON.stringify(deserialize(Buffer.from(stored, "latin1")), plain)) as Record<
@@ -162,16 +184,22 @@ export function openMongodb(access: ServerAccess): Store {
     });
   }
 
+  function listDatabases(): string[] {
+    const listed = run("admin", { listDatabases: 1, nameOnly: true, ...ANY_MEMBER }) as Document;
+    return (listed["databases"] as Document[]).map(({ name }) => name as string);
+  }
+
   function update(): void {
-    const listed = run("admin", { listDatabases: 1, nameOnly: true, ...ANY_MEMBER })?.[
-      "databases"
-    ] as Document[];
+    const databases = listDatabases().filter((name) => !OWN_DATABASES.has(name));
     collectWrites?.();
     const present = new Set<string>();
-    for (const { name: database } of listed.filter(({ name }) => !OWN_DATABASES.has(name))) {
-      for (const [collection, hash] of hashesIn(database, updateTracked(database, present))) {
+    for (const database of databases) {
+      for (const [name, hash] of hashesIn(database, updateTracked(database, present))) {
+        const collection = visibleCollection(name);
         if (collection.startsWith("system.")) continue;
         const table = `${database}.${collection}`;
+        if (collection === name) timeSeries.delete(table);
+        else timeSeries.add(table);
         if (hash === undefined || hash !== hashes.get(table) || !snapshot.places.has(table))
           read(database, collection);
         hashes.set(table, hash);
@@ -192,8 +220,24 @@ export function openMongodb(access: ServerAccess): Store {
   return {
     version: () => access.trafficCount(),
     ...snapshot.readers(update),
+    uncaptured() {
+      update();
+      return listDatabases().flatMap((database) => {
+        const command = { listCollections: 1, nameOnly: true, ...ANY_MEMBER };
+        const listed = (run(database, command) as Document)["cursor"].firstBatch as Document[];
+        return listed.flatMap(({ name, type }) => {
+          const table = `${database}.${name}`;
+          if (type === "view" || snapshot.places.has(table) || SYSTEM_COLLECTION.test(table)) return [];
+          return run(database, { count: name, ...ANY_MEMBER })?.["n"] === 0 ? [] : `collection ${table}`;
+        });
+      });
+    },
     undo(changes) {
       for (const [table, step] of undoSteps(changes)) {
+        if (timeSeries.has(table)) {
+          undoMeasurements(table, step);
+          continue;
+        }
         const [database, collection] = partsOf(table);
         const [added, removed] = [step.added.map(documentOf), step.removed.map(documentOf)];
         const writes = tracked.get(table)?.writes ?? noWrites();

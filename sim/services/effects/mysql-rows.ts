@@ -56,6 +56,22 @@ export const placeOf = ([database, table]: Cells): string =>
 export const selectionOf = (place: string, columns: readonly Column[]): string =>
   `select ${columns.map((column) => column.select(quoted(column.name))).join()} from ${place}`;
 
+/** The types of tables that hold rows. */
+export const TABLE_TYPES = { plain: "BASE TABLE", versioned: "SYSTEM VERSIONED" };
+/** A condition on `information_schema.columns` for the two columns in which MariaDB stores when a row version was valid. */
+export const IS_PERIOD = "ifnull(generation_expression, '') in ('ROW START', 'ROW END')";
+
+/**
+ * A subquery that hashes all rows of a table. `CHECKSUM TABLE` is too weak for this: it adds up CRCs of rows without separating
+ * their columns, so it misses `SET b = a, a = ''`, and often misses two rows that swap a value.
+ */
+export function fingerprintOf(place: string, columns: readonly Pick<Column, "name" | "select">[]): string {
+  const cells = columns.map((column) => `quote(cast(${column.select(quoted(column.name))} as binary))`);
+  const hash = `cast(conv(left(sha2(concat(${cells.join()}), 256), 15), 16, 10) as unsigned)`;
+  // A row beyond `max_allowed_packet` has no hash, so it always counts as changed.
+  return `(select ifnull(sum(ifnull(${hash}, uuid_short())), 0) from ${place})`;
+}
+
 /** A condition that can use an index. It also matches values that the collation takes as equal. */
 export function lookupOf(columns: readonly Column[], cells: Cells): string {
   const conditions = columns.map((column, index) => {

@@ -1,5 +1,5 @@
 /**
- * The effects on MariaDB or MySQL. `CHECKSUM TABLE` says which small tables have changed, and those are read again. In large
+ * The effects on MariaDB or MySQL. Hashes show which small tables have changed, and those are read again. In large
  * tables, only the rows that `mysql-writes.ts` finds are read again.
  */
 import { logIn, quoted, resultOf, runScript } from "../backends/installed/servers/mysql-client.ts";
@@ -10,11 +10,15 @@ import {
   type Column,
   deletion,
   encodingOf,
+  fingerprintOf,
   insertion,
+  IS_PERIOD,
   placeOf,
   selectionOf,
+  TABLE_TYPES,
   textLiteral,
 } from "./mysql-rows.ts";
+import { MysqlHistory } from "./mysql-history.ts";
 import { MysqlWrites, OWN_TRIGGER } from "./mysql-writes.ts";
 import { Snapshot, type Store, undoSteps } from "./store.ts";
 
@@ -22,7 +26,13 @@ const SQL_MODE = "set sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";
 const SETTINGS = `${SQL_MODE}, time_zone = '+00:00', autocommit = 1, foreign_key_checks = 0, lock_wait_timeout = 0,
   innodb_lock_wait_timeout = 0; set session transaction isolation level read committed /*!80000 ; set information_schema_stats_expiry = 0 */`;
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
-const TABLES = `from information_schema.tables where ${OF_USERS} and table_type = 'BASE TABLE'`;
+const TABLES = `from information_schema.tables where ${OF_USERS} and table_type in ('${TABLE_TYPES.plain}', '${TABLE_TYPES.versioned}')`;
+const ALL_TABLES = `select table_schema, table_name, table_type from information_schema.tables
+  where table_schema not in ('information_schema', 'performance_schema') and table_type not in ('VIEW', 'SEQUENCE') order by 1, 2`;
+/** The tables that MariaDB, MySQL and this module keep in the schemas `mysql` and `sys`. */
+const SYSTEM_TABLE =
+  /^(?:(?:cache_sim|gtid|help|innodb|ndb|replication|slave)_\w+|time_zone\w*|\w+_priv|(?:column|index|table)_stats|(?:engine|server)_cost|(?:general|slow)_log|component|db|default_roles|event|func|global_grants|host|password_history|plugin|proc|role_edges|roles_mapping|servers|sys_config|transaction_registry|user)$/;
+const UNKNOWN_COLUMN = /^error 1054:/;
 const COUNTERS = `select table_schema, table_name, auto_increment ${TABLES} and auto_increment is not null order by 1, 2`;
 const TRIGGERS = `select trigger_schema, event_object_table, trigger_name, action_timing, event_manipulation, action_statement,
   sql_mode from information_schema.triggers where trigger_schema <> 'sys' and instr(trigger_name, '${OWN_TRIGGER}') <> 1
@@ -34,8 +44,12 @@ const ID_MAX: Readonly<Record<string, number>> = { tinyint: 127, smallint: 32_76
 export function openMysql(access: ServerAccess): Store {
   const snapshot = new Snapshot();
   const checksums = new Map<string, string | null | undefined>();
+  const fingerprints = new Map<string, string>();
   const columnsAt = new Map<string, readonly Column[]>();
   const writes = new MysqlWrites({ run, snapshot, columnsAt, read });
+  const history = new MysqlHistory({ run, columnsAt });
+  const tableName = ([database, name]: Cells): string =>
+    database === access.database ? `${name}` : `${database}.${name}`;
 
   /** Runs scripts. An error closes the connection, which rolls back. @returns the rows of the last one's first statement */
   function run(...scripts: readonly string[]): Cells[] {
@@ -55,22 +69,34 @@ export function openMysql(access: ServerAccess): Store {
   function read(names: Cells): void {
     const [place, [database, name]] = [placeOf(names), names as readonly [string, string]];
     const described =
-      run(`select column_name, concat(data_type, ' ', ifnull(collation_name, '')), column_key, extra
+      run(`select column_name, concat(data_type, ' ', ifnull(collation_name, '')), column_key, extra, ${IS_PERIOD}
       from information_schema.columns where table_schema = ${textLiteral(database)} and table_name = ${textLiteral(name)}
       order by ordinal_position`);
-    const columns = described.map(([column, type, key, extra]) => ({
-      ...encodingOf(type ?? ""),
-      name: column as string,
-      isKey: key === "PRI",
-      isComparable: COMPARABLE.test(type ?? ""),
-      isGenerated: /(?:VIRTUAL|STORED) GENERATED/.test(extra ?? ""),
-    }));
+    const period = described.filter((cells) => cells[4] === "1");
+    const columns = described
+      .filter((cells) => !period.includes(cells))
+      .map(([column, type, key, extra]) => ({
+        ...encodingOf(type ?? ""),
+        name: column as string,
+        isKey: key === "PRI",
+        isComparable: COMPARABLE.test(type ?? ""),
+        isGenerated: /(?:VIRTUAL|STORED) GENERATED/.test(extra ?? ""),
+      }));
     const rows = run(selectionOf(place, columns));
+    const fingerprint = run(`select ${fingerprintOf(place, columns)}`)[0]?.[0] ?? "";
     columnsAt.set(place, columns);
+    // The server accepts no inserted history if the period consists of transaction ids.
+    if (names[2] === TABLE_TYPES.versioned && period.every(([, type]) => type?.startsWith("timestamp")))
+      history.remember(
+        place,
+        fingerprint,
+        period.map(([column]) => column as string),
+      );
+    fingerprints.set(place, fingerprint);
     snapshot.update(place, {
       stored: rows.map((cells) => JSON.stringify(cells)),
       describe: (stored) => ({
-        table: database === access.database ? name : `${database}.${name}`,
+        table: tableName(names),
         row: Object.fromEntries(
           cellsOf(columns, stored).map(([column, cell]) => [
             column.name,
@@ -82,9 +108,28 @@ export function openMysql(access: ServerAccess): Store {
     });
   }
 
-  const listTables = (): Cells[] => run(`select table_schema, table_name ${TABLES} order by 1, 2`);
+  const listTables = (): Cells[] =>
+    run(`select table_schema, table_name, table_type ${TABLES} order by 1, 2`);
   const setCounter = (names: Cells, next: unknown): string =>
     `alter table ${placeOf(names)} auto_increment = ${String(next)};`;
+
+  /** Returns the tables whose rows still have the hash that they had when they were read. */
+  function unchangedAmong(places: readonly string[]): Set<string> {
+    if (places.length === 0) return new Set();
+    // Many tables are empty, and their fingerprint of 0 is quicker to check with a count.
+    const queries = places.map((place) =>
+      fingerprints.get(place) === "0"
+        ? `(select count(*) from ${place})`
+        : fingerprintOf(place, columnsAt.get(place) ?? []),
+    );
+    try {
+      const [now = []] = run(`select ${queries.map((query) => `${query} as f`).join()}`);
+      return new Set(places.filter((place, index) => now[index] === fingerprints.get(place)));
+    } catch (error) {
+      if (UNKNOWN_COLUMN.test((error as Error).message)) return new Set();
+      throw error;
+    }
+  }
 
   function update(): void {
     const tables = listTables();
@@ -92,10 +137,13 @@ export function openMysql(access: ServerAccess): Store {
     const isIntact = writes.update();
     const others = tables.filter((names) => !writes.has(placeOf(names)));
     const sums = others.length === 0 ? [] : run(`checksum table ${others.map(placeOf).join()}`);
+    // A fingerprint covers only the known columns, so the checksum is needed to notice new ones.
+    const hasSameSum = (place: string, index: number): boolean =>
+      sums[index]?.[1] !== null && sums[index]?.[1] === checksums.get(place) && snapshot.places.has(place);
+    const unchanged = unchangedAmong(others.map(placeOf).filter(hasSameSum));
     others.forEach((names, index) => {
-      const [place, sum] = [placeOf(names), sums[index]?.[1]];
-      if (sum === null || sum !== checksums.get(place) || !snapshot.places.has(place)) read(names);
-      checksums.set(place, sum);
+      if (!unchanged.has(placeOf(names))) read(names);
+      checksums.set(placeOf(names), sums[index]?.[1]);
     });
     snapshot.keepOnly(tables.map(placeOf));
     if (!isIntact) writes.begin(tables);
@@ -104,6 +152,16 @@ export function openMysql(access: ServerAccess): Store {
   return {
     version: () => access.trafficCount(),
     ...snapshot.readers(update),
+    uncaptured() {
+      const captured = new Set(listTables().map(placeOf));
+      return run(ALL_TABLES).flatMap((names) => {
+        const [database, name, type] = names;
+        if (captured.has(placeOf(names)))
+          return type === TABLE_TYPES.versioned ? `the history of table ${tableName(names)}` : [];
+        const isSystem = (database === "mysql" || database === "sys") && SYSTEM_TABLE.test(name ?? "");
+        return isSystem ? [] : `table ${tableName(names)}`;
+      });
+    },
     undo(changes) {
       const steps = undoSteps(changes);
       const statements = [...steps].flatMap(([place, { added, removed }]) => {
@@ -123,7 +181,9 @@ export function openMysql(access: ServerAccess): Store {
           const creation = `create trigger ${qualified} ${timing} ${event} on ${placeOf(trigger)} for each row ${body}`;
           dropped.push(`set sql_mode = '${mode}'; use ${quoted(database)}`, creation, SQL_MODE);
         }
-        run(`begin; ${statements.join(";")}`, "commit");
+        run(`begin; ${statements.join(";")}`);
+        for (const place of steps.keys()) history.restore(place);
+        run("commit");
       } finally {
         if (dropped.length > 0) run(...dropped);
       }

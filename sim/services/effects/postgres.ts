@@ -24,6 +24,7 @@ const INSTALL = `
   end $$;
 
   create function ${OWN}_note() returns trigger language plpgsql security definer ${FORMATS} as $$ begin
+    if current_setting('cache_sim.is_undo', true) = 'on' then return null; end if;
     if tg_op = 'TRUNCATE' then perform ${OWN}_note_all(tg_relid, -1); end if;
     if tg_op in ('UPDATE', 'DELETE') then insert into ${OWN}_log values (tg_relid, -1, old::text, to_json(old)); end if;
     if tg_op in ('UPDATE', 'INSERT') then insert into ${OWN}_log values (tg_relid, 1, new::text, to_json(new)); end if;
@@ -39,7 +40,10 @@ const INSTALL = `
       execute format('create trigger cache_sim_truncate before truncate on %s execute function ${OWN}_note()', t);
       if are_new then perform ${OWN}_note_all(t, 1); end if;
     end loop;
-    update pg_trigger set tgisinternal = true where tgfoid = '${OWN}_note'::regproc and not tgisinternal;
+    -- With 'A', the triggers also fire for a program that sets session_replication_role. Touching pg_class reloads them.
+    with hidden as (update pg_trigger set tgisinternal = true, tgenabled = 'A'
+      where tgfoid = '${OWN}_note'::regproc and not tgisinternal returning tgrelid)
+    update pg_class set relhastriggers = true where oid in (select tgrelid from hidden);
   end $$;
 
   create function ${OWN}_created() returns event_trigger language plpgsql security definer as $$ begin
@@ -80,6 +84,15 @@ const describeTables = (oids: readonly string[]): string => `
 
 const SEQUENCES = `select name, seqmax, seqincrement from (${RELATIONS}) r join pg_sequence on seqrelid = r.oid order by name`;
 const TABLES = `select name from (${RELATIONS}) r where relkind in ('r', 'p')`;
+/** All data that no trigger watches. Another database counts only if it has been used. */
+const UNCAPTURED = `
+  select case relkind when 'm' then 'materialized view ' when 'f' then 'foreign table ' else 'table ' end || name
+    from (${RELATIONS}) r where relkind in ('r', 'm', 'f')
+    and not exists (select from pg_trigger where tgrelid = r.oid and tgname = 'cache_sim_rows' and tgenabled in ('A', 'O'))
+  union all select 'large objects' where exists (select from pg_largeobject_metadata)
+  union all select 'database ' || d.datname from pg_database d join pg_stat_database s on datid = d.oid
+    where not datistemplate and d.datname not in (current_database(), 'postgres') and (numbackends > 0 or tup_inserted > 0)`;
+const WITHOUT_TRIGGERS = "set local session_replication_role = replica; set local cache_sim.is_undo = 'on';";
 /** A session that sleeps or waits for a lock does not notice that its client is gone. */
 const END_SESSIONS = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and pid <> pg_backend_pid()`;
@@ -132,6 +145,7 @@ export function openPostgres(access: ServerAccess): Store {
   return {
     version: () => access.trafficCount(),
     prepare,
+    uncaptured: () => run(UNCAPTURED).flat(),
     contents() {
       const oids = run(`select oid from (${RELATIONS}) r where relkind = 'r'`).flat();
       return (oids.length === 0 ? [] : run(describeTables(oids))).flatMap(
@@ -169,7 +183,7 @@ export function openPostgres(access: ServerAccess): Store {
         ([table, { added, removed }]) =>
           `select ${OWN}_undo(${quoted(table)}, ${arrayOf(added)}, ${arrayOf(removed)})`,
       );
-      run(`set local session_replication_role = replica; ${calls.join(";")}`);
+      run(`${WITHOUT_TRIGGERS} ${calls.join(";")}`);
       undone = undone.concat(changes.map((change) => ({ ...change, count: -change.count })));
     },
     load(tablesOf) {
@@ -191,7 +205,7 @@ export function openPostgres(access: ServerAccess): Store {
           note(1, come),
         ];
       });
-      run(`${POSTGRES_FORMATS} set local session_replication_role = replica; ${steps.join(";")}`);
+      run(`${POSTGRES_FORMATS} ${WITHOUT_TRIGGERS} ${steps.join(";")}`);
     },
     save() {
       const known = new Set(run(TABLES).flat());

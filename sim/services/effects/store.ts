@@ -44,6 +44,8 @@ export interface Store {
   take(): Change[];
   /** What it holds, unless a first `take` returns that. Large tables may be cut. */
   contents?(): Description[];
+  /** Names the data whose changes `take` cannot see, such as `materialized view totals`. */
+  uncaptured?(): string[];
   /** @param changes no two of them have equal rows */
   undo(changes: readonly Change[]): void;
   /**

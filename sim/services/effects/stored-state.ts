@@ -31,3 +31,6 @@ export function surplus<T>(all: readonly T[], others: readonly T[]): T[] {
     return count === 0;
   });
 }
+
+/** MongoDB stores a time-series collection in an internal collection of buckets. Other names are returned unchanged. */
+export const visibleCollection = (name: string): string => name.replace(/^system\.buckets\./, "");

@@ -82,6 +82,7 @@ export class EffectWatcher {
       take: () => this.take(),
       undo: (effects) => this.undo(effects as readonly StoreEffect[]),
       load: (state) => this.load(state),
+      uncaptured: () => this.uncaptured(),
       separateIds: () => {
         const claim = createRanges();
         return this.require("separate the ids of", ({ name, store }) => {
@@ -178,6 +179,19 @@ export class EffectWatcher {
       ...this.stores.flatMap(({ error, unreported }) => (error === null ? unreported.splice(0) : [])),
       ...(this.system.pushes?.splice(0) ?? []),
     ]);
+  }
+
+  private async uncaptured(): Promise<string[]> {
+    const servers = this.stores.filter(
+      ({ name, store }) => "uncaptured" in store && this.system.world.isInUse(name),
+    );
+    const found = new Map<Watched, string[] | undefined>();
+    await this.onEach(servers, PATIENCE_MS.long, (each) => void found.set(each, each.store.uncaptured?.()));
+    return servers
+      .flatMap((each) =>
+        (found.get(each) ?? ["data that could not be listed"]).map((data) => `${data} on ${each.name}`),
+      )
+      .sort();
   }
 
   private async undo(effects: readonly StoreEffect[]): Promise<boolean> {

@@ -13,7 +13,7 @@ const COUNTS_FIELD = {
 
 /** @param judgedSeed the pair that has a verdict, if any */
 export function pairCounts(
-  { scenario, pairs, requests, skipped = [], unreached = [] }: TrialCatalog,
+  { scenario, pairs, requests, skipped = [], unreached = [], uncaptured }: TrialCatalog,
   judgedSeed: number | null,
   { watchedMs, table = [], ...own }: Partial<TrialCounts> & { readonly table?: readonly object[] },
 ): Partial<JobTally> {
@@ -33,6 +33,7 @@ export function pairCounts(
     ...(watchedMs !== undefined && { watchedMs }),
     ...(skipped.length > 0 && { skipped }),
     ...(unreached.length > 0 && { unreached }),
+    ...(uncaptured && { uncaptured }),
     table,
   };
   return { [COUNTS_FIELD[scenario]]: counts };

@@ -142,6 +142,7 @@ export async function findPairs(
   const pairs = listsRaces
     ? await listPairs(survey, stateFilter(leftOut[RACES].ignoredTables).isIgnored, userCount)
     : [];
+  const uncaptured = await runner.effects.uncaptured();
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
   function setupOf(
@@ -197,6 +198,7 @@ export async function findPairs(
       scenario,
       readyMs,
       ...ignored,
+      ...(uncaptured.length > 0 && { uncaptured }),
       ...(refusals.size > 0 && { refusals: Object.fromEntries(refusals) }),
       storedReads: survey.afterEffects.storedReads,
       ...(runner.keepsSetup && { keepsSetup: true }),
@@ -285,6 +287,7 @@ export async function findPairs(
         ...(hasFaults ? undecided : []),
         ...(scenario === SCALE_OUT ? [] : jobs.notes),
         ...uncompared,
+        ...noteOf("not compared, since the simulator cannot see changes to this data", uncaptured),
         ...noteOf("ignored by the machine file", ignore),
         ...noteOf(
           "accepted by the machine file, so never reported",

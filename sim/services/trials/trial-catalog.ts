@@ -46,6 +46,8 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly skipped?: readonly SkippedRequest[];
   /** The statements that write, and that no request of the survey has reached: see `unreachedWrites`. */
   readonly unreached?: readonly string[];
+  /** The data on database servers whose changes the trials cannot see. */
+  readonly uncaptured?: readonly string[];
   /** Why the search could not start. It has no pairs then, and its first seed is an error. */
   readonly failure?: string;
   /** Its survey has left out operations for want of time. */

@@ -239,6 +239,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
       return Promise.resolve(true);
     },
     load: () => Promise.resolve(),
+    uncaptured: () => Promise.resolve([]),
     separateIds: () => Promise.resolve(void (idCount = Math.max(idCount, 100_000))),
     restartPrograms() {
       log.push("restart");

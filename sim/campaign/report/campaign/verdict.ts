@@ -1,10 +1,12 @@
+import { listed } from "../../../engine/check/wording.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
-import { hasResult, runCountOf } from "../../trials/trial-tally.ts";
+import { hasResult, runCountOf, trialCountsOf } from "../../trials/trial-tally.ts";
 import { counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 
+const DATA_NAMES_MAX = 4;
 const STOPPED = {
   signal: "interrupted",
   time: "stopped by its time budget",
@@ -15,10 +17,17 @@ const STOPPED = {
 export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy" | "rows">): boolean =>
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
 
-/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show. Empty if there are none. */
+/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show, and the data that searches cannot see. */
 export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
-  return kinds.size === 0 ? "" : `, but unable to find ${visible([...kinds].join(" or "))}`;
+  const data = [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.uncaptured ?? []))];
+  const more = data.splice(DATA_NAMES_MAX);
+  if (more.length > 0) data.push(`${more.length} more`);
+  const limits = [
+    ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
+    ...(data.length === 0 ? [] : [`unable to see changes to ${listed(data)}`]),
+  ];
+  return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
 
 /** How a campaign ended, in a sentence without colours. */

@@ -82,6 +82,10 @@ const trialCounts = {
     .array(text)
     .optional()
     .describe("The write requests that were part of a trial that reached a verdict."),
+  uncaptured: z
+    .array(text)
+    .optional()
+    .describe("The data on database servers whose changes the search cannot see."),
   unreached: z
     .array(text)
     .optional()

@@ -1,8 +1,8 @@
 /** Reads the tables of a store that have changed, again and again, while a test waits. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { quoted } from "../../backends/installed/servers/mysql-client.ts";
-import { encodingOf } from "../../effects/mysql-rows.ts";
-import { POSTGRES_FORMATS } from "../../effects/stored-state.ts";
+import { encodingOf, fingerprintOf, IS_PERIOD, TABLE_TYPES } from "../../effects/mysql-rows.ts";
+import { POSTGRES_FORMATS, visibleCollection } from "../../effects/stored-state.ts";
 import { Connection } from "../stores/connection.ts";
 import { withGivenLogin } from "../stores/copy-store.ts";
 import { batchesOf, connectMongodb, list } from "../stores/mongodb.ts";
@@ -34,7 +34,7 @@ const postgres: Open = async (connection, marks, isLeftOut) => {
 };
 
 const MYSQL_COLUMNS = `select table_name, column_name, concat(data_type, ' ', ifnull(collation_name, ''))
-  from information_schema.columns where table_schema = database() order by ordinal_position`;
+  from information_schema.columns where table_schema = database() and not (${IS_PERIOD}) order by ordinal_position`;
 
 const mysql: Open = async (connection, marks, isLeftOut) => {
   const select = await connectMysql(connection);
@@ -47,24 +47,25 @@ const mysql: Open = async (connection, marks, isLeftOut) => {
   await select(`use ${quoted(database)}`);
   let columns = new Map<string | undefined, string[][]>();
   return async () => {
-    const tables = (await select("show full tables")).flatMap(([name = "", type]) =>
-      type === "BASE TABLE" && !isLeftOut(name, `${database}.${name}`) ? name : [],
+    const tables = (await select("show full tables")).flatMap(([name = "", type = ""]) =>
+      Object.values(TABLE_TYPES).includes(type) && !isLeftOut(name, `${database}.${name}`) ? name : [],
     );
     if (tables.some((name) => !columns.has(name)))
       columns = groupBy(await select(MYSQL_COLUMNS), ([table]) => table);
-    const sums = tables.length === 0 ? [] : await select(`checksum table ${tables.map(quoted).join()}`);
+    const columnsOf = (table: string) =>
+      (columns.get(table) ?? []).map(([, name = "", type = ""]) => ({ name, ...encodingOf(type) }));
+    const queries = tables.map((table) => `${fingerprintOf(quoted(table), columnsOf(table))} as f`);
+    const [fingerprints = []] = tables.length === 0 ? [] : await select(`select ${queries.join()}`);
     const rows: Rows = new Map(tables.map((table) => [table, null]));
     for (const [at, table] of tables.entries()) {
-      if (marks.get(table) === sums[at]?.[1]) continue;
-      const cells = (columns.get(table) ?? []).map(([, name = "", type = ""]) =>
-        encodingOf(type).select(quoted(name)),
-      );
+      if (marks.get(table) === fingerprints[at]) continue;
+      const cells = columnsOf(table).map((column) => column.select(quoted(column.name)));
       const texts: string[] = [];
       await select(`select ${cells.join()} from ${quoted(table)}`, (row) =>
         texts.push(JSON.stringify(row.map((cell) => cell && String(cell)))),
       );
       rows.set(table, texts);
-      marks.set(table, sums[at]?.[1] ?? "");
+      marks.set(table, fingerprints[at] ?? "");
     }
     return rows;
   };
@@ -83,7 +84,8 @@ const mongodb: Open = async (connection, marks, isLeftOut) => {
     );
   return async () => {
     const rows: Rows = new Map();
-    for (const [name, hash] of await hashes()) {
+    for (const [hashed, hash] of await hashes()) {
+      const name = visibleCollection(hashed);
       if (name.startsWith("system.") || isLeftOut(name)) continue;
       const texts = hash !== undefined && marks.get(name) === hash ? null : ([] as string[]);
       if (texts !== null)

@@ -6,6 +6,10 @@ export function openCommands() {
   const session = client.startSession();
   return {
     run: (command, database) => client.db(database).command(command),
+    measure: (readings) =>
+      client
+        .db()
+        .command({ insert: "readings", documents: readings.map((each) => ({ ...each, at: new Date(0) })) }),
     async compressed(command) {
       const other = new MongoClient("mongodb://db/app?compressors=zlib");
       await other.db().command(command);
