@@ -24,6 +24,7 @@ import {
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
+import { type Ending, endingOf } from "./short-run.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
@@ -59,6 +60,8 @@ export interface SeedResult {
   readonly timeCounts?: TimeCounts;
   /** The length of the measurement window. Missing if the run could not be finished. */
   readonly windowSeconds?: number;
+  /** Missing if the run could not be finished. */
+  readonly ending?: Ending;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
   readonly evidence?: RunEvidence | undefined;
@@ -166,6 +169,7 @@ async function runSeed(
       // All seeds need the same intervals, however long each took to settle.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       windowSeconds: windowOf(outcome.record).seconds,
+      ending: endingOf(outcome),
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: outcome.record.plan.overBudget !== undefined,
       evidence: withRequested(outcome.evidence, scenario),

@@ -8,6 +8,7 @@ import {
 } from "../../engine/check/measures/measure.ts";
 import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
+import type { ShortRun } from "./short-run.ts";
 import { SEEDS_MAX } from "./study.ts";
 
 /** A value with its 95% interval. Null if no run has a value. */
@@ -30,6 +31,8 @@ export interface Estimate {
   readonly model?: CpuModel;
   /** Of a difference between two of these: it is too small for the model to say which policy is ahead. */
   readonly isWithinError?: true;
+  /** Only if longer runs may give a worse figure. */
+  readonly shortRun?: ShortRun;
 }
 
 export interface PerRun {

@@ -17,6 +17,7 @@ import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
 import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 import { perRunOf } from "./per-run.ts";
+import { type Ending, lastingFailuresOf, shortRunOf } from "./short-run.ts";
 import { YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
 
 export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -55,11 +56,13 @@ export function tabulate(
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
       const estimates = shown.map((measure, index): Estimate => {
         const perRun = perRunOf(measure, figures(cell, index), { bounds: study.bounds, firstSeed });
+        const shortRun = shortRunOf(measure.name, scenario, endingsOf(cell));
         const model = cpuModelOf(measure, scenario);
         return {
           ...sampler.estimate(measure, figures(cell, index)),
           ...(perRun && { perRun }),
           ...(model && { model }),
+          ...(shortRun && { shortRun }),
         };
       });
       return [cell, estimates];
@@ -155,11 +158,20 @@ function yearlyOf(
   const entries = YEARLY_MEASURES.filter((name) => measures.includes(name)).map((name) => {
     const incidents = year.incidents.map(({ condition, perYear }) => {
       const cell = own.find((each) => conditionName(each.condition) === condition) as Cell;
-      return { ...partOf(cell, name), perYear, recovery: estimateOf(cell, "time-to-recover") };
+      return {
+        ...partOf(cell, name),
+        perYear,
+        recovery: estimateOf(cell, "time-to-recover"),
+        lastingFailures: lastingFailuresOf(endingsOf(cell), endingsOf(normal)),
+      };
     });
     return [name, yearlyAvailability(partOf(normal, name), incidents)] as const;
   });
   return { yearly: Object.fromEntries(entries) };
+}
+
+function endingsOf({ runs }: Cell): Ending[] {
+  return runs.flatMap(({ ending }) => ending ?? []);
 }
 
 function unsupportedIn({ runs }: Cell): string[] {

@@ -7,8 +7,16 @@ import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } fro
 /** Only "met" can lead to a recommendation. */
 export type Verdict = "met" | "missed" | "undecided" | "no-evidence";
 
-/** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */
+/** Runs that ended too early can miss a bound, but meet it only if longer ones would too. */
 export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
+  const verdict = measuredVerdict(bound, estimate);
+  if (verdict !== "met" || estimate.shortRun === undefined) return verdict;
+  const { atMost } = estimate.shortRun;
+  return atMost !== undefined && meets(bound, atMost) ? "met" : "undecided";
+}
+
+/** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */
+function measuredVerdict(bound: Bound, estimate: Estimate): Verdict {
   if (estimate.endlessCount !== undefined) return "missed";
   const failedCount = estimate.perRun?.failedCounts[bound.text];
   if (failedCount !== undefined) return failedCount > 0 ? "missed" : "met";
@@ -29,7 +37,7 @@ export function allowsNoException({ measure, operator, limit }: Bound): boolean 
 /** About how many seeds would decide an undecided bound. Null if the estimate does not tell. */
 export function seedsToDecide({ measure, limit }: Bound, estimate: Estimate, seeds: number): number | null {
   const { value, low, high, isOpen, model } = withFailures(estimate);
-  if (value === null || isOpen === true) return null;
+  if (value === null || isOpen === true || estimate.shortRun !== undefined) return null;
   // More seeds do not reduce the error of a calibration.
   const factor = 1 + (model?.valueError ?? 0);
   const [gap, margin] =

@@ -3,6 +3,7 @@
  * A longer run only replaces normal operation with more of the same, so its length does not matter once the system has recovered.
  */
 import { sumOf } from "../../engine/kernel/collections.ts";
+import type { ShortRun } from "./short-run.ts";
 import { type Estimate, NO_ESTIMATE } from "./statistics.ts";
 
 export const YEARLY_MEASURES: readonly string[] = ["availability", "read-availability", "write-availability"];
@@ -19,6 +20,7 @@ export interface YearPart {
 interface Incident extends YearPart {
   readonly perYear: number;
   readonly recovery: Estimate;
+  readonly lastingFailures: ShortRun | undefined;
 }
 
 /** The ends of the intervals are combined like the values, which errs on the wide side. */
@@ -36,7 +38,11 @@ export function yearlyAvailability(normal: YearPart, incidents: readonly Inciden
       ({ perYear, requestCount, availability }) =>
         perYear * requestCount * (availability[field] ?? Number.NaN),
     ) / total;
+  const shortRun = [
+    ...parts.map(({ availability }) => availability.shortRun),
+    ...incidents.map(({ lastingFailures }) => lastingFailures),
+  ].find((each) => each !== undefined);
   return Number.isNaN(mean("value"))
     ? NO_ESTIMATE
-    : { value: mean("value"), low: mean("low"), high: mean("high") };
+    : { value: mean("value"), low: mean("low"), high: mean("high"), ...(shortRun && { shortRun }) };
 }

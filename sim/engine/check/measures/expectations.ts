@@ -4,7 +4,7 @@ import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { type Bound, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
-import { hasTriggers } from "./triggers.ts";
+import { CRASHES, hasTriggers } from "./triggers.ts";
 
 /** What of a scenario decides which of its bounds can be measured. */
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
@@ -71,23 +71,6 @@ export function expectationOf(text: string): Expectation {
   if (measure === undefined) throw new RangeError(`no measure is called "${bound.measure}"`);
   return { bound, measure };
 }
-
-/** Kinds of faults that end a machine's incarnation. */
-const CRASHES: ReadonlySet<string> = new Set([
-  "crash",
-  "crash-at",
-  "crash-loop",
-  "crash-point",
-  "rolling-restart",
-  "power-loss",
-  "torn-write",
-  "bit-rot",
-  "half-open",
-  "stale-dns",
-  "older-disk",
-  "foreign-disk",
-  "new-name",
-]);
 
 const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) => boolean }>> = {
   operations: {

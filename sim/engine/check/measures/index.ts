@@ -204,7 +204,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "recovery",
-    summary: "How long after the last fault or rate change a client was still refused.",
+    summary: "How long after a fault or rate change a client was still refused.",
     unit: "ms",
     figure: recoveryTime,
     isOfRun: true,
@@ -222,20 +222,20 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "read-outage",
-    summary: "The longest period after a crash in which reads were attempted and failed.",
+    summary: "The longest period during or after a fault in which reads were attempted and failed.",
     unit: "ms",
     figure: readOutage,
     isOfRun: true,
-    needs: ["crashes"],
+    needs: ["faults"],
   },
   {
     name: "write-outage",
     summary:
-      "The longest period after a crash in which operations other than reads were attempted and failed.",
+      "The longest period during or after a fault in which operations other than reads were attempted and failed.",
     unit: "ms",
     figure: writeOutage,
     isOfRun: true,
-    needs: ["crashes"],
+    needs: ["faults"],
   },
   {
     name: "failover-gap",
@@ -297,7 +297,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "time-to-recover",
     summary:
-      "Time from the last fault or a rate change until reads, writes and the origin's queue did as well as without it.",
+      "The longest time from a fault or a rate change until reads, writes and the origin's queue did as well as without it.",
     unit: "ms",
     figure: timeToRecover,
     isOfRun: true,

@@ -5,7 +5,7 @@ import { staleReads } from "../register/register-staleness.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, value } from "./measure.ts";
 import { neverRecovers } from "./time-to-recover.ts";
-import { recoveryPeriods } from "./triggers.ts";
+import { CRASHES, recoveryPeriods } from "./triggers.ts";
 import {
   dueUsOf,
   isAnswered,
@@ -27,7 +27,7 @@ function healUsOf({ record }: Outcome): number {
 }
 
 /**
- * Milliseconds from the end of the last fault, or else of a rate change, to the end of the last failed operation. Null without a
+ * The most milliseconds from the end of a fault, or else of a rate change, to the last failure before the next fault. Null without a
  * trigger, without an attempt after it, or if the system never recovered.
  */
 export function recoveryTime(outcome: Outcome): Figure {
@@ -44,15 +44,18 @@ function recoveryUs(outcome: Outcome): number | null {
   const attempts = attemptsOf(outcome);
   const last = attempts.at(-1);
   if (last === undefined) return null;
-  const healUs =
-    outcome.plan.faults.length > 0 ? healUsOf(outcome) : recoveryPeriods(outcome, dueUsOf(last))[0]?.fromUs;
+  const periods = recoveryPeriods(outcome, dueUsOf(last));
+  const healUs = outcome.plan.faults.length > 0 ? healUsOf(outcome) : periods[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
   // The last request may be a hit, which says nothing about the origin.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
-  return attempts.reduce(
-    (us, each) => (isAnswered(each) ? us : Math.max(us, receivedUsOf(each) - healUs)),
-    0,
-  );
+  return attempts
+    .filter((each) => !isAnswered(each))
+    .map(receivedUsOf)
+    .reduce((longestUs, us) => {
+      const period = periods.find(({ fromUs, untilUs }) => fromUs <= us && us < untilUs);
+      return Math.max(longestUs, us - Math.min(healUs, period?.fromUs ?? healUs));
+    }, 0);
 }
 
 /**
@@ -76,16 +79,16 @@ export function convergenceTime(outcome: Outcome): Figure {
 }
 
 /**
- * The longest period after a crash in which reads were attempted and did not succeed, in milliseconds. Null if no read was
- * attempted while a machine was down.
+ * The longest period after the start of a fault in which reads were attempted and did not succeed, in milliseconds. Null if no read was
+ * attempted during a fault.
  */
 export function readOutage(outcome: Outcome): Figure {
-  return outageAfterCrash(outcome, isRead);
+  return longestOutage(outcome, isRead);
 }
 
 /** The same of all operations other than reads. */
 export function writeOutage(outcome: Outcome): Figure {
-  return outageAfterCrash(outcome, (operation) => !isRead(operation));
+  return longestOutage(outcome, (operation) => !isRead(operation));
 }
 
 /**
@@ -93,23 +96,25 @@ export function writeOutage(outcome: Outcome): Figure {
  * until the next failure is unknown. It counts only if the key has had no success, and both failures are within one deadline or
  * one fault.
  */
-function outageAfterCrash(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
+function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
   const { plan, crashedAtUs, endUs } = outcome.record;
-  const crashes = [...crashedAtUs.values()];
-  const firstCrashUs = Math.min(...crashes);
-  const attempts = attemptsOf(outcome).filter((each) => counts(each) && receivedUsOf(each) >= firstCrashUs);
+  // A planned crash may come late or never, so its real time counts.
+  const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
+  const startsUs = [...crashedAtUs.values(), ...others.map(({ startMs }) => Math.round(startMs * 1000))];
+  const firstStartUs = Math.min(...startsUs);
+  const attempts = attemptsOf(outcome).filter((each) => counts(each) && receivedUsOf(each) >= firstStartUs);
   const inOneFault = (fromUs: number, untilUs: number): boolean =>
     plan.faults.some(
       ({ startMs, endMs }) => Math.round(startMs * 1000) <= fromUs && untilUs <= Math.round(endMs * 1000),
     );
-  const meetsCrash = (each: Operation): boolean =>
-    crashes.some((crashUs) => receivedUsOf(each) >= crashUs && inOneFault(crashUs, dueUsOf(each)));
+  const meetsFault = (each: Operation): boolean =>
+    startsUs.some((startUs) => receivedUsOf(each) >= startUs && inOneFault(startUs, dueUsOf(each)));
   const failures = failuresOf(attempts);
-  if (failures.length === 0) return value(attempts.some(meetsCrash) ? 0 : null);
+  if (failures.length === 0) return value(attempts.some(meetsFault) ? 0 : null);
 
   let [longestUs, fromUs, untilUs, backUs] = [0, 0, -Infinity, -Infinity];
   for (const { operation, nextSuccessUs } of failures) {
-    const dueUs = Math.max(firstCrashUs, dueUsOf(operation));
+    const dueUs = Math.max(firstStartUs, dueUsOf(operation));
     const continues =
       dueUs < backUs && (dueUs - untilUs <= plan.deadlineMs * 1000 || inOneFault(untilUs, dueUs));
     if (dueUs > untilUs && !continues) fromUs = dueUs;

@@ -7,7 +7,7 @@ import type { RunRecord } from "../../contract/invariant.ts";
 import type { ControlLevels, Outcome } from "../../run/outcome.ts";
 import { type Figure, quantileOf, value } from "./measure.ts";
 import { type Period, recoveryPeriods } from "./triggers.ts";
-import { dueUsOf, isAnswered, isRead, workloadOperations } from "./workload-operations.ts";
+import { dueUsOf, isAnswered, isRead, receivedUsOf, workloadOperations } from "./workload-operations.ts";
 
 /** A recovered system may have this much fewer successes than the control run. */
 const TOLERANCE = 0.05;
@@ -46,7 +46,9 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
   const last = requests.at(-1);
   if (last === undefined) return null;
   const lastDueUs = dueUsOf(last);
-  const periods = recoveryPeriods(outcome, lastDueUs);
+  const periods = recoveryPeriods(outcome, lastDueUs).map((period) =>
+    period.untilUs > lastDueUs ? period : beforeNextTrigger(period, requests),
+  );
   if (periods.length === 0 || periods.some(({ fromUs }) => fromUs > lastDueUs)) return null;
   const signals = [
     { observations: requests.filter(isRead).map(observe), usualShare: control.failedReads },
@@ -64,6 +66,12 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
   );
   const longestUs = Math.max(0, ...timesUs.filter((us) => us !== null));
   return longestUs < Infinity && timesUs.includes(null) ? null : longestUs;
+}
+
+/** Ends a period before the failed requests that were open when the next trigger came, since that may have caused their failure. */
+function beforeNextTrigger({ fromUs, untilUs }: Period, requests: readonly Operation[]): Period {
+  const open = requests.find((each) => !isAnswered(each) && receivedUsOf(each) >= untilUs);
+  return { fromUs, untilUs: open === undefined ? untilUs : Math.min(untilUs, dueUsOf(open)) };
 }
 
 /**

@@ -2,6 +2,23 @@
 import type { Outcome, RateChange } from "../../run/outcome.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 
+/** Kinds of faults that end a machine's incarnation. */
+export const CRASHES: ReadonlySet<string> = new Set([
+  "crash",
+  "crash-at",
+  "crash-loop",
+  "crash-point",
+  "rolling-restart",
+  "power-loss",
+  "torn-write",
+  "bit-rot",
+  "half-open",
+  "stale-dns",
+  "older-disk",
+  "foreign-disk",
+  "new-name",
+]);
+
 type Triggered = Pick<Scenario, "faults" | "workload">;
 
 /** The changes of the rate, without the start of the traffic and its final stop. */
@@ -40,8 +57,8 @@ export interface Period {
 }
 
 /**
- * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin at the end of the
- * last fault, after each fall of the rate, and after its last change. So a harmless late change cannot hide a slow recovery.
+ * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin whenever all faults
+ * have ended, after each fall of the rate, and after its last change. So a harmless late trigger cannot hide a slow recovery.
  *
  * @param lastDueUs the end of the traffic
  */
@@ -54,7 +71,8 @@ export function recoveryPeriods(
     .filter(({ isRise }, index) => !isRise || index === changes.length - 1)
     .map(({ endMs }) => endMs)
     .filter((ms) => !plan.faults.some(({ startMs, endMs }) => startMs <= ms && ms <= endMs));
-  if (plan.faults.length > 0) endsMs.push(Math.max(...plan.faults.map(({ endMs }) => endMs)));
+  for (const ms of new Set(plan.faults.map(({ endMs }) => endMs)))
+    if (!plan.faults.some(({ startMs, endMs }) => startMs <= ms && ms < endMs)) endsMs.push(ms);
   const startsMs = [...changes, ...plan.faults].map(({ startMs }) => startMs);
   return endsMs
     .sort((a, b) => a - b)

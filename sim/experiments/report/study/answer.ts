@@ -86,7 +86,13 @@ function withoutBounds(report: StudyReport, conducts: readonly Conduct[]): Study
 }
 
 function isUndecided({ eliminatedBy, bounds = [] }: JudgedCandidate): boolean {
-  return eliminatedBy?.isCertain === false && bounds.every(({ verdict }) => verdict !== "no-evidence");
+  return (
+    eliminatedBy?.isCertain === false &&
+    bounds.every(
+      ({ verdict, estimate }) =>
+        verdict === "met" || (verdict !== "no-evidence" && estimate.shortRun === undefined),
+    )
+  );
 }
 
 function noWinnerText({ candidates, cost }: BoundVerdict): string {
@@ -168,6 +174,8 @@ function eliminatedText(
   if (verdict === "no-evidence")
     return `${policy} has no evidence for "${bound}": its runs gave nothing to measure (${condition}).`;
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
+  if (verdict === "undecided" && estimate?.shortRun !== undefined)
+    return `${policy} may miss "${bound}" (${condition}), because ${estimate.shortRun.reason}.`;
   if (estimate?.perRun !== undefined) {
     const { runCount, worst, failedCounts } = estimate.perRun;
     const worstText =
