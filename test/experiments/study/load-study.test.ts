@@ -200,8 +200,8 @@ test("the studies and workloads of the documentation are such", () => {
     const inside = block.replaceAll(/^/gm, "  ");
     return `name: s\nstory: Why.\npolicies: [abd]\nscenario:\n${inside}`;
   });
-  expect(studies).toHaveLength(5);
-  expect(studies.map(problemsOf)).toEqual([[], [], [], [], []]);
+  expect(studies).toHaveLength(6);
+  expect(studies.map(problemsOf)).toEqual([[], [], [], [], [], []]);
 });
 
 test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))("%s is a study", (file) => {
