@@ -25,10 +25,15 @@ interface Words {
   readonly also?: readonly string[];
   /** Names that Node.js, a library or the login needs too. `id` always stays. */
   readonly except?: readonly string[];
+  /** Makes a plain copy, as a control. */
+  readonly keepsNames?: boolean;
 }
 
 /** @returns the copy, which lies beside the fixture so that it finds the same packages, and the names that it has lost */
-export function withNonsenseNames(folder: string, { also = [], except = [] }: Words = {}) {
+export function withNonsenseNames(
+  folder: string,
+  { also = [], except = [], keepsNames = false }: Words = {},
+) {
   const files = readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")] as const);
   const declared = files.flatMap(([, text]) =>
     DECLARATIONS.flatMap((pattern) => [...text.matchAll(pattern)].map(([, name]) => name as string)),
@@ -36,18 +41,21 @@ export function withNonsenseNames(folder: string, { also = [], except = [] }: Wo
   const names = [...new Set([...declared, ...also])].filter((name) => !["id", ...except].includes(name));
   const cwd = mkdtempSync(`${folder}-renamed-`);
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  for (const [file, text] of files) {
-    const renamed = text
-      // In `text text`, the second is a type.
-      .replaceAll(/(?<=[(,] ?\w+ )text\b/g, "TEXT")
-      .replaceAll(
-        new RegExp(`(?<![\\w-])(?:${names.join("|")})(?![\\w-])(?!\\.(?:mjs|sim))`, "g"),
-        nonsenseOf,
-      )
-      .replaceAll(/[A-Z][a-z]+(?=Id\b)/g, (noun) =>
-        names.includes(`${noun.toLowerCase()}s`) ? `Q${nonsenseOf(noun.toLowerCase()).slice(1)}` : noun,
-      );
-    writeFileSync(join(cwd, file), renamed);
+  function rename(text: string): string {
+    if (keepsNames) return text;
+    return (
+      text
+        // In `text text`, the second is a type.
+        .replaceAll(/(?<=[(,] ?\w+ )text\b/g, "TEXT")
+        .replaceAll(
+          new RegExp(`(?<![\\w-])(?:${names.join("|")})(?![\\w-])(?!\\.(?:mjs|sim))`, "g"),
+          nonsenseOf,
+        )
+        .replaceAll(/[A-Z][a-z]+(?=Id\b)/g, (noun) =>
+          names.includes(`${noun.toLowerCase()}s`) ? `Q${nonsenseOf(noun.toLowerCase()).slice(1)}` : noun,
+        )
+    );
   }
-  return { cwd, names };
+  for (const [file, text] of files) writeFileSync(join(cwd, file), rename(text));
+  return { cwd, names, rename };
 }

@@ -7,6 +7,22 @@ import { valuesIn } from "./outcome.ts";
 export const numberIn = (field: string | undefined): number =>
   Number(/^"?(-?\d+(?:\.\d+)?)"?$/.exec(field ?? "")?.[1]);
 
+/** The numbers in a text, without their signs. Digits inside a word, a date or a UUID do not count. */
+export const numbersIn = (text: string): number[] =>
+  (text.match(/(?<![\w.]|\w-)\d+(?:\.\d+)?(?![\w.-])/g) ?? []).map(Number);
+
+/** Removes the floating-point error of a subtraction. */
+export const roundedAmount = (difference: number): number => Number(difference.toFixed(6));
+
+/** The numbers in the bodies that clients have sent, without their signs. A retry adds none. */
+export const sentNumbersIn = (seen: Observation): number[] =>
+  [...new Set(sentCallsIn(seen).map(({ request }) => request.body ?? ""))]
+    .flatMap((body) =>
+      /^\s*[[{]/.test(body) ? valuesIn(jsonOf(body)) : [...new URLSearchParams(body).values()],
+    )
+    .map((value) => Math.abs(numberIn(JSON.stringify(value))))
+    .filter((value) => !Number.isNaN(value));
+
 /** A step of one is a count, unless a client has sent that number. */
 export function differByAmount(
   a: string | undefined,
@@ -16,7 +32,5 @@ export function differByAmount(
 ): boolean {
   const step = Math.abs(numberIn(a) - numberIn(b)) / stepCount;
   if (step !== 1) return step > 0;
-  return sentCallsIn(seen)
-    .flatMap(({ request }) => valuesIn(jsonOf(request.body ?? "")))
-    .some((value) => Math.abs(numberIn(JSON.stringify(value))) === 1);
+  return sentNumbersIn(seen).includes(1);
 }

@@ -51,9 +51,10 @@ export async function findLeftOut(
     });
     samples.push(sampleOf(of));
     if (!mayKeepBooks(sampleOf(of))) continue;
-    const other = { values: 1, amount: 2 };
-    const next =
-      (await survey.variant(of, other, [...of.before, of.request])) ?? (await survey.variant(of, other));
+    let next: Candidate | null = null;
+    for (const offset of [1, 0])
+      for (const before of [[...of.before, of.request], of.before])
+        next ??= await survey.variant(of, { values: 1, amount: 2, offset }, before);
     if (next !== null) samples.push(sampleOf(next));
   }
   return { background, logs, bookkeeping: bookkeepingIn(samples) };

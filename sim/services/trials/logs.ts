@@ -2,6 +2,7 @@
 import type { CallAccess } from "../../engine/contract/call.ts";
 import type { Effect } from "../effects/effect.ts";
 import { isDistinctive } from "./aliases.ts";
+import { numberIn, roundedAmount } from "./amounts.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
@@ -31,7 +32,7 @@ export const LOG_REASONS = {
 export interface Log {
   readonly table: string;
   readonly reason: keyof typeof LOG_REASONS;
-  /** Only one operation writes it. One entry more does no harm, but one that a fault has taken may be needed. */
+  /** It is a ledger, or only one operation writes it. One entry more does no harm, but one that a fault has taken may be needed. */
   readonly isOnlyForRaces: boolean;
 }
 
@@ -62,11 +63,12 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       const isSeen = writers.some(({ accesses }) =>
         accesses.some(({ writes }) => writes.some(isNameOf(nameOf(table)))),
       );
+      const isLedger = writers.filter((each) => recordsAmount(each, table)).length > writers.length / 2;
       const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
-      const isOnlyForRaces = writers.length === 1;
+      const isOnlyForRaces = writers.length === 1 || isLedger;
       // What a request that works once leaves beside its mark may be the very thing that it grants.
       const mayBeGrant =
-        (isOnlyForRaces || reason === "counter") && !writers.every((each) => each.isRepeatable);
+        (writers.length === 1 || reason === "counter") && !writers.every((each) => each.isRepeatable);
       if (reason !== null && !mayBeGrant) logs.push({ table, reason, isOnlyForRaces });
     }
   }
@@ -101,6 +103,18 @@ function reasonOf(
       ? new Set(words.map(String)).size > 1
       : inserts.every((each) => valuesOf(each).some(isTime));
   return namesAction && words.every(({ length }) => length > 0) && !inserts.some(hasAmount) ? "unread" : null;
+}
+
+/** Whether an operation adds a row to the table that holds the amount by which it changes a number elsewhere. */
+function recordsAmount({ effects }: Usage, table: string): boolean {
+  const { inserts, updates } = changesIn(effects);
+  const numberOf = (value: unknown): number => numberIn(JSON.stringify(value));
+  const steps = updates
+    .flatMap((update) => (update.table === table ? [] : update.fields))
+    .map(({ from, to }) => Math.abs(roundedAmount(numberOf(to[0]) - numberOf(from[0]))));
+  return inserts
+    .flatMap((effect) => (effect.table === table ? valuesOf(effect) : []))
+    .some((value) => steps.some((step) => step === Math.abs(numberOf(value))));
 }
 
 /** Either may have its schema before it. */

@@ -19,16 +19,14 @@ import {
   type Surveyed,
 } from "./surveyed.ts";
 import { isRepeat, RepeatedWrites, withOtherRows } from "./repeated-requests.ts";
+import { findLimits, type Limit } from "./find-limits.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
 import type { TrialRunner } from "./trial-runner.ts";
-import { type TrialResponse, quotaCallsOf, sentCallsIn } from "./observation.ts";
+import { type TrialResponse, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
 
 /** Of the reads that follow a trial. */
 const READS_MAX = 4;
-/** A limit is found if it is at most this many requests away. */
-const REPEATS_MAX = 12;
-const AMOUNTS = [10, 100, 1000, 10_000, 100_000];
 
 export class Survey {
   readonly afterEffects: AfterEffects;
@@ -229,34 +227,9 @@ export class Survey {
     return found;
   }
 
-  /** Repeats a request with other values until it is refused, and goes back one step. @returns the last that fits, and the next */
-  async atLimit(of: Surveyed): Promise<readonly [last: Candidate, next: Candidate] | null> {
-    let amount = 1;
-    for (const next of AMOUNTS) {
-      const larger = await this.variant(of, { amount: next });
-      if (larger === null) break;
-      // No amount is in it, or none is too large.
-      amount = larger.request === of.request || next === AMOUNTS.at(-1) ? 1 : next;
-      if (amount === 1) break;
-    }
-    const choices = Array.from({ length: REPEATS_MAX }, (_, values) => ({ ...of.choice, values, amount }));
-    const requests = choices.map((choice) =>
-      this.planned(of.source.request(of.request.f, choice) as TrialRequest),
-    );
-    await this.afterEffects.enter(of.before);
-    const seen = await this.afterEffects.observe(requests, [], 0, true);
-    const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
-    const rejected = seen.answers[count];
-    if (count < 1 || rejected === undefined) return null;
-    // A rate limit can race only if it is checked by a read, and not by the write that counts.
-    if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
-      return null;
-    const before = [...of.before, ...requests.slice(0, count - 1)];
-    const [last, next] = [
-      await this.variant(of, choices[count - 1] ?? {}, before),
-      await this.variant(of, choices[count] ?? {}, before),
-    ];
-    return last && next && [last, next];
+  /** For each limit that the operation can reach, the last request that is accepted and the next one. */
+  limitsOf(of: Surveyed): Promise<Limit[]> {
+    return findLimits(this, of);
   }
 
   /** The reads that may show what these requests change. */

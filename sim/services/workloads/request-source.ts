@@ -14,8 +14,12 @@ export interface RequestChoice {
   readonly resource: 0 | 1 | 2;
   /** Equal numbers give equal texts. */
   readonly values: number;
-  /** What amounts and quantities are. */
+  /** The value of all generated numbers. In a recorded request it replaces only `amountField`. */
   readonly amount: number;
+  /** One of the fields that `numbersOf` lists. */
+  readonly amountField?: string | undefined;
+  /** Added to recorded numbers. Default: `values` if the request has no text to vary, otherwise 0. */
+  readonly offset?: number;
   /** An update sends only one half of its fields. Two halves of a POST share all but their names. */
   readonly half?: 0 | 1;
   /** Adds an `Idempotency-Key`, which is the same for equal values. */
@@ -129,6 +133,8 @@ export interface RequestSource {
   prepare(keep: (request: TrialRequest) => Promise<Accepted | null>): Promise<number>;
   /** Null if the operation has no such form. */
   request(f: string, choice: RequestChoice): TrialRequest | null;
+  /** Only for recordings: the fields of an operation that hold numbers, with their usual values. */
+  readonly numbersOf?: (f: string) => (readonly [field: string, value: number])[];
   /** The input of a request with another value in one field of its body. */
   readonly withField?: (input: Data, field: BodyField) => Data;
 }

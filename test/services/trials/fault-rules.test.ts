@@ -231,6 +231,15 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
     "acknowledged-in-part",
     { whole: word("zag"), left: word("zag").slice(0, 1), ...OK, shown: ["c"] },
   ],
+  [
+    "a balance changes without its ledger row, and no read shows either",
+    "amounts-in-part",
+    {
+      whole: [...number(95), added("l", { id: 1, n: 5 })],
+      left: number(95),
+      retry: [[...number(90), added("l", { id: 1, n: 5 })], 200],
+    },
+  ],
   ["reads fail", "reads-fail", { whole: [a], left: [a], isUnreadable: true }],
   ["reads fail beside a leftover", "reads-fail", { whole: [a, b], left: [a], ...OK, isUnreadable: true }],
   ["an error follows the whole effect", null, { whole: [a, b], left: [a, b], shown: ["a"] }],

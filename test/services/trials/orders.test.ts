@@ -227,7 +227,7 @@ describe("pairs", () => {
     const survey = {
       operations,
       readsFor: () => [requestOf("read")],
-      atLimit: () => Promise.resolve(limit),
+      limitsOf: () => Promise.resolve(limit === null ? [] : [limit]),
       variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before) {
         const name = Object.entries(change)
           .map(([field, value]) => `${field}=${typeof value === "string" ? value : JSON.stringify(value)}`)

@@ -147,7 +147,7 @@ describe("a survey", () => {
       "POST /a": async ({ read, write, body }) =>
         (await read("a")).length < seats ? write({ a: body }) : status,
     });
-    const limit = await survey.atLimit(of("POST /a"));
+    const [limit = null] = await survey.limitsOf(of("POST /a"));
     expect(
       limit && [...limit[0].before, limit[0].request, limit[1].request].map(({ input }) => input),
     ).toEqual(names && names.map((name) => ({ body: { name } })));
@@ -160,22 +160,41 @@ describe("a survey", () => {
         return Number(memory.get("count")) > 6 ? 429 : write({ a: body });
       },
     });
-    expect(await survey.atLimit(of("POST /a"))).toBeNull();
+    expect(await survey.limitsOf(of("POST /a"))).toEqual([]);
   });
 
-  test("reaches a large limit with the largest amount that is accepted", async () => {
+  test.each([
+    [250, 100],
+    [250_000, 100_000],
+    [25e12, 1e13],
+  ])("reaches a stored limit of %i with requests of %i", async (limit, largest) => {
     const routes: Routes = {
       async "POST /a"({ read, write, body }) {
         const sum = [body, ...(await read("a"))].reduce((total, { amount }) => total + Number(amount), 0);
-        return sum > 250 ? 402 : write({ a: body });
+        return sum > limit ? 402 : write({ a: { ...body, left: limit - sum } });
       },
     };
     const { survey, of } = await surveyed(
       routes,
       sourceOf(routes, ({ amount }) => ({ amount })),
     );
-    const [last] = defined(await survey.atLimit(of("POST /a")));
-    expect([last.before.length, last.choice.amount]).toEqual([1, 100]);
+    const [last] = defined((await survey.limitsOf(of("POST /a")))[0]);
+    expect([last.before.length, last.choice.amount]).toEqual([1, largest]);
+  });
+
+  test("sends no huge amount to a request that does work for each unit", async () => {
+    let largest = 0;
+    const routes: Routes = {
+      "POST /a"({ write, body }) {
+        largest = Math.max(largest, Number(body["amount"]));
+        return write({ a: { tickets: "ticket ".repeat(Number(body["amount"])) } });
+      },
+    };
+    const { survey, of } = await surveyed(
+      routes,
+      sourceOf(routes, ({ amount }) => ({ amount })),
+    );
+    expect([await survey.limitsOf(of("POST /a")), largest]).toEqual([[], 100]);
   });
 
   test("follows a write with the reads of its tables, then with those without a call", async () => {

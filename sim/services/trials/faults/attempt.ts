@@ -35,6 +35,8 @@ export interface Attempt {
   readonly outlastsDay?: boolean;
   /** The service itself does without the next step after the fault. Unknown until a rule asks for it. */
   readonly isRestOptional?: boolean;
+  /** The fields whose writes can fail while the service still reports success. Unknown until a rule needs them. */
+  readonly bestEffortFields?: readonly string[];
 }
 
 export const lastAnswerOf = ({ seen }: Stage): TrialResponse => answersOf(seen).at(-1) as TrialResponse;

@@ -27,6 +27,7 @@ import {
   pointsOf,
 } from "./points.ts";
 import { callsTo, placesOrder } from "./provider-calls.ts";
+import { omittedFieldsIn } from "./split-amounts.ts";
 
 /** A restart, a new connection and a first retry are over by then. */
 const RECOVERY_MS = 3000;
@@ -72,6 +73,7 @@ export class Baseline {
   private readonly idleReads: IdleReads;
   /** Earlier trials that have left a part, and sent all reads. */
   private readonly parts: Observation[] = [];
+  private knownBestEffortFields: string[] | undefined;
 
   constructor(
     context: TrialContext,
@@ -280,11 +282,28 @@ export class Baseline {
     const from = this.points.indexOf(point) + Number(FAULTS[fault].hitsAnswer);
     const next = this.points.slice(from).find(({ isDurable }) => isDurable);
     if (next === undefined || next.at.isLate) return next !== undefined;
-    const aim = { at: next.at, fault: next.faults.includes("error") ? "error" : "lost-request" } as const;
+    const diff = await this.acceptedWithout(next);
+    return diff !== null && diff.extent !== "all";
+  }
+
+  /** Fails each write in turn, and returns the fields that a successful response then lacks. */
+  async bestEffortFields(): Promise<string[]> {
+    if (this.knownBestEffortFields !== undefined) return this.knownBestEffortFields;
+    const fields: string[] = [];
+    for (const point of this.points.filter(({ isDurable }) => isDurable)) {
+      const diff = await this.acceptedWithout(point);
+      if (diff !== null && diff.extent !== "none") fields.push(...omittedFieldsIn(diff));
+    }
+    return (this.knownBestEffortFields = fields);
+  }
+
+  /** The effect of the request when one of its calls fails. Null if the request then fails too. */
+  private acceptedWithout({ at, faults }: Point): Promise<Stage["diff"] | null> {
+    const aim = { at, fault: faults.includes("error") ? "error" : "lost-request" } as const;
     return this.during(false, async (trial) => {
       const answer = await trial.perform(this.requests[0], this.soonMs, aim);
-      const { extent } = this.stageOf(await trial.look([])).diff;
-      return answer.isAccepted && extent !== "all";
+      const { diff } = this.stageOf(await trial.look([]));
+      return answer.isAccepted ? diff : null;
     });
   }
 

@@ -12,6 +12,7 @@ import type { TrialRunner } from "../trial-runner.ts";
 import type { Observation } from "../observation.ts";
 import { isSamePair, lastingIn } from "../settings.ts";
 import type { Survey } from "../survey.ts";
+import { withClearAmount } from "./clear-amount.ts";
 import { type Followed, followWork, QUIET_MS, WORK_MS_MAX } from "./follow-work.ts";
 import { laterEvent } from "./later-event.ts";
 import { mayHideWrite, observeWrites } from "./observed-writes.ts";
@@ -205,7 +206,8 @@ export async function listPlaces(
     return (readCounts.get(at.name) as number) <= SAME_READS_MAX;
   }
 
-  const writes = survey.operations.filter(isPlainWrite);
+  const writes: Surveyed[] = [];
+  for (const of of survey.operations.filter(isPlainWrite)) writes.push(await withClearAmount(survey, of));
   for (const of of writes) await watchKey(of);
   for (const of of writes) {
     const isEvent = await isWebhook(of);

@@ -3,6 +3,7 @@ import { answersOf, hasFailed, hasHung, isTurnedAway } from "../observation.ts";
 import { type Attempt, hasAllTables, lastAnswerOf, type Stage } from "./attempt.ts";
 import { changesNumber, type EffectDiff, type Left } from "./effect-diff.ts";
 import { endsProcess } from "./points.ts";
+import { splitsAmounts, splitsTransfer } from "./split-amounts.ts";
 import { isSet } from "./stuck-values.ts";
 
 /** Chooses the words of a finding. */
@@ -175,6 +176,16 @@ function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean
   return !hasWayBack && left.some(({ isOwner }) => isOwner || hasFailed(answer));
 }
 
+/** A client with a key is meant to retry, so its retry may complete the amounts. */
+function leavesAmountsSplit({ first, retry, identity, bestEffortFields }: Attempt): boolean {
+  const isCompleted =
+    identity !== undefined &&
+    retry !== null &&
+    retry.diff.doubled.length === 0 &&
+    !splitsAmounts(retry, bestEffortFields);
+  return !isCompleted && splitsAmounts(first, bestEffortFields);
+}
+
 const either =
   (...situations: Finder[]): Finder =>
   (attempt) =>
@@ -253,7 +264,11 @@ export const FAILURES = {
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
   // Nothing obliges the client to retry. New rows, such as the tags of an article, take nothing away.
-  "wrong-until-retried": rule("repaired", repaired, (diff) => isVisible(diff) && changesOldRow(diff.rows)),
+  "wrong-until-retried": rule(
+    "repaired",
+    repaired,
+    (diff, attempt) => (isVisible(diff) && changesOldRow(diff.rows)) || leavesAmountsSplit(attempt),
+  ),
   "part-visible": rule("half-done", halfDone, isVisible),
   "paid-in-part": rule("half-done", halfDone, ({ rows, missing }, { retry }) =>
     hasCritical(retry !== null && isFinished(retry) ? retry.diff.doubled : [...rows, ...missing]),
@@ -267,6 +282,11 @@ export const FAILURES = {
       (diff.unlikeAll !== null || (lacksNeededRow(diff, attempt) && attempt.isRestOptional !== true)),
   ),
   "reads-fail": rule("unreadable", ordinary, (_, { isUnreadable }) => isUnreadable),
+  "amounts-in-part": rule("half-done", (attempt) => {
+    const stage = acknowledgedWith("partial")(attempt);
+    if (stage) return splitsTransfer(stage) && stage;
+    return either(halfDone, unrepaired("recorded"))(attempt) && leavesAmountsSplit(attempt) && attempt.first;
+  }),
 } satisfies Record<string, Rule>;
 
 /** The same situations, where no client is seen to come to harm. */

@@ -23,6 +23,7 @@ import { tryAway } from "./away.ts";
 import { Baseline, type IdleReads, type LongControls } from "./baseline.ts";
 import { isStuck, recoversLate } from "./late-recovery.ts";
 import { START, tryStart } from "./replicas.ts";
+import { splitsAmounts } from "./split-amounts.ts";
 import { warningText } from "./summary.ts";
 import { checkOf, judge, type Suspect, type Verdict } from "./verdict.ts";
 
@@ -233,6 +234,8 @@ class FaultTrials {
     } else if (!isOver && judge(attempt) !== null && attempt.waitedMs >= longMs)
       attempt = record(await baseline.longControls(longMs, isFresh && hasLateWork));
     const fails = (each: Attempt): boolean => judge(each)?.isFailure === true;
+    if (!isOver && fails(attempt) && splitsAmounts(attempt.first))
+      attempt = { ...attempt, bestEffortFields: await baseline.bestEffortFields() };
     if (tried.fault !== null && fails(attempt) && !fails({ ...attempt, isRestOptional: true }))
       attempt = { ...attempt, isRestOptional: await baseline.isRestOptional(tried.point, tried.fault) };
     const isRefused = attempt.retry !== null && !lastAnswerOf(attempt.retry).isAccepted;

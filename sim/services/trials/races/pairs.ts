@@ -46,7 +46,8 @@ export async function listPairs(
       const found = await survey.variant(of, { ...change, values, amount: values === 1 ? 2 : 1 });
       if (found !== null) return found;
     }
-    return null;
+    // The recorded amount may be the largest that the service accepts.
+    return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
   }
 
   async function addAcross(a: Surveyed, b: Surveyed): Promise<void> {
@@ -106,8 +107,7 @@ export async function listPairs(
     add(each, varied);
     add(each, await findRival(survey, each, varied));
     add(await survey.variant(each, { half: 0 }), await survey.variant(each, { half: 1, values: 1 }));
-    const limit = await survey.atLimit(each);
-    if (limit !== null) add(...limit);
+    for (const limit of await survey.limitsOf(each)) add(...limit);
   }
   if (survey.ofTests !== undefined) return addOfTests(survey.ofTests).then(() => all);
   for (const [at, a] of racing.entries()) for (const b of racing.slice(at + 1)) await addAcross(a, b);

@@ -4,16 +4,22 @@ import { type Id, isId } from "../../openapi/json.ts";
 import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
 import type { Link, RecordedStep } from "../script/script.ts";
-import { AMOUNT, type Input, isToken, mayVary, sampleValue, type Slot, type Template } from "./template.ts";
+import {
+  type Input,
+  isNumeric,
+  isToken,
+  mayVary,
+  sampleValue,
+  type Slot,
+  type Template,
+} from "./template.ts";
 
 /** It fits the usual rules for passwords. */
 export const MADE_UP_PASSWORD = "vK7!rq2-Zm9x#Tb4";
 
 export interface Filling {
   readonly seed: string | number;
-  /** Replaces the recorded amounts and quantities. */
-  readonly amount?: number | undefined;
-  /** Added to the other numbers. */
+  /** Added to the recorded numbers. */
   readonly offset?: number;
   readonly stepOf: (name: string) => RecordedStep | undefined;
   readonly linked: (link: Link) => Data | undefined;
@@ -22,7 +28,7 @@ export interface Filling {
 /** Without what only the sender knows: its tokens, its account and the variables. */
 export function inputOf(
   { slots, kind, variesKeys, isRead }: Template,
-  { seed, amount, offset = 0, stepOf, linked }: Filling,
+  { seed, offset = 0, stepOf, linked }: Filling,
 ): Input {
   function valueOf(slot: Slot): Data | undefined {
     const { content, key, place } = slot;
@@ -35,10 +41,8 @@ export function inputOf(
     const value = content.kind === "sample" ? sampleValue(content) : content.value;
     // A guessed id stays as it is.
     if (content.kind === "sample" ? isRead || !mayVary(value, place) : content.isGuess === true) return value;
-    if (AMOUNT.test(place.name) && amount !== undefined)
-      return typeof value === "number" ? amount : String(amount);
-    if (typeof value === "number") return AMOUNT.test(place.name) ? value : value + offset;
-    return variesKeys === true && !AMOUNT.test(place.name)
+    if (typeof value === "number") return value + offset;
+    return variesKeys === true && !isNumeric(value)
       ? value + madeUp(/[a-z]/.test(value) ? "like.aaaa" : "like.AAAA", own)
       : value;
   }
@@ -46,6 +50,25 @@ export function inputOf(
     slots.flatMap((slot) => (valueOf(slot) === undefined ? [] : [[slot.key, valueOf(slot) as Data]])),
   );
 }
+
+/** The recorded numbers of a request by the keys of their slots. The first item of a list stands for the others. */
+export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
+  const numbers = new Map<string, Id>();
+  const paths = new Set<string>();
+  for (const { key, place, content } of slots) {
+    const value =
+      content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : undefined;
+    const path = [place.part, ...place.path.filter((name) => !isNumeric(name))].join();
+    if (value === undefined || !isNumeric(value) || place.part === "headers" || paths.has(path)) continue;
+    paths.add(path);
+    numbers.set(key, value);
+  }
+  return numbers;
+}
+
+/** An amount in the format of a recorded value: a number, or a text with as many decimal places. */
+export const formattedLike = (recorded: Id | undefined, amount: number): Id =>
+  typeof recorded === "string" ? amount.toFixed(recorded.split(".")[1]?.length ?? 0) : amount;
 
 /**
  * Where a response has the value of a link. A list may be shorter than it was in the recording.

@@ -7,7 +7,7 @@ import { type Offer, offersOf, OWN_ID, sharesKind } from "../script/offers.ts";
 import type { Link } from "../script/script.ts";
 import { type Known, type Played, Player } from "./player.ts";
 import { sourcesOf } from "./sources.ts";
-import { AMOUNT, type Content, type Slot, type Template } from "./template.ts";
+import { type Content, type Slot, type Template } from "./template.ts";
 import type { Caller } from "./user.ts";
 
 const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
@@ -76,8 +76,8 @@ const valueOf = ({ content, key }: Slot, sent: Played | undefined): unknown =>
 const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
   slot.content.as ?? (typeof valueOf(slot, sent) === "number" ? "number" : "text");
 
-const isConstant = ({ content, place }: Slot): boolean =>
-  "value" in content && SMALL_NUMBER.test(String(content.value)) && !AMOUNT.test(place.name);
+const isConstant = ({ content }: Slot): boolean =>
+  "value" in content && SMALL_NUMBER.test(String(content.value));
 
 /** None where the names leave no doubt. */
 function equalIds(

@@ -13,7 +13,7 @@ import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
 import { ID_NAME, VERSION } from "../script/offers.ts";
 import { linkText } from "../script/script.ts";
-import { inputOf, locate } from "./inputs.ts";
+import { formattedLike, inputOf, locate, recordedNumbersOf } from "./inputs.ts";
 import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
@@ -144,7 +144,7 @@ export class RequestBuilder {
   /** @returns null if the state lacks a resource that it needs */
   build(template: Template, choice: RequestChoice): TrialRequest | null {
     const { service, logins } = this;
-    const { values, style, amount } = choice;
+    const { values, style, amount, amountField } = choice;
     const { variesKeys = false, unlinked = [] } = this.adjustments.get(template) ?? {};
     const stepOf = (name: string) => service.templates.get(name)?.step;
     const sources = this.sourcesFor(template, choice);
@@ -163,8 +163,7 @@ export class RequestBuilder {
     const input: Record<string, Data> = {
       ...inputOf(isAsRecorded || variesKeys ? { ...template, variesKeys } : template, {
         seed: `${template.isRead ? 0 : existing.length} ${values}`,
-        amount: amount === 1 ? undefined : amount,
-        offset: values >= SETUP_VALUES || hasText ? 0 : values,
+        offset: choice.offset ?? (values >= SETUP_VALUES || hasText ? 0 : values),
         stepOf,
         linked(link) {
           const source = sources.get(link.step);
@@ -175,6 +174,8 @@ export class RequestBuilder {
         },
       }),
     };
+    if (amountField !== undefined)
+      input[amountField] = formattedLike(recordedNumbersOf(template).get(amountField), amount);
     for (const key of unlinked) input[key] = null;
     if (unlinked.length > 0) input["$recorded"] = [...unlinked];
     // A sign-up needs a name that is not taken.

@@ -52,14 +52,14 @@ export interface Template {
 /** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces one. */
 export type Input = Readonly<Record<string, Data>>;
 
-export const AMOUNT = /^(?:amount|quantity|qty|count|seats|units|points|credits)(?:_?cents)?$/i;
+export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
 
 /** Whether a constant of a write is a number or a key that requests may differ in. */
 export function mayVary(value: Id, { name, part, isKey }: Place): boolean {
-  if (part !== "body" || isKey === true) return false;
-  if (typeof value === "number" || /^\d+$/.test(value))
-    return !ID_NAME.test(name) && !VERSION.test(name) && (typeof value === "number" || AMOUNT.test(name));
+  if ((part !== "body" && part !== "query") || isKey === true) return false;
+  if (isNumeric(value)) return !ID_NAME.test(name) && !VERSION.test(name);
   return (
+    part === "body" &&
     value !== "" &&
     (KEY_NAME.test(name) || name === "id") &&
     !/^(?:operationName|sha256Hash|__typename)$/.test(name)
@@ -73,8 +73,8 @@ export const sampleValue = ({ value, as }: Extract<Placeholder, { kind: "sample"
 export const hasKeys = ({ slots, isRead: reads }: Template): boolean =>
   slots.some(({ content, place }) =>
     content.kind === "sample"
-      ? !reads && content.as !== "number" && mayVary(content.value, place)
-      : content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
+      ? !reads && !isNumeric(content.value) && mayVary(content.value, place)
+      : content.kind === "literal" && !isNumeric(content.value) && content.isGuess !== true,
   );
 
 function visit(step: RecordedStep, fill: (content: Content, place: Place) => unknown): HttpRequest {

@@ -4,6 +4,7 @@ import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../.
 import { isListener } from "../../sockets/methods.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import { recordedNumbersOf } from "./inputs.ts";
 import { handoversOf, optionalFields, RequestBuilder } from "./request-builder.ts";
 import { inRecordedOrder } from "./sources.ts";
 import type { Template } from "./template.ts";
@@ -63,6 +64,11 @@ export function createRecordedRequests(
     ),
     styleCount: STYLE_COUNT,
     withField: (input, field) => ({ ...fieldsOf(input), $set: field }),
+    numbersOf: (f) =>
+      [...recordedNumbersOf(service.templates.get(f) as Template)].map(([key, value]) => [
+        key,
+        Number(value),
+      ]),
     session,
     checkpointsOf: (f) => session.statesOf(f),
     async prepare(keep) {

@@ -1,0 +1,77 @@
+/** Searches of services without any read, so that only the stored amounts can decide the verdict. */
+import { expect, test } from "vitest";
+import { defined } from "../../support/defined.ts";
+import { type Handling, type Routes, search, SETUP, sourceOf } from "./scripted-site.ts";
+
+type Step = (handling: Handling) => Promise<void>;
+
+const adding =
+  (table: string, id: number, stepOf: (sent: number) => number, field = "n"): Step =>
+  async ({ read, write, body }) => {
+    const row = defined((await read(table)).find((each) => each["id"] === id));
+    await write({ [table]: { ...row, [field]: Number(row[field]) + stepOf(Number(body["q"])) } });
+  };
+const debit = adding("a", 1, (sent) => -sent);
+const credit = adding("a", 2, (sent) => sent);
+const hold = adding("a", 1, (sent) => sent, "m");
+const total = adding("b", 7, (sent) => sent);
+const counter = adding("b", 7, () => 1);
+const ledger: Step = ({ write, body }) => write({ c: { k: "zig", n: Number(body["q"]) } });
+const log: Step = ({ write }) => write({ c: { k: "zig" } });
+const caught =
+  (step: Step): Step =>
+  (handling) =>
+    step(handling).catch(() => {});
+const later =
+  (step: Step): Step =>
+  (handling) =>
+    Promise.resolve(handling.after(5, () => step(handling)));
+
+async function rulesOf(steps: readonly Step[], sent: number, routeCount = 1): Promise<string[]> {
+  const routes: Routes = {
+    async [SETUP]({ write }) {
+      await write({ a: { id: 1, n: 90 * sent, m: 0 }, b: { id: 7, n: 40 } });
+      await write({ a: { id: 2, n: 10 * sent, m: 0 } });
+    },
+  };
+  for (let route = 0; route < routeCount; route++)
+    routes[`POST /r${route}`] = async (handling) => {
+      for (const step of steps) await step(handling);
+    };
+  const source = sourceOf(routes, ({ amount }) => ({ p: 1, q: sent * amount }));
+  return (await search("partial-failures", routes, { source })).rules;
+}
+
+test.each([
+  ["a debit without its credit", [debit, credit], 5],
+  ["a debit of 1 without its credit", [debit, credit], 1],
+  ["a credit whose error is ignored", [debit, caught(credit)], 0.1],
+  ["one of two amounts in a row", [debit, hold], 5],
+  ["a debit without its ledger row", [debit, ledger], 500_000],
+  ["a credit of 1 without its ledger row", [credit, ledger], 1],
+  ["a ledger row without its debit", [ledger, debit], 5],
+  ["a lost ledger row beside a best-effort total", [debit, caught(total), ledger], 5],
+])("%s fails", async (_, steps, sent) => {
+  expect(await rulesOf(steps, sent)).toContain("amounts-in-part");
+});
+
+test("a counter beside a row with a quantity of 1 is no balance", async () => {
+  expect(await rulesOf([counter, ledger], 1)).toEqual(["leftover"]);
+});
+
+test("a ledger that many routes write is not taken for a log", async () => {
+  expect(await rulesOf([debit, ledger], 5, 4)).toContain("amounts-in-part");
+});
+
+test.each([
+  ["a best-effort total after the debit", [debit, caught(total)]],
+  ["a best-effort total before the debit", [caught(total), debit]],
+  ["a total that is updated after the response", [debit, later(total)]],
+  ["a best-effort log of the amount", [debit, caught(ledger)]],
+  ["a counter", [debit, counter]],
+  ["a log without the amount", [debit, log]],
+])("losing %s is only a warning", async (_, steps) => {
+  const rules = await rulesOf(steps, 5);
+  expect(rules.filter((rule) => !["leftover", "optional-part-lost"].includes(rule))).toEqual([]);
+  expect(rules).not.toEqual([]);
+});
