@@ -32,6 +32,12 @@ test.each(names)("the committed tables of %s are those of its figures", (name) =
   expect(studyCsv(report)).toBe(committed("csv"));
 });
 
+test.each(names)("%s calls its recommendation provisional unless fresh seeds confirmed it", (name) => {
+  const { search } = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
+  const isProvisional = search !== null && search.cheapest !== null && search.isConfirmed !== true;
+  expect(/provisional/i.test(readFileSync(`${root}studies/${name}.md`, "utf8"))).toBe(isProvisional);
+});
+
 /** A figure with a unit or with decimals, as reports print it. */
 const FIGURE = /(?<![\w.])(?:\d[\d.]*(?:ms|%)|\d+\.\d+(?![\w.%]))/g;
 
