@@ -193,7 +193,12 @@ export class AfterEffects {
 
   private isRemembered(requests: readonly (PlanOperation | undefined)[]): boolean {
     return requests.some((request) =>
-      this.operations.some((each) => each.isRemembered && each.request.f === request?.f),
+      this.operations.some(
+        (each) =>
+          each.isRemembered &&
+          request !== undefined &&
+          [request.f, each.source.repeats?.get(request.f)?.first].includes(each.request.f),
+      ),
     );
   }
 

@@ -64,38 +64,64 @@ function behaviorOf({ answers, calls, waits = [], effects }: Observation): strin
   return JSON.stringify([first, second, [...new Set([second, ...later])], [...tables].sort()]);
 }
 
+/** The members of a survey that send requests. */
+interface Survey {
+  readonly afterEffects: AfterEffects;
+  planned(request: TrialRequest): PlanOperation;
+  limitsOf(of: Surveyed): Promise<readonly unknown[]>;
+}
+
 export class RepeatedWrites {
   private readonly runner: TrialRunner;
-  private readonly afterEffects: AfterEffects;
-  private readonly plan: (request: TrialRequest) => PlanOperation;
+  private readonly survey: Survey;
+  private readonly limited = new Map<string, boolean>();
   private readonly behaviors = new Map<string, string>();
 
-  constructor(runner: TrialRunner, afterEffects: AfterEffects, plan: RepeatedWrites["plan"]) {
+  constructor(runner: TrialRunner, survey: Survey) {
     this.runner = runner;
-    this.afterEffects = afterEffects;
-    this.plan = plan;
+    this.survey = survey;
   }
 
   /** Whether a surveyed write of the same shape behaves as `f` does at its checkpoint `before`. */
   async isCovered(source: RequestSource, f: string, before: readonly PlanOperation[]): Promise<boolean> {
     const repeat = source.repeats?.get(f);
     if (repeat === undefined || repeat.isRead || repeat.hasNewConflict === true) return false;
-    for (const known of this.afterEffects.operations) {
+    for (const known of this.survey.afterEffects.operations) {
       if (known.source !== source || shapeOf(source, known.request.f) !== repeat.first) continue;
       const expected = await this.probe(known.request.f, known.before, known);
-      if (expected === (await this.probe(f, before, known))) return true;
+      if (expected !== (await this.probe(f, before, known))) continue;
+      if (await this.hasLimit(known.request.f, known.before, known)) return true;
+      if (!(await this.hasLimit(f, before, known))) return true;
     }
     return false;
   }
 
-  /** @param like a surveyed write of this shape, which tells how to clean up afterwards */
+  /** Whether larger amounts reach a limit, which one account may have and another may not. */
+  private async hasLimit(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<boolean> {
+    const choice = { ...USUAL_CHOICE, before };
+    const request = like.source.request(f, choice);
+    if (request === null || (like.source.numbersOf?.(f) ?? []).length === 0) return false;
+    if (!this.limited.has(f)) {
+      const limits = await this.survey.limitsOf({
+        ...like,
+        request: this.survey.planned(request),
+        choice,
+        before,
+      });
+      this.limited.set(f, limits.length > 0);
+    }
+    return this.limited.get(f) === true;
+  }
+
+  /** @param like a surveyed write of this shape, which tells how long its background work takes */
   private async probe(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<string> {
     const known = this.behaviors.get(f);
     if (known !== undefined) return known;
-    const { runner, afterEffects } = this;
+    const { runner, survey } = this;
+    const { afterEffects } = survey;
     const requests = PROBE_VALUES.flatMap(
       (values) => like.source.request(f, { ...USUAL_CHOICE, values, before }) ?? [],
-    ).map((request) => this.plan(request));
+    ).map((request) => survey.planned(request));
     await afterEffects.enter(before);
     runner.site.calls.traceSources(true);
     const seen = await afterEffects.observe(requests, [], like.settleMs, new Set(requests).size === 1);

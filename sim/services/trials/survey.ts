@@ -97,7 +97,7 @@ export class Survey {
       { source: RequestSource; choices: RequestChoice[]; answer: TrialResponse | null }
     >();
     const { refusals } = this.runner.requester;
-    const repeated = new RepeatedWrites(this.runner, this.afterEffects, (request) => this.planned(request));
+    const repeated = new RepeatedWrites(this.runner, this);
     for (const [source, f] of all) {
       const status = source.onlyForRaces?.get(f) ?? null;
       if (status !== null) refusals.set(f, status);

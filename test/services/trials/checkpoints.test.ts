@@ -188,6 +188,21 @@ test.each([
   expect(searched.filter((name, at) => name !== searched[at - 1])).toEqual(expected);
 });
 
+test("a repeated write is searched if only its amount has a limit", async () => {
+  const take: Routes[string] = async ({ read, write, body }) => {
+    const row = defined((await read("events")).find(({ id }) => id === body["id"]));
+    const left = Number(row["left"]) - Number(body["sum"]);
+    const isUnlimited = Number(row["left"]) < 0;
+    return left >= 0 || isUnlimited ? write({ events: { ...row, left } }) : 409;
+  };
+  const catalog = await racesOf(
+    { event, take },
+    ...[-1, 25_000].map((left, at) => post(`event${at}`, { left })),
+    ...[0, 1].map((at) => post(`take${at}`, { id: `{{event${at}.body.id}}`, sum: 5 })),
+  );
+  expect(pairsIn(catalog).join()).toContain("take1: take1 + take1");
+});
+
 /** Steps with one path have the same shape, but each has its own handler. */
 const constant = (name: string, method: string, path: string): Template => post(name, {}, { method, path });
 const seed: Routes[string] = async ({ write }) => {
