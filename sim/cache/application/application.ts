@@ -42,7 +42,10 @@ export function createApplication(
   const { sampling } = plan;
   const weights = sampling && createQueryWeights(sampling);
   const requests: OpenRequest[] = [];
-  const writeMisses = sampling && createWriteMisses(sampling, requests, createDraw(plan.seed).at("misses"));
+  const writeMisses =
+    sampling &&
+    plan.origin &&
+    createWriteMisses(sampling, plan.origin, requests, createDraw(plan.seed).at("misses"));
   const setOptions = { ...(ttlMs !== undefined && { ttlMs }) };
   const loadOptions = {
     ...setOptions,

@@ -5,6 +5,7 @@
 import type { ApplicationRequest } from "../../engine/contract/application.ts";
 import type { Sampling } from "../../engine/contract/sampling.ts";
 import type { Draw } from "../../engine/kernel/draw.ts";
+import { originCapacity, type OriginSettings } from "../../engine/world/origin/origin-settings.ts";
 
 export interface WriteMisses {
   noteLoad(durationUs: number): void;
@@ -17,10 +18,12 @@ const RECENT_REQUESTS = 8;
 
 export function createWriteMisses(
   { factor, hotKeys, hotWriteShares = {} }: Sampling,
+  origin: OriginSettings,
   requests: readonly ApplicationRequest[],
   draw: Draw,
 ): WriteMisses {
-  let loadUs = 0;
+  // The mean service time, until a query has been observed. In a warm run that may take long.
+  let loadUs = (1e6 * origin.concurrency) / originCapacity(origin);
   return {
     noteLoad: (durationUs) => void (loadUs = durationUs),
     isMiss(key, attempt) {

@@ -74,8 +74,10 @@ test("each real hot key is loaded once for each TTL", async () => {
 
 test("reads of a hot key miss while it is reloaded after each of its real writes", async () => {
   const { valueOf } = await measured({
-    workload: { rate: 5000, mix: { get: 99, set: 1 }, popularity: { kind: "hot", keys: 2, share: "100%" } },
+    origin: { concurrency: 1000, serviceTime: "400ms" },
+    application: { warm: 2 },
+    workload: { rate: 5000, mix: { get: 3999, set: 1 }, popularity: { kind: "hot", keys: 2, share: "100%" } },
   });
-  // A key is absent for the 10 ms of a query, is stored again and again for 10 ms, and then waits 40 ms for a write.
-  expect(valueOf("hit-ratio")).toBeCloseTo(50 / 60, 1);
+  // A key is absent for the 0.4 s of a query, is stored again and again for 0.4 s, and then waits 1.6 s for a write.
+  expect(valueOf("hit-ratio")).toBeCloseTo(2 / 2.4, 1);
 });
