@@ -36,5 +36,6 @@ faults:
 measures: [availability, time-to-recover, hit-ratio, origin-load, origin-load-peak, messages]
 bounds: ["time-to-recover < 20s"]
 cost: origin-load
-seeds: 2
-safeLoad: { from: 5/s, to: 80/s, precision: 20%, seeds: 1, under: ["one-in-memory, all-nodes"] }
+seeds: 20
+safeLoad:
+  { from: 5/s, to: 80/s, precision: 20%, seeds: 3, confirmSeeds: 40, under: ["one-in-memory, all-nodes"] }
