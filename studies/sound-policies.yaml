@@ -7,7 +7,7 @@ scenario:
   cluster: { machines: 5, replication: 3 }
   workload: { clients: 5, rate: 10/s, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
-policies: [naive, quorum, abd, async-primary]
+policies: [naive, quorum, abd, async-primary, multi-paxos]
 baseline: naive
 networks:
   calm: { latency: { kind: lognormal, median: 2ms, p99: 20ms } }
@@ -16,6 +16,7 @@ faults:
   none: []
   partitions: [{ kind: partition, shape: isolate-one, count: 1, lasts: 5s..7s, between: 2s..10s }]
   crashes: [{ kind: crash, count: 1, lasts: 200ms..2s, between: 2s..10s }]
+frequencies: { partitions: 2/month, crashes: 1/week }
 measures:
   - read-p50
   - read-p99
@@ -28,9 +29,10 @@ measures:
   - broken-keys
   - messages
   - convergence
-seeds: 12
+seeds: 30
 bounds:
   - lost-writes = 0
-  - availability > 80% in partitions
-  - read-p99 < 1s in none
+  - availability >= 99.9%
+  - stale-hits < 1%
+  - read-p99 < 250ms in none
 cost: messages

@@ -22,6 +22,7 @@ const report: StudyReport = {
   conditions: [row.condition],
   measures: ["read-p99", "availability", "recovery"],
   rows: [{ ...row, estimates, differences: estimates, broken: [] }],
+  years: [],
   search: null,
 };
 const terminal = renderStudy(report, "s.yaml", plainPage).join("\n");
