@@ -25,4 +25,4 @@ faults:
   crashes: [{ kind: crash, count: 1, lasts: 2s..6s, between: 2s..10s }]
 measures: [availability, read-p99, write-p99, stale-hits, broken-keys, messages]
 bounds: ["availability > 97% in crashes", "broken-keys = 0 in none"]
-seeds: 30
+seeds: 200
