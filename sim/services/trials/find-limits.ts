@@ -3,13 +3,16 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { RequestChoice, TrialRequest } from "../workloads/request-source.ts";
 import type { AfterEffects } from "./after-effects.ts";
-import { numbersIn } from "./amounts.ts";
+import { numberIn, numbersIn } from "./amounts.ts";
 import { answersOf, hasFailed, type Observation, quotaCallsOf } from "./observation.ts";
 import { isTime } from "./outcome.ts";
 import type { Candidate, Surveyed } from "./surveyed.ts";
+import { changesIn } from "./updates.ts";
 
 /** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
 const REPEATS_MAX = 12;
+/** The most repeats that are spent on a limit which the stored numbers predict. */
+const DISTANT_REPEATS_MAX = 500;
 /** A limit in the service's code is in no state or response. It is looked for up to this many powers of ten above the usual amount. */
 const UNSEEN_POWERS = 6;
 
@@ -30,6 +33,7 @@ export async function findLimits(survey: Survey, of: Surveyed): Promise<Limit[]>
   const usual = await repeatUntilRejected(survey, of, { offset: 0 });
   const acceptedCount = usual === null ? 0 : usual[0].before.length - of.before.length + 1;
   const limits = [usual];
+  const largest: Change[] = [];
   // A number may have to differ between requests, as a seat number does.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
     limits.push(await repeatUntilRejected(survey, of, {}));
@@ -43,9 +47,48 @@ export async function findLimits(survey: Survey, of: Surveyed): Promise<Limit[]>
     const lowest = powerAbove(Math.abs(value) * Math.max(1, acceptedCount));
     if (requestOf(changeAt(lowest + UNSEEN_POWERS)) === requestOf({ offset: 0 })) continue;
     const power = await largestAcceptedPower(survey, of, changeAt, lowest);
-    if (power !== null) limits.push(await repeatUntilRejected(survey, of, changeAt(power)));
+    if (power === null) continue;
+    largest.push(changeAt(power));
+    limits.push(await repeatUntilRejected(survey, of, changeAt(power)));
   }
-  return limits.filter((limit) => limit !== null);
+  const found = limits.filter((limit) => limit !== null);
+  return found.length > 0 ? found : findDistantLimit(survey, of, largest);
+}
+
+/** A request without an amount, or with a capped one, needs many repeats to use up a quota or a balance. */
+async function findDistantLimit(survey: Survey, of: Surveyed, largest: readonly Change[]): Promise<Limit[]> {
+  for (const change of [...largest, null]) {
+    const candidate = change === null ? of : await survey.variant(of, change, of.before);
+    const counts = (candidate === null ? [] : predictedCounts(candidate)).filter(
+      (count) => count >= REPEATS_MAX && count <= DISTANT_REPEATS_MAX,
+    );
+    if (counts.length === 0) continue;
+    const limit = await repeatUntilRejected(survey, of, change ?? { offset: 0 }, Math.max(...counts) + 2);
+    if (limit !== null) return [limit];
+  }
+  return [];
+}
+
+/** How many such requests take an updated number down to zero, or up to another number in its row. */
+function predictedCounts({ seen, calls }: Candidate): number[] {
+  const numberOf = (value: unknown): number => numberIn(JSON.stringify(value));
+  const nameOf = (table: string): string | undefined => table.split(".").at(-1);
+  // Only a limit that is checked apart from the write can race.
+  const checked = new Set(
+    calls.flatMap(({ request: { access } }) => (access?.writes.length === 0 ? access.reads.map(nameOf) : [])),
+  );
+  return changesIn(seen.effects).updates.flatMap(({ table, fields }) => {
+    if (!checked.has(nameOf(table))) return [];
+    const ceilings = seen.effects
+      .filter((effect) => effect.table === table)
+      .flatMap(({ row, keyFields }) => Object.entries(row).filter(([name]) => !keyFields.includes(name)))
+      .map(([, value]) => numberOf(value));
+    return fields.flatMap(({ from, to }) => {
+      const start = numberOf(from[0]);
+      const step = numberOf(to[0]) - start;
+      return (step < 0 ? [0] : ceilings).map((end) => Math.ceil((end - start) / step));
+    });
+  });
 }
 
 const powerAbove = (value: number): number => Math.floor(Math.log10(value || 1)) + 1;
@@ -111,8 +154,13 @@ async function sendInTurn(survey: Survey, of: Surveyed, changes: readonly Change
 }
 
 /** Repeats a request with other values until it is rejected, and goes back one step. */
-async function repeatUntilRejected(survey: Survey, of: Surveyed, change: Change): Promise<Limit | null> {
-  const changes = Array.from({ length: REPEATS_MAX }, (_, values) => ({ ...change, values }));
+async function repeatUntilRejected(
+  survey: Survey,
+  of: Surveyed,
+  change: Change,
+  repeatsMax = REPEATS_MAX,
+): Promise<Limit | null> {
+  const changes = Array.from({ length: repeatsMax }, (_, values) => ({ ...change, values }));
   const { requests, seen } = await sendInTurn(survey, of, changes);
   const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
   const rejected = seen.answers[count];

@@ -39,6 +39,10 @@ const endingIn = (...ends: string[]): RegExp => new RegExp(`/(?:${ends.join("|")
 export const LOGIN_PAGE = new RegExp(`\\b${IN}\\b`, "i");
 export const SIGN_UP_PAGE = endingIn("sign[-_]?up|register");
 
+/** What is done once, before or while the first user signs in. */
+export const SETUP =
+  /(?<!as|re)set[-_]?up|install|wizard|onboard|bootstrap|initiali[sz]|first.?run|accept.?(?:terms|tos|eula|licen)|\/(?:terms|eula)\b/i;
+
 /** In each list, the likeliest is first. */
 export const SIGN_IN_PATHS = [
   endingIn(IN),

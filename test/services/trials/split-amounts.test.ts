@@ -17,6 +17,7 @@ const hold = adding("a", 1, (sent) => sent, "m");
 const total = adding("b", 7, (sent) => sent);
 const counter = adding("b", 7, () => 1);
 const ledger: Step = ({ write, body }) => write({ c: { k: "zig", n: Number(body["q"]) } });
+const posting: Step = ({ write, body }) => write({ c: { k: "zag", n: -Number(body["q"]) } });
 const log: Step = ({ write }) => write({ c: { k: "zig" } });
 const caught =
   (step: Step): Step =>
@@ -49,6 +50,7 @@ test.each([
   ["one of two amounts in a row", [debit, hold], 5],
   ["a debit without its ledger row", [debit, ledger], 500_000],
   ["a credit of 1 without its ledger row", [credit, ledger], 1],
+  ["one of two opposite ledger rows", [posting, ledger], 19.99],
   ["a ledger row without its debit", [ledger, debit], 5],
   ["a lost ledger row beside a best-effort total", [debit, caught(total), ledger], 5],
 ])("%s fails", async (_, steps, sent) => {
@@ -68,6 +70,7 @@ test.each([
   ["a best-effort total before the debit", [caught(total), debit]],
   ["a total that is updated after the response", [debit, later(total)]],
   ["a best-effort log of the amount", [debit, caught(ledger)]],
+  ["a best-effort log beside a ledger row", [posting, caught(log)]],
   ["a counter", [debit, counter]],
   ["a log without the amount", [debit, log]],
 ])("losing %s is only a warning", async (_, steps) => {

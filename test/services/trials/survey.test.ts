@@ -182,6 +182,29 @@ describe("a survey", () => {
     expect([last.before.length, last.choice.amount]).toEqual([1, largest]);
   });
 
+  test.each([
+    ["a quota in the same row", 137, () => 1, 39],
+    ["a stock that falls by one", 30, () => -1, 29],
+    ["a balance with a cap on each payout", 2550, (amount: number) => -amount, 24],
+  ])("reaches the distant limit of %s", async (_, start, stepOf, countBefore) => {
+    const routes: Routes = {
+      "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
+      async "POST /a"({ read, write, body }) {
+        const [row] = await read("a");
+        if (row === undefined) return 404;
+        const step = stepOf(Number(body["amount"]));
+        const n = Number(row["n"]) + step;
+        return step < -100 || n < 0 || (step > 0 && n > 177) ? 409 : write({ a: { ...row, n } });
+      },
+    };
+    const { survey, of } = await surveyed(
+      routes,
+      sourceOf(routes, ({ amount }) => ({ amount })),
+    );
+    const limits = await survey.limitsOf(of("POST /a"));
+    expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
+  });
+
   test("sends no huge amount to a request that does work for each unit", async () => {
     let largest = 0;
     const routes: Routes = {

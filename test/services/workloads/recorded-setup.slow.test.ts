@@ -138,3 +138,39 @@ test.each([
     requests: { writes, searchable: writes, worked: expect.arrayContaining(writes) },
   });
 });
+
+const BONUS = "POST /onboarding/bonus";
+
+/** A recording of `paths` and then a note. Notes can be written only after the bonus, which is granted once. */
+function onboarding(name: string, paths: readonly string[]) {
+  const server = fileOf(
+    `${name}.mjs`,
+    `import { existsSync } from "node:fs";
+    import { appendFile } from "node:fs/promises";
+    import { createServer } from "node:http";
+    async function statusOf(url) {
+      if (url === "/login" || url === "/signup") return 200;
+      if (existsSync("bonus.txt") !== (url === "/notes")) return 409;
+      await (url === "/notes" ? appendFile("notes.txt", "x") : appendFile("bonus.txt", "x"));
+      return 201;
+    }
+    createServer(async ({ url }, response) => {
+      response.writeHead(await statusOf(url)).end();
+    }).listen(3000);`,
+  );
+  const lines = [...paths, "/notes"].map((path) => {
+    const body = /login|signup/.test(path) ? { email: "a@b.test", password: "Hunter2-Hunter2" } : {};
+    return `curl http://localhost:3000${path} --json '${JSON.stringify(body)}'`;
+  });
+  fileOf(`${name}.sh`, lines.join("\n"));
+  return drawn(systemOf(`${name}.sh`, resolve(server)), "calm");
+}
+
+test.each([
+  ["after", ["/login", "/onboarding/bonus"], ["POST /notes", BONUS]],
+  ["before", ["/signup", "/onboarding/bonus", "/login"], ["POST /notes"]],
+])("a write that is named like a setup step is counted %s the login", async (name, paths, searched) => {
+  const { plan, options } = await onboarding(name, paths);
+  const found = await options.system.trials?.findPairs(plan.policy, "races");
+  expect(found).toMatchObject({ requests: { writes: ["POST /notes", BONUS], searchable: searched } });
+});

@@ -87,8 +87,24 @@ function partsOf({ diff, seen }: Stage, bestEffortFields: readonly string[]) {
   };
 }
 
+/** Whether only one of two new rows with opposite amounts was stored, as in a double-entry ledger without stored balances. */
+function splitsPostings({ diff }: Stage): boolean {
+  const postingsIn = (changes: readonly FieldChange[]): FieldChange[] =>
+    changes
+      .filter(({ row }) => row.before === null)
+      .map((each) => ({ ...each, step: numberIn(each.row.after?.get(each.field)) }))
+      .filter(({ step }) => Math.abs(step) > 0);
+  const omitted = postingsIn(omittedIn(diff));
+  const stored = postingsIn(fieldChangesIn(diff.rows));
+  return stored.some(
+    (each) =>
+      omitted.some((other) => isOtherSide(each, other)) && !stored.some((other) => isOtherSide(each, other)),
+  );
+}
+
 /** Whether only one side of a transfer between two rows of a table was stored. Ignoring the error does not excuse that. */
 export function splitsTransfer(stage: Stage): boolean {
+  if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
   const isOnlyEffect = fullEffectOf(stage.diff).length === 2;
   return applied.some(

@@ -42,6 +42,7 @@ import {
 import type { Origins } from "./replay/find-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
+import { setupWritesOf } from "./replay/setup-writes.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
 import { createTrialClient } from "./replay/trial-client.ts";
@@ -217,6 +218,9 @@ export async function loadRecorded(
       })),
       ...routeOutcomes(new Map([...operations, ...sentOnce]), baseline).map((outcome) =>
         chosenLabels.has(outcome.label) ? outcome : { ...outcome, isSentAtSignIn: true },
+      ),
+      ...setupWritesOf(baseline.service).flatMap(({ label }) =>
+        chosenLabels.has(label) ? [] : { label, isWrite: true, isSentAtSignIn: true },
       ),
       ...[...excluded].map((step) => ({ ...outcomeOf(step, undefined), isExcluded: true })),
       ...uncalled.map((label) => ({ label, hasNoRequest: true })),

@@ -3,6 +3,7 @@ import type { Client, WorkloadCall } from "../../generated-workload.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { LOG_IN } from "../../request-source.ts";
 import { linkText } from "../script/script.ts";
+import { withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
@@ -42,13 +43,14 @@ export function createTrialClient(
 
   return async ({ f, id, input, machine, signal, user: number = 1 }) => {
     const caller = { id, machine, signal: () => signal };
-    const { restores, inOrder } = f === LOG_IN ? fieldsOf(input) : {};
+    const { restores, inOrder, isShort } = f === LOG_IN ? fieldsOf(input) : {};
     if (restores !== undefined) {
       restorers.get(restores)?.();
       restorers.delete(restores);
       return { status: 200, body: {} };
     }
     if (inOrder === true) service = inRecordedOrder(learned);
+    if (isShort === true) service = withShortSignIn(service);
     if (f === LOG_IN || !users.has(number))
       users.set(number, new User(service, client, number, { ...newUserState(), versions }));
     const user = users.get(number) as User;

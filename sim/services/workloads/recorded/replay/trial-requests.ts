@@ -6,6 +6,7 @@ import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { recordedNumbersOf } from "./inputs.ts";
 import { handoversOf, optionalFields, RequestBuilder } from "./request-builder.ts";
+import { withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder } from "./sources.ts";
 import type { Template } from "./template.ts";
 import type { Service } from "./user.ts";
@@ -31,7 +32,8 @@ export function createRecordedRequests(
   ordinary: ReadonlyMap<string, Template>,
   hasLogin: boolean,
 ): RequestSource {
-  const service = inRecordedOrder(learned);
+  const ordered = inRecordedOrder(learned);
+  const service = withShortSignIn(ordered);
   const others = othersOf(service, ordinary);
   const builder = new RequestBuilder(service);
   const session = new Checkpoints(
@@ -73,7 +75,9 @@ export function createRecordedRequests(
     checkpointsOf: (f) => session.statesOf(f),
     async prepare(keep) {
       if (hasLogin || [...learned.templates.values()].some(({ step }) => step.isSignIn))
-        builder.logins = await logInUsers(keep, { input: { inOrder: true } });
+        builder.logins = await logInUsers(keep, {
+          input: { inOrder: true, ...(service !== ordered && { isShort: true }) },
+        });
       // The sign-in has used up the links and codes of these mails.
       for (const source of new Set(others.flatMap((each) => handoversOf(each, service))))
         for (const style of [0, 1]) {

@@ -3,7 +3,7 @@ import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
-import { LOGIN_PAGE } from "../../request-names.ts";
+import { LOGIN_PAGE, SETUP } from "../../request-names.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { isRefusal, pendingTokensOf } from "../response-parts.ts";
 import { attribute, type Attributed } from "./accounts.ts";
@@ -45,10 +45,6 @@ export interface Script {
   /** Only of a recording. */
   readonly privateValues?: PrivateValues;
 }
-
-/** What is done once, before or while the first user signs in. */
-const SETUP =
-  /(?<!as|re)set[-_]?up|install|wizard|onboard|bootstrap|initiali[sz]|first.?run|accept.?(?:terms|tos|eula|licen)|\/(?:terms|eula)\b/i;
 
 const STEPS_MAX = 300;
 const WIZARD_STEPS_MAX = 6;
