@@ -34,7 +34,7 @@ export function renderWorlds(rows: readonly ComparedWorlds[], page: Page): strin
 }
 
 function estimateText(measure: Measure, outcomes: readonly Outcome[]): string {
-  const estimated = createSampler(outcomes.length).estimate(measure, outcomes.map(measure.figure), null);
+  const estimated = createSampler(outcomes.length).estimate(measure, outcomes.map(measure.figure));
   const ranked = withFailures(estimated);
   if (ranked.value === Infinity) return "failed";
   return ranked.value === null ? "-" : text(measure, ranked);

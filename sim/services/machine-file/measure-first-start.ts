@@ -99,10 +99,10 @@ export function assembleAfter(
     });
 }
 
-function withBeginning(system: System, begin: (world: BuiltWorld) => void): System {
+function withBeginning<S extends System>(system: S, begin: (world: BuiltWorld) => void): S {
   return {
     ...system,
-    host(...given) {
+    host(...given: Parameters<NonNullable<System["host"]>>) {
       const host = system.host?.(...given) as Host;
       return { ...host, begin: (kernel, world) => (begin(world), host.begin(kernel, world)) };
     },
