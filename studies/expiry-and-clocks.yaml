@@ -16,5 +16,5 @@ faults:
   drift: [{ kind: clock-drift, count: 1..3 }]
   jumps: [{ kind: clock-jump, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
-seeds: 12
+seeds: 20
 bounds: ["expired-keys = 0", "hit-ratio > 25%"]

@@ -39,6 +39,6 @@ networks:
             - { weight: 62%, kind: exponential, mean: 5.46448ms }
     near: { machines: [n1, n2, n3, n4], away: 75ms }
 measures: [read-p50, read-p99, write-p50, write-p99, stale-hits, broken-keys, messages]
-seeds: 12
+seeds: 20
 bounds: ["read-p99 < 200ms", "stale-hits = 0", "hit-ratio > 75%"]
 cost: read-p50

@@ -22,5 +22,5 @@ faults:
   drift: [{ kind: clock-drift, ppm: 100..1000, count: 2..4, lasts: 2s..8s }]
   jumps: [{ kind: clock-jump, by: 50ms..200ms, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
-seeds: 6
+seeds: 20
 bounds: ["expired-keys = 0", "hit-ratio > 60%"]
