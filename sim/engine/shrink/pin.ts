@@ -1,4 +1,5 @@
 /** Writes into a plan what its first run has shown, so that removing other parts does not move it. */
+import { without } from "../kernel/collections.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
@@ -26,6 +27,12 @@ export async function pinTargets(attempts: Attempts, { record: { hits } }: Outco
  * operation, so an operation may be late only because of earlier ones. After this, those can be removed.
  */
 export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
+  // A plan with anchors was shrunk before. If it still fails at its own times, the search resumes from those and reaches the same result.
+  const { plan } = attempts;
+  if (plan.operations.some(({ after }) => after !== undefined)) {
+    const unanchored = plan.operations.map((operation) => without(operation, "after"));
+    if (await attempts.attempt({ ...plan, operations: unanchored })) return;
+  }
   const beganUs = new Map(record.history.map(({ id, callUs }) => [id, callUs]));
   const operations = attempts.plan.operations.map((planned) => {
     const { afterMs, after: _, ...operation } = planned;
