@@ -13,6 +13,7 @@ import { CacheError, type Policy, type PolicyNode } from "../../../src/index.ts"
 import { policies } from "../../../src/policies/index.ts";
 import { naive } from "../../../src/policies/naive.ts";
 import { defined } from "../../support/defined.ts";
+import { isFull } from "../../support/depth.ts";
 
 /** A policy that sends no messages and responds at once, so it beats every honest policy in cost and latency. */
 function cheat(name: string, create: () => Partial<PolicyNode>): Policy {
@@ -44,34 +45,40 @@ const CHEATS = [
 const folder = fileURLToPath(new URL("../../../studies/", import.meta.url));
 const withCheats = { ...registry, systems: [createCacheSystem([...policies, ...CHEATS])] };
 
-/** A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the first. */
-test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))(
-  "no cheating policy wins %s",
-  async (file) => {
-    const study = readStudy(folder + file);
-    const honest = defined(study.candidates.at(-1));
-    const first = defined(study.conditions[0]);
-    // The cheats have no calibrated CPU costs.
-    const { cpu: _cpu, application, ...others } = defined(first.scenarios.get(honest.setting));
-    // A policy that rejects all writes cannot be warmed, so all start empty.
-    const scenario = { ...others, ...(application && { application: { ...application, warm: false } }) };
-    const report = await explore(
-      {
-        ...study,
-        seeds: 2,
-        baseline: honest.name,
-        candidates: [honest, ...CHEATS.map(({ name }) => ({ ...honest, name, policy: name }))],
-        conditions: [{ ...first, scenarios: new Map([[honest.setting, scenario]]) }],
-      },
-      { pool: { slotCount: 1, perform: (task) => runCell(task, withCheats), close: async () => undefined } },
-    );
-    expect(report.rows.map(({ failed }) => failed.first)).toEqual([null, null, null, null]);
-    expect(dominancesOf(report).filter(({ worse }) => worse === honest.name)).toEqual([]);
-    // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound, or be missing.
-    const stillIn = (report.search?.candidates.slice(1) ?? []).filter(({ bounds = [] }) =>
-      bounds.every(({ bound, estimate }) => meets(expectationOf(bound).bound, estimate.value)),
-    );
-    expect(stillIn).toEqual([]);
-    expect(report.search === null).toBe(study.bounds.length === 0);
-  },
+/** Each run of the production study lasts ten virtual minutes, so only a full check tries it. */
+const files = readdirSync(folder).filter(
+  (file) => file.endsWith(".yaml") && (isFull || file !== "production.yaml"),
 );
+
+/** A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the first. */
+test.each(files)("no cheating policy wins %s", async (file) => {
+  const study = readStudy(folder + file);
+  const honest = defined(study.candidates.at(-1));
+  const first = defined(study.conditions[0]);
+  // The cheats have no calibrated CPU costs.
+  const { cpu: _cpu, application, ...others } = defined(first.scenarios.get(honest.setting));
+  // A policy that rejects all writes cannot be warmed, so all start empty.
+  const scenario = { ...others, ...(application && { application: { ...application, warm: false } }) };
+  const report = await explore(
+    {
+      ...study,
+      seeds: 2,
+      // These concern only the honest policy, or need the other conditions.
+      confirmSeeds: 0,
+      safeLoad: undefined,
+      years: [],
+      baseline: honest.name,
+      candidates: [honest, ...CHEATS.map(({ name }) => ({ ...honest, name, policy: name }))],
+      conditions: [{ ...first, scenarios: new Map([[honest.setting, scenario]]) }],
+    },
+    { pool: { slotCount: 1, perform: (task) => runCell(task, withCheats), close: async () => undefined } },
+  );
+  expect(report.rows.map(({ failed }) => failed.first)).toEqual([null, null, null, null]);
+  expect(dominancesOf(report).filter(({ worse }) => worse === honest.name)).toEqual([]);
+  // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound, or be missing.
+  const stillIn = (report.search?.candidates.slice(1) ?? []).filter(({ bounds = [] }) =>
+    bounds.every(({ bound, estimate }) => meets(expectationOf(bound).bound, estimate.value)),
+  );
+  expect(stillIn).toEqual([]);
+  expect(report.search === null).toBe(study.bounds.length === 0);
+});
