@@ -26,7 +26,7 @@ EXAMPLES
     // One seed gives no confidence interval.
     seeds: parsed(wholeNumber(2, 100_000), "N", "Maximum seeds; overrides the study"),
     precision: parsed(parsePrecision, "SHARE", "Stop when all intervals are this narrow"),
-    quick: toggle("Two seeds, no confirmation or safe-load search"),
+    quick: toggle("Two seeds; skip confirmation and safeLoad"),
     workers,
     out: text("DIR", "Folder for the reports"),
     // Each takes some hundred kilobytes and a run with everything recorded.

@@ -13,8 +13,8 @@ export const validate = {
   intro: `Reproduces published numbers with the cache in the simulator, and prints both
 side by side: probabilistically bounded staleness, k-staleness, the availability
 of quorums, the tail latency of fan-outs, placement, lost writes, queueing at
-the database behind the cache, and a metastable failure. The table sampling compares runs
-of a sample of the keys with complete runs.`,
+the database behind the cache, and a metastable failure. The table sampling
+compares runs of a sample of the keys with complete runs.`,
   outro: `TABLES
   ${validationTables.join("\n  ")}
 
