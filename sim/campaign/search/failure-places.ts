@@ -6,7 +6,7 @@ import type { Finding } from "./findings.ts";
 
 /** Stands for the route of a failure that lists none, and so matches every route. */
 const ANY_ROUTE = "*";
-/** Is recorded for every failure, so that one without routes can look up its scenario. */
+/** A placeholder route that every failure gets, so that a failure without routes can be matched by its scenario. */
 const SOME_ROUTE = "";
 
 /** Otherwise the fingerprint describes a counterexample, which changes with the seed. */

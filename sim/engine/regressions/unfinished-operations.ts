@@ -10,7 +10,6 @@ export const SMALL = { faultCount: 3, operationCount: 12 };
 /** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */
 export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
 
-/** The last operation of each kind. */
 function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
   // In a drawn plan, most terms end before they have sent all of their operations.
   const sent = operations.filter(

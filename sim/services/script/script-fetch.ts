@@ -73,7 +73,7 @@ class Exchange {
   private readonly run: ScriptRun;
   private readonly request: Request;
   private readonly done: (settled: Settled) => void;
-  /** Work for the script's next turn. */
+  /** Callbacks that wait until the script next runs. */
   private readonly inbox: (() => void)[] = [];
   private readonly aborter = new AbortController();
   private client: StartedInstance | undefined;

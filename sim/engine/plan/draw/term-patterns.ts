@@ -43,7 +43,7 @@ const writes = (count: number, keys: Keys): Call[] =>
 const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): Session[] =>
   keys.map((key) => [stage, { at, key }]);
 
-/** Cuts off the leader, and ends when the operations of its successor have. */
+/** Returns a term that cuts off the leader, and lasts until the new leader's operations have ended. */
 function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFault): TermFault {
   return {
     kind,
