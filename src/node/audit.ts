@@ -1,24 +1,45 @@
+/** The audit log: a `Journal` of the node's events. It lives in memory, and is unrelated to the write-ahead log. */
 import type { Atom } from "@phyxius/atom";
 import { createJournal, type Journal } from "@phyxius/journal";
 import { countJournalError } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
-import type { Subscriptions } from "../base/observe/subscriptions.ts";
-import type { CacheOptions } from "./cache-options.ts";
+import { createSubscriptions, type Subscriptions } from "../base/observe/subscriptions.ts";
 import type { Limits } from "../base/options.ts";
 import type { CacheState } from "../base/state.ts";
+import type { CacheOptions } from "./cache-options.ts";
 
-export function createAuditJournal(
-  { clock }: CacheOptions,
-  { journalEntriesMax }: Limits,
-): Journal<CacheEvent> {
-  return createJournal({
-    clock,
-    maxEntries: Math.max(1, journalEntriesMax),
-    overflow: "bounded:drop_oldest",
-  });
+export interface Audit {
+  readonly journal: Journal<CacheEvent>;
+  readonly subscriptions: Subscriptions;
+  readonly emit: (event: CacheEvent) => void;
+  /** Whether the journal or a subscriber receives operation events. If not, callers need not create them. */
+  readonly isAudited: () => boolean;
 }
 
-/** Writes to the audit log, if there is one, and notifies the subscribers. Never throws. */
+export function createAudit(
+  options: CacheOptions,
+  { journalEntriesMax }: Limits,
+  state: Atom<CacheState>,
+  parts: { readonly createEmit: typeof createEmit },
+): Audit {
+  const isEnabled = options.journal !== undefined || journalEntriesMax > 0;
+  const journal =
+    options.journal ??
+    createJournal<CacheEvent>({
+      clock: options.clock,
+      maxEntries: Math.max(1, journalEntriesMax),
+      overflow: "bounded:drop_oldest",
+    });
+  const subscriptions = createSubscriptions(options.onEvent);
+  return {
+    journal,
+    subscriptions,
+    emit: parts.createEmit(state, isEnabled ? journal : null, subscriptions),
+    isAudited: () => isEnabled || subscriptions.wantOperations(),
+  };
+}
+
+/** Returns `emit`, which appends an event to the journal and notifies the subscribers. `emit` never throws. */
 export function createEmit(
   state: Atom<CacheState>,
   journal: Journal<CacheEvent> | null,
@@ -28,7 +49,7 @@ export function createEmit(
     try {
       journal?.append(event);
     } catch {
-      // What happened has happened: a log that is full must not turn it into a failure.
+      // The operation may have taken effect already, so a full journal must not make it fail.
       state.swap(countJournalError);
     }
     subscriptions.emit(event);

@@ -1,60 +1,56 @@
-/**
- * A node of a distributed cache.
- *
- * Each of the five primitives does one job. All state is one value in an Atom. Time comes only from a Clock.
- * Every operation is an Effect with a context, a deadline and clean-up, and writes events to a Journal.
- * Background work runs in supervised Processes. The replication policy decides where records are stored and
- * when an operation is complete.
- */
+/** The public API of one node of the cache. `src/README.md` follows a `set` from here to the disk and the audit log. */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { requireDeadline, requireTag } from "../base/arguments.ts";
+import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
+import { IndeterminateError, InvalidArgumentError, StoppedError } from "../base/errors.ts";
+import { tagKeyOf } from "../base/key-names.ts";
+import { Late } from "../base/late.ts";
+import type { Json } from "../base/messages.ts";
+import { requireOptions } from "../base/names.ts";
 import {
   type AuditEntry,
   type AuditFilters,
   readAuditLog,
   requireFilters,
 } from "../base/observe/audit-log.ts";
-import type { Background } from "../replication/repair/start.ts";
-import type { PlannedChange } from "../replication/membership/reconfiguration.ts";
-import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
-import { IndeterminateError, InvalidArgumentError, StoppedError } from "../base/errors.ts";
+import { createLatencies, type Latencies, type LatencyReports } from "../base/observe/latencies.ts";
+import type { StatisticsReport } from "../base/observe/statistics.ts";
+import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
+import { type CacheState, reportStatistics } from "../base/state.ts";
 import { reportVersions } from "../operations/backup/cluster-values.ts";
-import { createSnapshots, type Exported, type Imported } from "../operations/snapshots.ts";
-import { tagKeyOf } from "../base/key-names.ts";
-import type { KeyedOperations } from "../operations/keyed-operations.ts";
+import { createClearedNamespaces } from "../operations/cleared-namespaces.ts";
+import type { ClientOperations } from "../operations/client-operations.ts";
+import { freeEndedGenerations } from "../operations/ended-generations.ts";
+import type { ChangeListener } from "../operations/follow-changes.ts";
+import type { Generations } from "../operations/generations.ts";
 import type { KeyedParts } from "../operations/key-calls.ts";
-import type { OperationOptions } from "../operations/operation-options.ts";
 import {
   createKeyListing,
   type KeyListing,
   type KeyPage,
   type ListOptions,
 } from "../operations/key-listing.ts";
+import type { KeyedOperations } from "../operations/keyed-operations.ts";
 import { createLocks, type TakeLock } from "../operations/locks/locks.ts";
-import { createLatencies, type LatencyReports } from "../base/observe/latencies.ts";
-import { createClearedNamespaces } from "../operations/cleared-namespaces.ts";
 import { createNamespace, type Namespace } from "../operations/namespace.ts";
-import type { CacheNode } from "./cache-node.ts";
-import { createNode } from "./node.ts";
-import { requireOptions } from "../base/names.ts";
+import type { OperationOptions } from "../operations/operation-options.ts";
 import type { AnswerQuestion } from "../operations/questions.ts";
-import type { Json } from "../base/messages.ts";
-import { type NodeParts, PARTS } from "./parts.ts";
-import type { CacheOptions } from "./cache-options.ts";
-import { invalid, requireDurability, type ResolvedOptions, resolveOptions } from "./resolve-options.ts";
-import type { ChangeListener } from "../operations/follow-changes.ts";
-import type { NearReport } from "../replication/near/near-copies.ts";
-import type { PolicyPromise } from "../policies/policy.ts";
-import { type CacheSetup, completeOptions } from "./setup.ts";
-import { type CacheState, reportStatistics } from "../base/state.ts";
-import type { StatisticsReport } from "../base/observe/statistics.ts";
-import { type Usage, usageOf } from "./usage.ts";
-import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
-import { createReplica, REPLICA } from "./replica.ts";
+import { createSnapshots, type Exported, type Imported } from "../operations/snapshots.ts";
 import { createTransactions } from "../operations/transactions.ts";
+import type { PolicyPromise } from "../policies/policy.ts";
+import type { PlannedChange } from "../replication/membership/reconfiguration.ts";
+import type { NearReport } from "../replication/near/near-copies.ts";
+import type { Background } from "../replication/repair/start.ts";
+import type { CacheNode } from "./cache-node.ts";
+import type { CacheOptions } from "./cache-options.ts";
 import { DROP_ALL } from "./drop-all.ts";
-import { freeEndedGenerations } from "../operations/ended-generations.ts";
 import { FLUSH } from "./flush.ts";
+import { createNode } from "./node.ts";
+import { type NodeParts, PARTS } from "./parts.ts";
+import { createReplica, REPLICA } from "./replica.ts";
+import { invalid, requireDurability, type ResolvedOptions, resolveOptions } from "./resolve-options.ts";
+import { type CacheSetup, completeOptions } from "./setup.ts";
+import { type Usage, usageOf } from "./usage.ts";
 
 /** The default time limit of `changeMembers`: a minute. */
 const CHANGE_DEADLINE_MS = 60_000;
@@ -62,9 +58,9 @@ const CHANGE_DEADLINE_MS = 60_000;
 /** The statistics, with the durations of operations. */
 export interface CacheStatistics extends StatisticsReport {
   readonly latencies: LatencyReports;
-  /** Only with near copies. */
+  /** Present only if near copies are enabled. */
   readonly near?: NearReport | undefined;
-  /** Requests to other nodes that wait for an answer now. */
+  /** How many requests to other nodes are waiting for a response. */
   readonly unanswered: number;
 }
 
@@ -111,7 +107,7 @@ export interface Cache extends KeyedOperations {
    */
   listKeys(options?: ListOptions): Promise<KeyPage>;
   /**
-   * Counts the keys of the whole cluster. Writes under way may be counted or not. Throws as `listKeys` does.
+   * Counts the keys of the whole cluster. Concurrent writes may be counted or not. Throws as `listKeys` does.
    * O(1), but it lists the keys while replicas disagree, or if values have tags or `staleMs`.
    */
   countKeys: KeyListing["countKeys"];
@@ -135,18 +131,18 @@ export interface Cache extends KeyedOperations {
   /** The name of this node. */
   readonly self: string;
   /**
-   * Sends a message to the program on a node, which may be this one, and returns the answer of its `onAsk`.
+   * Sends a message to the program on a node, which may be this one, and returns the response of its `onAsk`.
    * Each message is delivered at most once.
    *
    * @throws InvalidArgumentError, StoppedError
-   * @throws UnavailableError: no answer came, though the message may have been delivered
+   * @throws UnavailableError: no response arrived, though the message may have been delivered
    */
   ask(node: string, topic: string, body: Json, options?: OperationOptions): Promise<Json>;
-  /** Answers all messages with this topic from now on. The returned function ends this. */
+  /** Handles all messages with this topic from now on. The returned function removes the handler. */
   onAsk(topic: string, answer: AnswerQuestion): () => void;
   /**
-   * Reports every key that changes anywhere in the cluster, or that every key may have changed. Use it in a
-   * program that keeps values outside the cache. See `near/following.ts`. The returned function ends it.
+   * Reports every key that changes anywhere in the cluster, or that every key may have changed. Use it in a program
+   * that keeps values outside the cache. The returned function removes the listener.
    *
    * @throws StoppedError
    */
@@ -154,7 +150,7 @@ export interface Cache extends KeyedOperations {
   /** The members of the cluster, as far as this node knows. */
   members(): Configuration;
   getStats(): CacheStatistics;
-  /** The level and limit of everything that is bounded. O(1). */
+  /** The current usage and the limit of each bounded resource. O(1). */
   getUsage(): Usage[];
   /** The events that match all filters, oldest first. O(entries kept). */
   getAuditLog(filters?: AuditFilters): AuditEntry[];
@@ -163,7 +159,7 @@ export interface Cache extends KeyedOperations {
    * that it throws are ignored. The returned function ends the subscription.
    */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
-  /** The promises of the policy that hold with the chosen options. */
+  /** The policy's guarantees that hold with the chosen options. */
   readonly promises: readonly PolicyPromise[];
   /**
    * The names of the background processes, and a function that makes one of them fail, to test that it
@@ -184,7 +180,7 @@ export function createCache(options?: CacheSetup): Cache {
   return createCacheOf(PARTS, completeOptions(options));
 }
 
-/** The same with other parts of a node. */
+/** Like `createCache`, with other factories for the node's parts. */
 export function createCacheOf(parts: NodeParts, options: CacheOptions): Cache {
   if (requireDurability(options) === "journal") {
     throw invalid(
@@ -197,139 +193,156 @@ export function createCacheOf(parts: NodeParts, options: CacheOptions): Cache {
   return cacheOf(parts, createNode(options, resolved, null, parts), resolved);
 }
 
-/** The interface of a node for callers. */
+/** Wraps a node in the public API. */
 export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOptions): Cache {
-  const { state, journal, policy, operations, membership, reconfiguration } = node;
   const { limits, timing } = resolved;
   const latencies = createLatencies();
-  let stopping: Promise<void> | null = null;
-
-  const requireRunning = (): void => {
-    if (stopping !== null) throw new StoppedError();
-    const { problem } = node.failStop;
-    if (problem !== null)
-      throw new StoppedError(`this node has ended its life, since ${problem}; create another one`);
-  };
-  const client = parts.createClientOperations(node, latencies, requireRunning, (...question) =>
-    generations.now(...question),
-  );
-  const generations = parts.createGenerations(node, client);
-  const loading = parts.createLoading(node, client, {
-    limits,
-    operationMs: timing.deadlineMs,
-    generationNow: generations.now,
-  });
+  const { requireRunning, stop } = createLifecycle(node);
+  const keyed = createKeyedParts(parts, node, resolved, latencies, requireRunning);
+  const { client, generations } = keyed;
   const listing = createKeyListing(node, generations, timing.deadlineMs);
   reportVersions(node);
   freeEndedGenerations(node, generations, timing);
-  const internal = {
+  const forRedisServer = {
     [DROP_ALL]: node.dropAll,
     [FLUSH]: node.flusher,
     [REPLICA]: () => createReplica(parts, node, keyed, createTransactions(node, keyed, latencies)),
   };
-  const keyed: KeyedParts = {
-    client,
-    values: node.values,
-    clock: node.clock,
-    ownersOf: (key) => membership.ownersOf(key),
-    loading,
-    policy,
-    policyName: node.policyName,
-    resolved,
-    generations,
-    cleared: createClearedNamespaces(node.promises),
-  };
 
   return {
+    self: node.self,
+    promises: node.promises,
+    background: node.background,
     namespace: (name) => createNamespace(keyed, name),
-
     async deleteTag(tag, options) {
       client.admit(() => requireTag(tag, limits));
       await generations.end(tagKeyOf(tag), options, options?.deadlineMs ?? timing.deadlineMs);
     },
-
     lock: createLocks(node, client, resolved),
+    members: () => node.membership.configuration,
+    changeMembers: (change, options) => changeMembers(node, client, change, options),
+    stop,
+    // `get`, `set` and the other operations on keys. Only namespaces have a key prefix and counters of their own.
+    ...parts.createKeyedOperations(keyed, "", () => {}),
+    ...createSnapshots(node, client, generations, resolved),
+    ...createClusterCalls(node, listing, requireRunning),
+    ...createMonitoring(node, resolved, latencies),
+    ...forRedisServer,
+  };
+}
 
+function createLifecycle(node: CacheNode): { requireRunning: () => void; stop: () => Promise<void> } {
+  let stopping: Promise<void> | null = null;
+  return {
+    requireRunning() {
+      if (stopping !== null) throw new StoppedError();
+      const { problem } = node.failStop;
+      if (problem !== null)
+        throw new StoppedError(`this node has ended its life, since ${problem}; create another one`);
+    },
+    stop: () => (stopping ??= node.stop()),
+  };
+}
+
+/** Creates the parts that operations on keys share, in all namespaces. */
+function createKeyedParts(
+  parts: NodeParts,
+  node: CacheNode,
+  resolved: ResolvedOptions,
+  latencies: Latencies,
+  requireRunning: () => void,
+): KeyedParts {
+  const { values, clock, policy, policyName, membership } = node;
+  // A cycle: a read looks up the generations of the value's tags, and each lookup is itself a read.
+  const lateGenerations = new Late<Generations>("generation lookup");
+  const client = parts.createClientOperations(node, latencies, requireRunning, (...args) =>
+    lateGenerations.get().now(...args),
+  );
+  const generations = parts.createGenerations(node, client);
+  lateGenerations.bind(generations);
+  const loading = parts.createLoading(node, client, {
+    limits: resolved.limits,
+    operationMs: resolved.timing.deadlineMs,
+    generationNow: generations.now,
+  });
+  const ownersOf = (key: string): readonly string[] => membership.ownersOf(key);
+  const cleared = createClearedNamespaces(node.promises);
+  return { client, values, clock, ownersOf, loading, policy, policyName, resolved, generations, cleared };
+}
+
+function createClusterCalls(
+  node: CacheNode,
+  listing: KeyListing,
+  requireRunning: () => void,
+): Pick<Cache, "listKeys" | "countKeys" | "ask" | "onAsk" | "followChanges"> {
+  return {
     async listKeys(options) {
       requireRunning();
       return listing.listKeys(options);
     },
-
     async countKeys(options) {
       requireRunning();
       return listing.countKeys(options);
     },
-
-    promises: node.promises,
-
-    async changeMembers(change, options) {
-      const { deadlineMs = CHANGE_DEADLINE_MS } = options ?? {};
-      let planned: PlannedChange = { from: [], to: [], drained: [] };
-      client.admit(() => {
-        requireOptions("", options, ["deadlineMs"]);
-        requireDeadline(deadlineMs);
-        requireMovable(node);
-        const known = [node.self, ...state.deref().nodes.keys()];
-        const { configuration, replication } = membership;
-        const to = membersAfter(configuration, change, known, replication);
-        planned = { from: configuration.members, to, drained: change.drain ?? [] };
-      });
-      try {
-        return await operations.task((context) => reconfiguration.change(context, planned), deadlineMs);
-      } catch (error) {
-        throw explainChangeEnd(error, membership.configuration);
-      }
-    },
-
-    self: node.self,
-
     async ask(to, topic, body, options) {
       requireRunning();
       return node.questions.programs.ask(to, topic, body, options);
     },
-
     onAsk: node.questions.programs.onAsk,
-
     async followChanges(listener) {
       requireRunning();
       return node.followChanges(listener);
     },
+  };
+}
 
-    members: () => membership.configuration,
-
-    background: node.background,
-
+function createMonitoring(
+  node: CacheNode,
+  resolved: ResolvedOptions,
+  latencies: Latencies,
+): Pick<Cache, "getStats" | "getUsage" | "getAuditLog" | "subscribe" | "getStateSnapshot"> {
+  return {
     getStats() {
       const near = node.near?.report();
       const counts = reportStatistics(node.counted.deref(), near?.hits ?? 0);
       return Object.assign(counts, { latencies: latencies.report(), near, unanswered: node.unanswered() });
     },
-
     getUsage: () => usageOf(node, resolved),
-
     getAuditLog(filters) {
       requireFilters(filters);
-      return readAuditLog(journal, filters ?? {});
+      return readAuditLog(node.journal, filters ?? {});
     },
-
     subscribe: (listener, filters) => node.subscriptions.subscribe(listener, filters),
-
     getStateSnapshot: () => node.counted.deref(),
-
-    stop() {
-      stopping ??= node.stop();
-      return stopping;
-    },
-
-    ...internal,
-
-    ...parts.createKeyedOperations(keyed, "", () => {}),
-
-    ...createSnapshots(node, client, generations, resolved),
   };
 }
 
-function requireMovable({ guarantees }: CacheNode): void {
+async function changeMembers(
+  node: CacheNode,
+  client: ClientOperations,
+  change: MemberChange,
+  options: OperationOptions | undefined,
+): Promise<Configuration> {
+  const { state, membership, operations, reconfiguration } = node;
+  const { deadlineMs = CHANGE_DEADLINE_MS } = options ?? {};
+  let planned: PlannedChange = { from: [], to: [], drained: [] };
+  client.admit(() => {
+    requireOptions("", options, ["deadlineMs"]);
+    requireDeadline(deadlineMs);
+    requireMembershipSupport(node);
+    const known = [node.self, ...state.deref().nodes.keys()];
+    const { configuration, replication } = membership;
+    const to = membersAfter(configuration, change, known, replication);
+    planned = { from: configuration.members, to, drained: change.drain ?? [] };
+  });
+  try {
+    return await operations.task((context) => reconfiguration.change(context, planned), deadlineMs);
+  } catch (error) {
+    throw explainChangeError(error, membership.configuration);
+  }
+}
+
+function requireMembershipSupport({ guarantees }: CacheNode): void {
   if (guarantees.hasFixedOwners && guarantees.background.includes("repair")) return;
   throw new InvalidArgumentError(
     "invalid-members",
@@ -337,7 +350,7 @@ function requireMovable({ guarantees }: CacheNode): void {
   );
 }
 
-function explainChangeEnd(error: unknown, { epoch, members }: Configuration): unknown {
+function explainChangeError(error: unknown, { epoch, members }: Configuration): unknown {
   if (!(error instanceof EffectTimeoutError) && !(error instanceof EffectInterruptedError)) return error;
   const names = members.map(({ id }) => id).join(", ");
   return new IndeterminateError(

@@ -1,7 +1,7 @@
 import { isBarrier } from "../replication/repair/barrier.ts";
 import { answerPull } from "../replication/repair/pull.ts";
 import { answerSettle } from "../replication/repair/answer-settle.ts";
-import type { RepairHost } from "../replication/repair/repair.ts";
+import type { PullHost } from "../replication/repair/pull-host.ts";
 import { createPacedAnswers } from "../replication/repair/paced-answers.ts";
 import type { Incarnations } from "../replication/membership/incarnations.ts";
 import type { Membership } from "../replication/membership/membership.ts";
@@ -32,7 +32,7 @@ export interface AnswersOptions {
   readonly loadTurns: LoadTurns;
   readonly onBarrier: (request: PolicyRequest) => PolicyReply | null;
   readonly questions: Questions;
-  readonly repair: RepairHost;
+  readonly repair: PullHost;
   readonly watches: Watches;
   readonly near: NearCopies | null;
   readonly onForget: (message: ForgetMessage) => void;

@@ -1,126 +1,111 @@
-import { RpcMessages } from "../replication/policy-messages.ts";
-import { createCopyFrom } from "../replication/repair/copy-from.ts";
-import type { PullHost } from "../replication/repair/pull-host.ts";
-import type { BackgroundKit } from "../replication/repair/background.ts";
-import type { InFlight } from "../base/in-flight.ts";
-import type { KeepPromise } from "../storage/wal/promise-log.ts";
-import type { KeepRecord } from "../storage/wal/record-log.ts";
-import type { VoteLog } from "../storage/wal/vote-log.ts";
-import type { CacheRecord } from "../base/record.ts";
-import { countStampAhead } from "../base/observe/counting.ts";
-import type { CacheEvent } from "../base/observe/events.ts";
-import type { Operations } from "../operations/operations.ts";
-import type { CacheOptions } from "./cache-options.ts";
-import type { ResolvedOptions } from "./resolve-options.ts";
-import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
-import type { Hints } from "../replication/quorum/hints.ts";
-import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { DataRequest } from "../base/messages.ts";
+import { countStampAhead } from "../base/observe/counting.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { reportStatistics } from "../base/state.ts";
+import type { Operations } from "../operations/operations.ts";
+import { RpcMessages } from "../replication/policy-messages.ts";
+import { NodeTimers } from "../replication/policy-timers.ts";
+import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
+import type { BackgroundKit } from "../replication/repair/background.ts";
+import { createCopyFrom } from "../replication/repair/copy-from.ts";
+import type { PolicyLog } from "../storage/wal/durable-log.ts";
+import type { LoggedState } from "../storage/wal/durable-state.ts";
+import type { PromiseLog } from "../storage/wal/promise-log.ts";
+import type { VoteLog } from "../storage/wal/vote-log.ts";
+import type { NodeContext } from "./context.ts";
 import type { Knowledge } from "./knowledge.ts";
+import type { Messaging } from "./messaging.ts";
+import type { Replication } from "./replication.ts";
+import type { StoreListeners } from "./store-listeners.ts";
 
-export interface KitOptions extends Pick<BackgroundKit, "durable" | "log" | "timers" | "statistics"> {
-  readonly pullHost: PullHost;
-  readonly cache: CacheOptions;
-  readonly resolved: ResolvedOptions;
-  readonly ttl: TtlClock;
-  readonly knowledge: Knowledge;
-  readonly host: QuorumCallHost;
-  readonly keep: KeepRecord;
-  readonly keepPromise: KeepPromise;
+/** The policy's own data in the write-ahead log. Without a log, the data stays in memory. */
+export interface PolicyStorage {
+  /** Paxos promises. */
+  readonly promises: PromiseLog;
   readonly votes: VoteLog | null;
-  readonly operations: Operations;
-  readonly hints: Hints;
-  readonly underWay: InFlight;
-  readonly emit: (event: CacheEvent) => void;
-  readonly hasFixedOwners: boolean;
-  readonly endsWithOperations: boolean;
-  readonly tendMembers: () => void;
+  readonly durable: LoggedState;
+  readonly policyLog: PolicyLog;
 }
 
-/** What the policy and the background processes work with. */
-export function createKit(options: KitOptions): BackgroundKit {
-  const {
-    cache,
-    resolved,
-    ttl,
-    knowledge,
-    host,
-    keep,
-    keepPromise,
-    votes,
-    operations,
-    hints,
-    underWay,
-    emit,
-    hasFixedOwners,
-    endsWithOperations,
-    tendMembers,
-  } = options;
+export interface NodeKit extends BackgroundKit {
+  readonly timers: NodeTimers;
+}
+
+/** Collects everything that the policy and the background processes may use. */
+export function createKit(
+  { options, resolved, parts, policy, clock, ttl, hooks, audit, counters }: NodeContext,
+  knowledge: Knowledge,
+  { rpc, writeAhead, reply }: Messaging,
+  { near, evictions }: StoreListeners,
+  { pullHost, quorumCallHost: host }: Replication,
+  operations: Operations,
+  storage: PolicyStorage,
+): NodeKit {
   const { self, incarnation, state, store, membership, handover, incarnations, catchUp } = knowledge;
   const { parameters, timing, health, clockSkewMs, random } = resolved;
-  const { rpc, hooks } = host;
+  const hints = parts.createHints(resolved.limits.hintsMax);
+  const timers = new NodeTimers(clock);
+  const underWay = parts.createInFlight(clock, hooks);
   underWay.include(() => operations.oldestMs());
   underWay.include(() => hints.oldestMs());
 
-  function handOver(to: string, record: CacheRecord): number {
-    const request = rpc.nextRequest();
-    const message: DataRequest = { type: "store", incarnation, request, record };
-    if (to !== self) rpc.send(to, rpc.encode(message));
-    else {
-      const reply = host.answerLocally(message);
-      if (reply !== null) rpc.deliver(self, reply);
-    }
-    return request;
-  }
-
   return {
     self,
-    peers: cache.transport.peers,
+    peers: options.transport.peers,
     incarnation,
     hasForgotten: resolved.hasForgotten,
     parameters,
-    clock: cache.clock,
+    clock,
     ttl,
     timing,
-    isDurable: cache.durability === "journal",
+    isDurable: options.durability === "journal",
     health,
     clockSkewMs,
     state,
     store,
-    keep,
-    keepPromise,
-    votes,
-    evictions: options.pullHost.evictions,
-    keepAll: options.pullHost.takeOver,
-    copyFrom: createCopyFrom(options.pullHost, options.timers, underWay, timing.retryMs),
-    durable: options.durable,
-    log: options.log,
-    timers: options.timers,
+    keep: writeAhead?.keep ?? ((record, done) => done(store.apply(record) ? "kept" : "full")),
+    keepPromise: storage.promises.keep,
+    votes: storage.votes,
+    evictions,
+    keepAll: pullHost.takeOver,
+    copyFrom: createCopyFrom(pullHost, timers, underWay, timing.retryMs),
+    durable: storage.durable,
+    log: storage.policyLog,
+    timers,
     messages: new RpcMessages(host),
     fence: knowledge.fence,
     placement: membership,
     membership,
     handover,
-    hasFixedOwners,
-    endsWithOperations,
-    tendMembers,
-    statistics: options.statistics,
+    hasFixedOwners: policy.hasFixedOwners,
+    endsWithOperations: policy.endsWithOperations === true,
+    statistics: () => reportStatistics(counters.deref(), near?.report().hits ?? 0),
     rpc,
     incarnations,
     catchUp,
     random,
-    emit,
+    emit: audit.emit,
     hooks,
     failStop: host.failStop,
     gather: (operation, callOptions) => operations.gather(host, operation, callOptions),
-    reply(to, message) {
-      if (to === self) rpc.deliver(self, message);
-      else rpc.send(to, rpc.encode(message));
-    },
-    handOver,
+    reply,
+    handOver: (to, record) => handOver(host, incarnation, to, record),
     hints,
     underWay,
     countStampAhead: () => void state.swap(countStampAhead),
     onStop: operations.onEnd,
   };
+}
+
+/** Sends a record to a replica without waiting for the response. Returns the request number. */
+function handOver(host: QuorumCallHost, incarnation: number, to: string, record: CacheRecord): number {
+  const { self, rpc } = host;
+  const request = rpc.nextRequest();
+  const message: DataRequest = { type: "store", incarnation, request, record };
+  if (to !== self) rpc.send(to, rpc.encode(message));
+  else {
+    const reply = host.answerLocally(message);
+    if (reply !== null) rpc.deliver(self, reply);
+  }
+  return request;
 }

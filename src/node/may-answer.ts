@@ -1,5 +1,5 @@
 import type { Membership } from "../replication/membership/membership.ts";
-import type { MayAnswer } from "../operations/operations.ts";
+import type { MayAnswer } from "../operations/quorum-retries.ts";
 import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
 import type { CacheState } from "../base/state.ts";
 

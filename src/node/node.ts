@@ -1,61 +1,56 @@
 /**
- * One node of the cluster at work: puts its parts together, answers its peers, and starts its background work.
+ * Assembles one node. `createNode` lists the parts in dependency order: each receives only parts from the lines above
+ * it. A part that must call a later one does so through `Cycles`, which gives the reason for each case.
+ *
+ * Parts register listeners, start timers and draw random numbers, so reordering them can change simulated runs.
  */
+import { createAtom } from "@phyxius/atom";
+import { NO_HOOKS } from "../base/hooks.ts";
+import { IN_FLIGHT } from "../base/in-flight.ts";
+import { chained } from "../base/iterables.ts";
+import { FrequentCounts } from "../base/observe/counting.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { VALUES } from "../base/records/record-map.ts";
+import { createInitialState, recordsOf, type Recovered } from "../base/state.ts";
+import type { Operations } from "../operations/operations.ts";
+import { abd } from "../policies/abd.ts";
 import type { PolicyNode } from "../policies/policy.ts";
-import { NodeTimers } from "../replication/policy-timers.ts";
+import type { Arrival } from "../replication/membership/arrival.ts";
+import type { RepairHost } from "../replication/repair/repair.ts";
+import { type Background, startBackground } from "../replication/repair/start.ts";
+import { takeAll } from "../replication/repair/take-all.ts";
+import { createValues } from "../storage/store/serializer.ts";
+import { FOREVER_MS } from "../storage/ttl/forever.ts";
+import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
 import { PolicyLog } from "../storage/wal/durable-log.ts";
 import { LoggedState } from "../storage/wal/durable-state.ts";
-import { createAtom } from "@phyxius/atom";
-import { inBackground } from "@phyxius/clock";
-import { answerBarrier } from "../replication/repair/barrier.ts";
-import { takeAll } from "../replication/repair/take-all.ts";
-import { IN_FLIGHT } from "../base/in-flight.ts";
-import type { RepairHost } from "../replication/repair/repair.ts";
-import { startBackground } from "../replication/repair/start.ts";
-import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
 import type { ClusterStamp } from "../storage/wal/log-format.ts";
 import { createPromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import { createVoteLog } from "../storage/wal/vote-log.ts";
-import { createFailStop } from "../base/fail-stop.ts";
-import { NO_HOOKS } from "../base/hooks.ts";
-import { type CacheRecord, isNewer } from "../base/record.ts";
-import { createValues } from "../storage/store/serializer.ts";
-import { createChangeLog } from "../replication/near/change-log.ts";
-import { createFollowing } from "../operations/follow-changes.ts";
-import type { Watches } from "../replication/near/watches.ts";
-import { createSubscriptions } from "../base/observe/subscriptions.ts";
-import { promisesOf } from "./guarantees.ts";
-import type { CacheOptions } from "./cache-options.ts";
-import type { ResolvedOptions } from "./resolve-options.ts";
-import { abd } from "../policies/abd.ts";
-import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
-import { createInitialState, type Recovered, recordsOf, reportStatistics } from "../base/state.ts";
 import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
-import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
-import { createMayAnswer } from "./may-answer.ts";
-import { createAuditJournal } from "./audit.ts";
-import type { CacheNode, ReplacedListener } from "./cache-node.ts";
-import { inspect } from "./inspect.ts";
-import { createKit } from "./kit.ts";
-import { createKnowledge } from "./knowledge.ts";
 import { attachLog } from "./attach-log.ts";
-import { createMessaging } from "./messaging.ts";
+import { createAudit } from "./audit.ts";
+import type { CacheNode } from "./cache-node.ts";
+import type { CacheOptions } from "./cache-options.ts";
+import { Cycles, type NodeContext, type RecordListener } from "./context.ts";
+import { dropAll, type DropAll } from "./drop-all.ts";
+import { promisesOf } from "./guarantees.ts";
+import { inspect } from "./inspect.ts";
+import { createKit, type NodeKit, type PolicyStorage } from "./kit.ts";
+import { createKnowledge, type Knowledge } from "./knowledge.ts";
+import { createMayAnswer } from "./may-answer.ts";
+import { createMessaging, exchangeClocks, type Messaging } from "./messaging.ts";
 import { type NodeParts, PARTS } from "./parts.ts";
+import { createDispatcher, createProtocols, type Dispatcher, type Protocols } from "./protocols.ts";
+import { createReplication, type Replication } from "./replication.ts";
 import { reportMoves } from "./report-moves.ts";
-import type { PullHost } from "../replication/repair/pull-host.ts";
-import { dropAll } from "./drop-all.ts";
-import { chained } from "../base/iterables.ts";
-import { VALUES } from "../base/records/record-map.ts";
-import { FOREVER_MS } from "../storage/ttl/forever.ts";
-import { createFencing } from "./fencing.ts";
-import { Flusher } from "./flush.ts";
-import { isFlushable } from "../base/key-names.ts";
-import { FrequentCounts } from "../base/observe/counting.ts";
+import type { ResolvedOptions } from "./resolve-options.ts";
+import { createStoreListeners, followMembership, type StoreListeners } from "./store-listeners.ts";
 
-/** What an earlier incarnation left on disk, and the log in which this one goes on. */
+/** The state that was read from disk, and the open write-ahead log. */
 export interface RecoveredNode extends Recovered {
-  /** As the log says it, which must go on saying so. */
+  /** The highest Paxos promise in the log. Rewrites of the log must preserve it. */
   readonly promised: number | undefined;
   readonly policyState: string | undefined;
   readonly policyLog: PolicyLog;
@@ -63,148 +58,108 @@ export interface RecoveredNode extends Recovered {
   readonly clusterStamp?: () => ClusterStamp | undefined;
 }
 
-/** @param recovered null for a node that keeps everything in memory */
+/**
+ * @param recovered null for a node that keeps everything in memory. No closure may capture it, or the recovered
+ *   records would never be garbage collected.
+ * @param parts the factory of each part. The bug bank replaces one to plant a bug.
+ */
 export function createNode(
   options: CacheOptions,
   resolved: ResolvedOptions,
   recovered: RecoveredNode | null = null,
   parts: NodeParts = PARTS,
 ): CacheNode {
+  // Local state: the atom and the audit log, then the store and the node's view of the cluster.
+  const cycles = new Cycles();
+  const context = createContext(options, resolved, recovered, parts, cycles);
+  const recoveredValueCount = recordsOf(context.state).valueCount;
+  const knowledge = openKnowledge(context);
+
+  // Access to peers and to the disk.
+  const messaging = createMessaging(context, knowledge);
+  cycles.writeAhead.bind(messaging.writeAhead);
+  const listeners = createStoreListeners(context, knowledge, messaging);
+  cycles.onRecordChange.bind(listeners.notify);
+  const replication = createReplication(context, knowledge, messaging, listeners);
+
+  // The root effect, which owns all operations and all cleanup.
+  const operations = startOperations(context, knowledge);
+  const stop = createStop(context, messaging, operations);
+  cycles.stop.bind(stop);
+
+  // The replication policy, such as multi-paxos. The kit is its interface to the parts above.
+  const storage = openPolicyStorage(context, recovered);
+  const kit = createKit(context, knowledge, messaging, listeners, replication, operations, storage);
+  const policyNode = startPolicy(context, kit);
+  cycles.policyNode.bind(policyNode);
+
+  // Other protocols between nodes, and the routing of incoming requests.
+  const protocols = createProtocols(context, knowledge, listeners, replication, operations, kit, policyNode);
+  const dispatcher = createDispatcher(context, knowledge, listeners, replication, kit, policyNode, protocols);
+  cycles.dispatch.bind(dispatcher.dispatch);
+  const arrival = createJoinProtocol(context, knowledge, messaging, replication);
+  cycles.arrival.bind(arrival);
+
+  // All cycles are bound, so the node can start to work.
+  const background = startProcesses(context, replication, kit, protocols, arrival);
+  registerCleanup(knowledge, listeners, operations, kit, arrival, background);
+  exchangeClocks(context, knowledge, messaging);
+  exposeToSimulator(context, knowledge, messaging, listeners, dispatcher);
+  followMembership(knowledge, listeners, kit.hints);
+  reportMoves(knowledge, context.log, context.audit.emit);
+  logStartupEvictions(knowledge, listeners, recoveredValueCount);
+  if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
+
+  const running = { operations, kit, policyNode, protocols, dispatcher, background, stop };
+  return toCacheNode(context, knowledge, messaging, listeners, replication, running);
+}
+
+function createContext(
+  options: CacheOptions,
+  resolved: ResolvedOptions,
+  recovered: RecoveredNode | null,
+  parts: NodeParts,
+  cycles: Cycles,
+): NodeContext {
   const { transport, clock, policy = abd, hooks = NO_HOOKS } = options;
-  const { incarnation, parameters, limits, timing, clockSkewMs, clockDriftPpm, random } = resolved;
-  const isRelative = resolved.ttlMode === "relative";
-  let isRetired = false;
-  const { self, peers } = transport;
-
-  const state = createAtom(createInitialState(self, peers, resolved, recovered ?? undefined), clock);
-  const journal = options.journal ?? createAuditJournal(options, limits);
-  const subscriptions = createSubscriptions(options.onEvent);
-  const isLogged = options.journal !== undefined || limits.journalEntriesMax > 0;
-  const emit = parts.createEmit(state, isLogged ? journal : null, subscriptions);
-  const counted = new FrequentCounts(state);
-  let underWay: () => Iterable<CacheRecord> = () => [];
-  const ttl = isRelative
-    ? createRelativeTtlClock(clock, clockDriftPpm)
-    : createAbsoluteTtlClock(clock, clockSkewMs, () =>
-        chained(recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 }), underWay()),
-      );
-  const values = createValues(options.serializer, limits);
-  const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
-  const recoveredValues = recordsOf(state).valueCount;
-  let onReplaced: ReplacedListener | null = null;
-  const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, (held, record) => {
-    hooks.witness?.changed(held, record);
-    if (changes.isFollowed) changes.note(held, record);
-    if (record === undefined) {
-      // Whatever was made of a value ends with it.
-      if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key, held.version);
-      return;
-    }
-    if (evictions !== undefined && held !== undefined && store.isStub(record) && !isNewer(record, held))
-      evictions.add(record);
-    if (held !== undefined) onReplaced?.(held, record);
-    watches.noteHeld(record);
-    near?.noteNewer(record.key, record.version);
-  });
-  const { membership, steps, trees, shared, store, incarnations, catchUp, handover } = knowledge;
-  if (!resolved.mustCatchUp && (recovered === null || incarnation === 1)) catchUp.begin(true);
-  const watches: Watches = parts.createWatches({
-    clock,
-    ttl,
-    incarnation,
-    incarnations,
-    catchUp,
-    watchesMax: limits.recordsMax,
-    hooks,
-    rpc: () => rpc,
-    store: () => store,
-  });
-
+  const initialState = createInitialState(transport.self, transport.peers, resolved, recovered ?? undefined);
+  const state = createAtom(initialState, clock);
+  const counters = new FrequentCounts(state);
+  const audit = createAudit(options, resolved.limits, state, parts);
+  const expiringRecords = (): Iterable<CacheRecord> =>
+    chained(
+      recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 }),
+      cycles.writeAhead.get()?.pending() ?? [],
+    );
+  const ttl =
+    resolved.ttlMode === "relative"
+      ? createRelativeTtlClock(clock, resolved.clockDriftPpm)
+      : createAbsoluteTtlClock(clock, resolved.clockSkewMs, expiringRecords);
   const log = recovered?.log ?? null;
-  const failStop = createFailStop((error) => {
-    emit({ type: "cache.node.failed", operation: null, error });
-    // At once: what it is about to say may be wrong.
-    rpc.stop();
-    void stop();
-  });
-  // What takes part in an answer is made further down, and needs what carries answers.
-  const { rpc, answerLocally, ping, writeAhead } = createMessaging({
-    parts,
-    options,
-    resolved,
-    knowledge,
-    log,
-    failStop,
-    emit,
-    answer: (from, request) => answer(from, request),
-    reply: (to, reply) => kit.reply(to, reply),
-    admits: (record) => policyNode.admits?.(record) ?? true,
-    onAwaited: () => arrival.ask(),
-  });
-  if (writeAhead !== null) ({ underWay } = writeAhead);
-  const evictions: EvictionLog | undefined =
-    writeAhead !== null && options.eviction === "lru"
-      ? createEvictionLog({ clock, peek: (key) => store.peek(key), write: writeAhead.keepStubs })
-      : undefined;
-  hooks.holds?.(
-    "requests that were long without an answer",
-    createLongUnanswered(clock, rpc, () => membership.others.length * timing.repairMs),
-  );
-  let fetched = 0;
-  const pullHost: PullHost = {
-    rpc,
-    takeOver: writeAhead === null ? (records, done) => done(store.applyAll(records)) : writeAhead.takeOver,
-    incarnations,
-    catchUp,
-    epoch: () => membership.epoch,
-    votes: () => state.deref().membership.votes,
-    others: () => membership.others,
-    records: () => state.deref().records,
-    shared,
-    steps,
-    trees,
-    store,
-    evictions,
-    clock,
-    onFetched: (count) => void (fetched += count),
-    forgotten: () => Math.max(store.forgotten(), store.promisedUpTo(), policyNode.promised?.() ?? 0),
-    hooks,
-  };
-  const pulls = parts.createPulls(pullHost);
-  const repair: RepairHost = { pulls, seekVotes: () => arrival.ask(), ...pullHost };
-  const acknowledgedBy = policy.acknowledgedBy?.(resolved.replication, parameters) ?? null;
-  const near =
-    resolved.nearCopies === null
-      ? null
-      : parts.createNearCopies({
-          self,
-          clock,
-          ttl,
-          values,
-          rpc,
-          placement: membership,
-          store,
-          mayVote: (key) => catchUp.mayVote(key),
-          ...resolved.nearCopies,
-          acknowledgedBy: acknowledgedBy ?? 0,
-          createChannel: parts.createReplicaChannel,
-          hooks,
-        });
-  const percentile = parameters["hedge"] ?? 0;
-  const quorumCallHost: QuorumCallHost = {
-    self,
-    rpc,
-    incarnations,
-    hooks,
-    failStop,
-    membership,
-    hedging:
-      percentile > 0
-        ? parts.createHedging({ state, clock, percentile, usualMs: timing.retryMs, hooks })
-        : null,
-    answerLocally,
-  };
-  const operations = parts.createOperations({
+  return { options, resolved, parts, clock, policy, hooks, log, state, counters, audit, ttl, cycles };
+}
+
+function openKnowledge({
+  options,
+  resolved,
+  parts,
+  policy,
+  log,
+  state,
+  ttl,
+  cycles,
+}: NodeContext): Knowledge {
+  const onChange: RecordListener = (before, after) => cycles.onRecordChange.get()(before, after);
+  const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, onChange);
+  const isFirstStart = !resolved.mustCatchUp && (log === null || resolved.incarnation === 1);
+  if (isFirstStart) knowledge.catchUp.begin(true);
+  return knowledge;
+}
+
+function startOperations(context: NodeContext, { self, membership, catchUp }: Knowledge): Operations {
+  const { parts, policy, state, clock, ttl, hooks } = context;
+  const { incarnation, timing, random } = context.resolved;
+  return parts.createOperations({
     self,
     incarnation,
     clock,
@@ -214,119 +169,59 @@ export function createNode(
     random,
     mayAnswer: createMayAnswer(self, state, membership, catchUp),
     honoursDeadlines: policy.honoursDeadlines,
-    askMsMax: policy.hasFixedOwners ? timing.graceMs * IN_FLIGHT.operation : Number.POSITIVE_INFINITY,
+    sendMsMax: policy.hasFixedOwners ? timing.graceMs * IN_FLIGHT.operation : Number.POSITIVE_INFINITY,
     hooks,
   });
+}
 
-  const answerOnMembers = parts.createMemberAnswers({
-    onAwaited() {
-      for (const peer of handover.missing()) if (peer !== self) pulls.urge(peer);
-    },
-    ...knowledge,
-    mayAccept: (next): boolean => policyNode.mayAcceptChange?.(next) ?? true,
-    mayComplete: (): boolean => policyNode.mayCompleteChange?.() ?? true,
-  });
-  const reconfiguration = parts.createReconfiguration({
-    self,
-    incarnation,
-    clock: inBackground(clock),
-    retryMs: timing.retryMs,
-    retryMsMax: timing.retryMsMax,
-    random,
-    state,
-    membership,
-    handover,
-    host: quorumCallHost,
-  });
-  const hints = parts.createHints(limits.hintsMax);
-  const promises = createPromiseLog(log, recovered?.promised);
-  const votes = log === null ? null : createVoteLog(log, clock, () => recordsOf(state), hooks);
-  const watchChanges = parts.createChangeWatchdog(operations, reconfiguration);
-  const durable = new LoggedState(log, recovered?.policyState);
-  const timers = new NodeTimers(clock);
-  const kit = createKit({
-    cache: options,
-    resolved,
-    ttl,
-    knowledge,
-    host: quorumCallHost,
-    keep: writeAhead?.keep ?? ((record, done) => done(store.apply(record) ? "kept" : "full")),
-    keepPromise: promises.keep,
-    durable,
-    log: recovered?.policyLog ?? new PolicyLog(null),
-    timers,
-    pullHost,
-    votes,
-    operations,
-    hints,
-    underWay: parts.createInFlight(clock, hooks),
-    emit,
-    hasFixedOwners: policy.hasFixedOwners,
-    endsWithOperations: policy.endsWithOperations === true,
-    tendMembers() {
-      watchChanges();
-      flusher?.tend();
-      tendFence?.();
-    },
-    statistics: () => reportStatistics(counted.deref(), near?.report().hits ?? 0),
-  });
-  let policyNode: PolicyNode;
-  try {
-    policyNode = parts.createPolicyNode(policy, kit);
-  } catch (error) {
-    // Half a node must not answer its peers.
+function createStop(
+  { log }: NodeContext,
+  { rpc, failStop }: Messaging,
+  operations: Operations,
+): CacheNode["stop"] {
+  return async () => {
+    await operations.end();
     rpc.stop();
-    timers.stop();
+    // After a broken invariant the store may be wrong, so the log must not be rewritten from it.
+    const rewriting = failStop.problem === null ? log?.dropPatches?.() : null;
+    if (rewriting) await rewriting;
+    log?.close();
+  };
+}
+
+function openPolicyStorage(
+  { log, clock, state, hooks }: NodeContext,
+  recovered: RecoveredNode | null,
+): PolicyStorage {
+  return {
+    promises: createPromiseLog(log, recovered?.promised),
+    votes: log && createVoteLog(log, clock, () => recordsOf(state), hooks),
+    durable: new LoggedState(log, recovered?.policyState),
+    policyLog: recovered?.policyLog ?? new PolicyLog(null),
+  };
+}
+
+function startPolicy({ parts, policy }: NodeContext, kit: NodeKit): PolicyNode {
+  try {
+    return parts.createPolicyNode(policy, kit);
+  } catch (error) {
+    // A half-built node must not respond to its peers.
+    kit.rpc.stop();
+    kit.timers.stop();
     throw error;
   }
-  const loadTurns = parts.createLoadTurns(kit, operations);
-  const questions = parts.createQuestions(kit, operations, limits);
-  const sharesHits = options.eviction === "lru" && policy.hasFixedOwners;
-  const noteHit = sharesHits ? parts.createHotKeys(kit, { questions, operations, steps }) : null;
-  const flusher: Flusher | null =
-    policy.supportsFlush === true
-      ? new Flusher(kit, {
-          counts: knowledge.counts,
-          steps,
-          operations,
-          questions,
-          reconfiguration,
-          leaseMs: policyNode.leaseMs ?? 0,
-        })
-      : null;
-  const { fence } = knowledge;
-  const tendFence: (() => void) | undefined =
-    fence && createFencing(kit, { fence, operations, questions, reconfiguration, policy });
-  const followChanges = createFollowing({
-    clock,
-    membership,
-    incarnations,
-    questions,
-    operations,
-    log: changes,
-  });
-  operations.onEnd(changes.stop);
-  const answer = parts.createAnswers({
-    self,
-    incarnation,
-    incarnations,
-    membership,
-    hasFixedOwners: policy.hasFixedOwners,
-    policy: policyNode,
-    loadTurns,
-    onBarrier: (request) => answerBarrier(kit, request),
-    questions,
-    repair,
-    watches,
-    near,
-    onForget({ held }) {
-      const evictions = store.drop(held);
-      if (evictions > 0) emit({ type: "cache.cleanup.completed", operation: null, evictions });
-    },
-    answerOnMembers,
-    isRetired: () => isRetired,
-  });
-  const arrival = parts.followOwnIncarnation({
+}
+
+/** The join protocol decides when a node that started without its data may vote. */
+function createJoinProtocol(
+  context: NodeContext,
+  knowledge: Knowledge,
+  { rpc }: Messaging,
+  { pulls }: Replication,
+): Arrival {
+  const { resolved, parts, policy, clock, ttl, log, hooks } = context;
+  const { emit } = context.audit;
+  return parts.followOwnIncarnation({
     clock,
     ttl,
     resolved,
@@ -338,7 +233,28 @@ export function createNode(
     policy,
     emit,
   });
-  const background = startBackground(policy.background, kit, repair, parts.processes);
+}
+
+function startProcesses(
+  { parts, policy }: NodeContext,
+  { pulls, pullHost }: Replication,
+  kit: NodeKit,
+  { tendMembers }: Protocols,
+  arrival: Arrival,
+): Background {
+  const host: RepairHost = { pulls, tendMembers, seekVotes: () => arrival.ask(), ...pullHost };
+  return startBackground(policy.background, kit, host, parts.processes);
+}
+
+/** When the node stops, these callbacks run from last to first. */
+function registerCleanup(
+  { steps }: Knowledge,
+  { evictions, near }: StoreListeners,
+  operations: Operations,
+  { timers }: NodeKit,
+  arrival: Arrival,
+  background: Background,
+): void {
   operations.onEnd(() => background.stop());
   operations.onEnd(() => {
     steps.stop();
@@ -347,97 +263,117 @@ export function createNode(
   });
   operations.onEnd(() => arrival.stop());
   operations.onEnd(() => near?.stop());
-  if (isRelative) for (const peer of peers) ping(peer);
-  transport.onPeers?.((present) => {
-    for (const peer of present) if (isRelative && !incarnations.isMet(peer)) ping(peer);
-  });
+}
 
-  hooks.witness?.meet(inspect({ state, knowledge, rpc, near, isRetired: () => isRetired }));
-  membership.onMove(() => near?.dropAll());
-  membership.onFlush(() => {
-    store.noteFlush(knowledge.counts.unflushable());
-    hints.keepFor((_replica, key) => !isFlushable(key));
-    watches.forgetAll();
-    changes.noteAll();
-  });
-  membership.onDropped((records) => {
-    for (const { key } of records) watches.forget(key);
-  });
-  reportMoves(knowledge, log, emit);
-  // The store has evicted recovered values that did not fit.
-  if (evictions !== undefined && recordsOf(state).valueCount < recoveredValues)
-    for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
-  if (log !== null && votes !== null)
-    operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit, recovered?.clusterStamp));
+/** Lets the simulator check the node for leaks and inspect its state. In production, these hooks are undefined. */
+function exposeToSimulator(
+  { resolved, clock, state, hooks }: NodeContext,
+  knowledge: Knowledge,
+  { rpc }: Messaging,
+  { near }: StoreListeners,
+  { isRetired }: Dispatcher,
+): void {
+  const repairCycleMs = (): number => knowledge.membership.others.length * resolved.timing.repairMs;
+  hooks.holds?.("requests that were long without an answer", createLongUnanswered(clock, rpc, repairCycleMs));
+  hooks.witness?.meet(inspect({ state, knowledge, rpc, near, isRetired }));
+}
 
+/** The store evicts recovered values that exceed its limits, and does so before the eviction log exists. */
+function logStartupEvictions(
+  { state, store }: Knowledge,
+  { evictions }: StoreListeners,
+  recoveredValueCount: number,
+): void {
+  if (evictions === undefined || recordsOf(state).valueCount >= recoveredValueCount) return;
+  for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
+}
+
+/** From now on, rewrites of the write-ahead log take their contents from the running node. */
+function connectLog(
+  { log, clusterStamp }: RecoveredNode,
+  knowledge: Knowledge,
+  operations: Operations,
+  { promises, votes, durable }: PolicyStorage,
+  { rpc, emit }: NodeKit,
+): void {
+  if (votes === null) return;
+  operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit, clusterStamp));
+}
+
+interface RunningParts extends Pick<CacheNode, "operations" | "background" | "stop"> {
+  readonly kit: NodeKit;
+  readonly policyNode: PolicyNode;
+  readonly protocols: Protocols;
+  readonly dispatcher: Dispatcher;
+}
+
+/** Selects the members that the public API and the cluster layer use. */
+function toCacheNode(
+  context: NodeContext,
+  knowledge: Knowledge,
+  messaging: Messaging,
+  listeners: StoreListeners,
+  { pulls, reconfiguration, fetched }: Replication,
+  { operations, kit, policyNode, protocols, dispatcher, background, stop }: RunningParts,
+): CacheNode {
+  const { options, policy, clock } = context;
+  const { replication, parameters, limits, timing } = context.resolved;
   return {
-    self,
-    state,
-    journal,
+    self: knowledge.self,
+    state: context.state,
+    counted: context.counters,
+    hooks: context.hooks,
+    clock,
+    ttl: context.ttl,
+    values: createValues(options.serializer, limits),
+    store: knowledge.store,
+    counts: knowledge.counts,
+    membership: knowledge.membership,
+    fence: knowledge.fence,
+    steps: knowledge.steps,
+    failStop: messaging.failStop,
+    unanswered: () => messaging.rpc.unanswered,
+    near: listeners.near,
+    evictions: listeners.evictions,
+    onReplaced: listeners.onReplaced,
+    reconfiguration,
+    fetched,
+    operations,
+    hints: kit.hints,
+    underWay: kit.underWay,
     policy: policyNode,
     policyName: policy.name,
-    acknowledgedBy,
-    promises: promisesOf(policy.promisesOf?.(parameters, resolved.replication) ?? policy.promises, options),
     guarantees: policy,
-    near,
-    noteHit,
-    hints,
-    loadTurns,
-    underWay: kit.underWay,
-    questions,
-    followChanges,
-    onReplaced: (listener) => void (onReplaced = listener),
-    unanswered: () => rpc.unanswered,
-    store,
-    evictions,
-    counts: knowledge.counts,
-    operations,
-    membership,
-    fence,
-    reconfiguration,
+    acknowledgedBy: policy.acknowledgedBy?.(replication, parameters) ?? null,
+    promises: promisesOf(policy.promisesOf?.(parameters, replication) ?? policy.promises, options),
     background,
-    emit,
-    isAudited: () => isLogged || subscriptions.wantOperations(),
-    counted,
-    hooks,
-    failStop,
-    clock,
-    ttl,
-    values,
-    subscriptions,
-    steps,
-    flusher,
-    async dropAll(namespaces) {
-      if (log !== null && log.startOver === undefined) return false;
-      const isIdle = (): boolean => kit.underWay.oldestMs() === Infinity && [...underWay()].length === 0;
-      async function onDropped(): Promise<boolean> {
-        changes.noteAll();
-        near?.dropAll();
-        return log === null || (await log.startOver?.()) === true;
-      }
-      return dropAll(
-        { ...knowledge, operations, clock, patienceMs: timing.deadlineMs / 2, isIdle, onDropped },
-        namespaces,
-      );
-    },
-    fetched: () => fetched,
-    retire() {
-      policyNode.retire?.();
-      isRetired = true;
-    },
-    takeFrom(peer, onTaken) {
-      const asking = { clock, retryMs: timing.retryMsMax, onStop: operations.onEnd };
-      return takeAll(pulls, peer, asking, onTaken);
-    },
+    dropAll: createDropAll(context, knowledge, messaging, listeners, operations, kit),
+    takeFrom: (peer, onTaken) =>
+      takeAll(pulls, peer, { clock, retryMs: timing.retryMsMax, onStop: operations.onEnd }, onTaken),
+    retire: dispatcher.retire,
     stop,
+    ...context.audit,
+    ...protocols,
   };
+}
 
-  async function stop(): Promise<void> {
-    await operations.end();
-    rpc.stop();
-    // After a contradiction, the store may be wrong.
-    const rewriting = failStop.problem === null ? log?.dropPatches?.() : null;
-    if (rewriting) await rewriting;
-    log?.close();
+function createDropAll(
+  { resolved, clock, log }: NodeContext,
+  knowledge: Knowledge,
+  { writeAhead }: Messaging,
+  { changes, near }: StoreListeners,
+  operations: Operations,
+  { underWay }: NodeKit,
+): DropAll {
+  const patienceMs = resolved.timing.deadlineMs / 2;
+  const isIdle = (): boolean => underWay.oldestMs() === Infinity && (writeAhead?.pending().length ?? 0) === 0;
+  async function onDropped(): Promise<boolean> {
+    changes.noteAll();
+    near?.dropAll();
+    return log === null || (await log.startOver?.()) === true;
   }
+  return async (namespaces) => {
+    if (log !== null && log.startOver === undefined) return false;
+    return dropAll({ ...knowledge, operations, clock, patienceMs, isIdle, onDropped }, namespaces);
+  };
 }

@@ -2,56 +2,25 @@
  * How a call becomes an operation: checked first, numbered, run as an effect, written to the audit log at its start
  * and at its end, counted, and timed.
  */
-import {
-  countConflict,
-  countGetError,
-  countLoading,
-  countRefusal,
-  countWriteError,
-  type FailureKind,
-} from "../base/observe/counting.ts";
-import { CacheError, IndeterminateError, messageOf } from "../base/errors.ts";
-import type { CacheEvent } from "../base/observe/events.ts";
+import { CacheError, messageOf } from "../base/errors.ts";
+import { countGetError, countLoading, countRefusal, failureKind } from "../base/observe/counting.ts";
 import type { Latencies } from "../base/observe/latencies.ts";
-import type { Found } from "../policies/policy.ts";
-import { notePolicyError } from "../policies/policy-errors.ts";
-import { explainEnd, isPolicyBug, type Operation, type PendingOperation } from "../replication/operation.ts";
 import type { OperationKind } from "../base/operation-kind.ts";
 import type { Hit, Lookup, Stale } from "../base/results.ts";
+import { notePolicyError } from "../policies/policy-errors.ts";
+import type { Found } from "../policies/policy.ts";
+import { explainEnd, isPolicyBug, type PendingOperation } from "../replication/operation.ts";
 import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
-import { type GenerationNow, isDeleted } from "./tags.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import type { OperationHost } from "./host.ts";
-
-/** One write of any kind: its work, and what the audit log says of it. */
-export interface Write<A> {
-  readonly operation: PendingOperation;
-  readonly failed:
-    | "cache.set.error"
-    | "cache.delete.error"
-    | "cache.touch.error"
-    | "cache.compare_and_set.error"
-    | "cache.update.error";
-  started(): CacheEvent;
-  completed(result: A): CacheEvent;
-  run(operation: Operation): Promise<A>;
-  /** Does the work at once, if it can: see `PolicyAlone`. */
-  alone?(): { readonly result: A } | undefined;
-  /** `changed` by default. */
-  effectOf?(result: A): "changed" | "unchanged" | "conflict";
-}
-
-/** Hears that a write of the key has ended. */
-export type OnWritten = (key: string, isDone: boolean) => void;
+import { createRunWrite, type RunWrite } from "./run-write.ts";
+import { type GenerationNow, isDeleted } from "./tags.ts";
 
 export interface Read {
   /** Without `acceptStale`, what is stale is a miss. */
   <T>(operation: PendingOperation, acceptStale: false): Promise<Lookup<T>>;
   <T>(operation: PendingOperation, acceptStale: true): Promise<Lookup<T> | Stale<T>>;
 }
-
-/** What a write has come to, at once where it needed nobody else. */
-export type Written<A> = Promise<A> | { readonly result: A };
 
 export interface ClientOperations {
   /** Lets a call become an operation; otherwise counts the refusal and throws it. */
@@ -72,7 +41,7 @@ export interface ClientOperations {
   readAlone<T>(key: string): Hit<T> | undefined;
   /** A key is being written through this node, or was. */
   dropNear(key: string): void;
-  write<A>(write: Write<A>, onWritten?: OnWritten): Written<A>;
+  readonly write: RunWrite;
   /** Explains what an operation failed with, and names in the audit log the replicas that kept silent. */
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
@@ -85,28 +54,15 @@ export function createClientOperations(
   requireRunning: () => void,
   generationNow: GenerationNow,
 ): ClientOperations {
-  const {
-    self,
-    state,
-    policy,
-    operations,
-    emit,
-    isAudited,
-    counted,
-    hooks,
-    clock,
-    ttl,
-    values,
-    near,
-    noteHit,
-  } = host;
-  /** What needs nobody else takes no time, so others get their turn now and then only. */
+  const { self, state, policy, operations, emit, isAudited, counted, clock, ttl, values, near, noteHit } =
+    host;
+  /** Operations that complete synchronously are cheap, so only some of them yield to the event loop. */
   let doneAlone = 0;
-  function turnAlone(): Promise<void> | null {
+  function yieldIfDue(): Promise<void> | null {
     return ++doneAlone % ALONE_AT_ONCE === 0 ? operations.giveWay() : null;
   }
 
-  function noteEnd({ kind, startedMonoMs }: PendingOperation): void {
+  function recordLatency({ kind, startedMonoMs }: PendingOperation): void {
     latencies.record(kind, clock.now().monoMs - startedMonoMs);
   }
 
@@ -218,7 +174,7 @@ export function createClientOperations(
     let found: Found | null;
     try {
       let held = policy.alone?.get(operation);
-      const turn = held === undefined ? null : turnAlone();
+      const turn = held === undefined ? null : yieldIfDue();
       if (turn !== null) {
         await turn;
         // It may have ended while others had their turn, and may have been replaced before.
@@ -230,7 +186,7 @@ export function createClientOperations(
     } catch (thrown) {
       return failed(operation, explain(operation, thrown));
     } finally {
-      noteEnd(operation);
+      recordLatency(operation);
     }
     if (near !== null && operation.seen !== null) near.noteNewer(key, operation.seen);
     if (found === null) {
@@ -242,52 +198,6 @@ export function createClientOperations(
     } catch (error) {
       return failed(operation, error);
     }
-  }
-
-  function endWrite<A>(write: Write<A>, onWritten: OnWritten, result: A): A {
-    const { operation } = write;
-    const effect = write.effectOf?.(result) ?? "changed";
-    noteEnd(operation);
-    if (effect === "conflict") state.swap(countConflict);
-    else counted.writes++;
-    // It has only read the value, as scripts do.
-    if (effect !== "changed") noteHit?.(operation.key);
-    if (isAudited()) emit(write.completed(result));
-    onWritten(operation.key, true);
-    return result;
-  }
-
-  /** What to throw. */
-  function failWrite<A>({ operation, failed }: Write<A>, onWritten: OnWritten, thrown: unknown): unknown {
-    const { id, key } = operation;
-    noteEnd(operation);
-    const error = explain(operation, thrown);
-    const code = failureKind(error);
-    if (error instanceof IndeterminateError) hooks.sometimes("write-unclear");
-    state.swap((current) => countWriteError(current, code));
-    emit({ type: failed, operation: id, key, code, error: messageOf(error) });
-    onWritten(key, false);
-    return error;
-  }
-
-  function write<A>(write: Write<A>, onWritten: OnWritten = () => {}): Written<A> {
-    if (isAudited()) emit(write.started());
-    let done: { readonly result: A } | undefined;
-    try {
-      done = write.alone?.();
-    } catch (thrown) {
-      return Promise.reject(failWrite(write, onWritten, thrown));
-    }
-    if (done === undefined) {
-      return operations
-        .run(write.operation, (operation) => write.run(operation))
-        .then(
-          (result) => endWrite(write, onWritten, result),
-          (thrown: unknown) => Promise.reject(failWrite(write, onWritten, thrown)),
-        );
-    }
-    const result = endWrite(write, onWritten, done.result);
-    return turnAlone()?.then(() => result) ?? done;
   }
 
   return {
@@ -339,12 +249,8 @@ export function createClientOperations(
 
     dropNear: (key) => near?.drop(key),
 
-    write,
+    write: createRunWrite(host, { recordLatency, explain, yieldIfDue }),
 
     explain,
   };
-}
-
-export function failureKind(error: unknown): FailureKind {
-  return error instanceof CacheError ? error.code : "unexpected";
 }

@@ -1,7 +1,7 @@
 /** One load: asks the source of a value, and stores what it gives. */
 import { createAskLoader, type Given } from "./ask-loader.ts";
-import { type ClientOperations, failureKind } from "./client-operations.ts";
-import { countLoadError, countLoading } from "../base/observe/counting.ts";
+import type { ClientOperations } from "./client-operations.ts";
+import { countLoadError, countLoading, failureKind } from "../base/observe/counting.ts";
 import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationNow, generationsOf } from "./tags.ts";
 import type { LoadFailures } from "./load-failures.ts";

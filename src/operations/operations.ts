@@ -1,162 +1,158 @@
+/**
+ * Runs each operation as an `Effect`, which enforces its deadline and runs its cleanup. All of a node's operations are
+ * children of one root effect, so ending the root interrupts them all.
+ */
 import { type Clock, inBackground } from "@phyxius/clock";
 import { type RunContext, runEffect } from "@phyxius/effect";
-import {
-  QuorumCall,
-  type QuorumCallHost,
-  type QuorumCallOptions,
-} from "../replication/quorum/quorum-call.ts";
-import { StartTimes } from "../base/start-times.ts";
-import { after } from "../base/timers.ts";
-import type { Hooks } from "../base/hooks.ts";
-import { Backoff, type BackoffOptions } from "../base/backoff.ts";
-import { endTooOld, type Operation, type PendingOperation } from "../replication/operation.ts";
 import type { OperationKind } from "../base/operation-kind.ts";
 import { operationId } from "../base/record.ts";
+import { after } from "../base/timers.ts";
+import type { Operation, PendingOperation } from "../replication/operation.ts";
+import type { QuorumCall, QuorumCallHost, QuorumCallOptions } from "../replication/quorum/quorum-call.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
+import { QuorumRetries, type QuorumRetryOptions } from "./quorum-retries.ts";
 
-/** The operations of one node, all of them children of one effect: when that is ended, they all are. */
+type Work<A> = (operation: Operation) => Promise<A>;
+
 export interface Operations {
-  /** Numbers and names an operation. It runs when it is handed to `run`. */
+  /** Gives a new operation its id, start time and deadline. Pass the result to `run`. */
   readonly begin: (kind: OperationKind, key: string, deadlineMs: number) => PendingOperation;
   /**
-   * Runs the operation in an effect of its own. Rejects as `work` does, or as the effect does when the deadline
-   * or the end of the node cut it off; either way its timers are gone by then.
+   * Runs the operation in its own effect. Rejects if `work` rejects, the deadline passes, or the node stops. In each
+   * case, the operation's cleanup has run by then.
    */
-  readonly run: <A>(operation: PendingOperation, work: (operation: Operation) => Promise<A>) => Promise<A>;
-  /** Resolves when other work has had its turn. Null if none is due. */
+  readonly run: <A>(operation: PendingOperation, work: Work<A>) => Promise<A>;
+  /** Yields to the event loop if that is due, and otherwise returns null. */
   readonly giveWay: () => Promise<void> | null;
-  /** The operations that `start` begins do not give way: their caller limits its turns by itself. */
+  /** Calls `start`, whose operations begin without yielding. The caller must limit how long that takes. */
   readonly atOnce: (start: () => void) => void;
-  /** Numbers a part of an operation that stands in the audit log by itself. */
+  /** Allocates an operation number for a step that has its own audit entries. */
   readonly nextNumber: () => number;
   readonly idOf: (number: number) => string;
-  /** Runs what is no operation of its own for `timeoutMs` at most, and not beyond the incarnation of the node. */
+  /** Like `task`, with a required timeout. */
   readonly within: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
-  /** The same, for what nobody may be waiting for: a process that has nothing else to do ends all the same. */
+  /** Like `within`, but the timeout does not keep the Node.js process alive. */
   readonly aside: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
-  /** Asks several replicas, again and again while the operation lasts. */
+  /** Sends a request to several replicas, and retries while the operation lasts. */
   readonly gather: (host: QuorumCallHost, operation: Operation, options: QuorumCallOptions) => QuorumCall;
   /**
-   * Runs a piece of work that belongs to no operation, in an effect of its own; rejects as `run` does.
-   * @param deadlineMs when it is cut off; null lets it go on as long as the node
+   * Runs work that is not a client operation in its own effect. Rejects as `run` does.
+   * @param deadlineMs null lets the work continue until the node stops
    */
   readonly task: <A>(work: (context: RunContext) => Promise<A>, deadlineMs: number | null) => Promise<A>;
-  /** When the first of those began that have asked replicas and are not over; Infinity for none. */
+  /** The monotonic start time of the oldest running operation that has waited in `gather`, or Infinity. */
   readonly oldestMs: () => number;
-  /** Operations that begin from now on wait until the result is called. Null if they wait already. */
+  /** Delays new operations until the returned function is called. Returns null if they are delayed already. */
   readonly hold: () => (() => void) | null;
-  /** Runs when all operations have ended, last come first served. */
+  /** Registers cleanup for `end`. The callbacks run after all operations have ended, from last to first. */
   readonly onEnd: (cleanUp: () => void | Promise<void>) => void;
-  /** Interrupts what is running, and resolves when it and its clean-up are over. Nothing runs after it. */
+  /** Interrupts all operations and tasks, and resolves when all cleanup has run. */
   readonly end: () => Promise<void>;
 }
 
-/** Whether a node that has not answered an operation may still do so soon, as far as this node knows. */
-export type MayAnswer = (node: string, operation: Pick<PendingOperation, "kind" | "key">) => boolean;
-
-export interface OperationsOptions {
+export interface OperationsOptions extends QuorumRetryOptions {
   readonly self: string;
   readonly incarnation: number;
-  readonly clock: Clock;
   readonly ttl: TtlClock;
-  readonly retryMs: number;
-  readonly retryMsMax: number;
-  /** Uniform in [0, 1). */
-  readonly random: () => number;
-  readonly mayAnswer: MayAnswer;
-  /** Whether a deadline ends an operation that is still running. */
-  readonly honoursDeadlines: boolean;
-  /** For how long it may ask replicas for anything, whatever its deadline. */
-  readonly askMsMax: number;
-  readonly hooks?: Pick<Hooks, "holds">;
 }
 
 export function createOperations(options: OperationsOptions): Operations {
-  const { self, incarnation, clock, ttl, mayAnswer, honoursDeadlines, askMsMax } = options;
-  const backoff: BackoffOptions = {
-    clock,
-    firstMs: options.retryMs,
-    maxMs: options.retryMsMax,
-    random: options.random,
+  const { self, incarnation, clock } = options;
+  const { root, end } = startRootEffect(clock);
+  const scheduler = new Scheduler(options, root);
+  const retries = new QuorumRetries(options);
+  let count = 0;
+  return {
+    begin: (kind, key, deadlineMs) => newOperation(options, ++count, kind, key, deadlineMs),
+    run: (operation, work) => scheduler.run(operation, work),
+    giveWay: () => scheduler.giveWay(),
+    atOnce: (start) => scheduler.atOnce(start),
+    hold: () => scheduler.hold(),
+    nextNumber: () => ++count,
+    idOf: (number) => operationId(self, incarnation, number),
+    gather: (host, operation, callOptions) => retries.gather(host, operation, callOptions),
+    oldestMs: () => retries.oldestMs(),
+    within: (timeoutMs, work) => runEffect(work, { clock, context: root, timeoutMs }),
+    aside: (timeoutMs, work) => runEffect(work, { clock: inBackground(clock), context: root, timeoutMs }),
+    task: (work, deadlineMs) => runEffect(work, { clock, context: root, timeoutMs: deadlineMs ?? undefined }),
+    onEnd: (cleanUp) => root.defer(cleanUp),
+    end,
   };
-  let root: RunContext | undefined;
-  let endRoot: () => void = () => {};
-  const rootEnded = runEffect<void>(
+}
+
+/** Starts an effect that does nothing but stay open until `end` is called. */
+function startRootEffect(clock: Clock): { root: RunContext; end: Operations["end"] } {
+  // `runEffect` calls its function synchronously, which assigns both variables.
+  let root!: RunContext;
+  let finish: () => void;
+  const ended = runEffect<void>(
     (context) => {
       root = context;
-      return new Promise((resolve) => {
-        endRoot = resolve;
-      });
+      return new Promise((resolve) => (finish = resolve));
     },
     { clock },
   );
-  let count = 0;
-  let held: Promise<void> | null = null;
-  let isAtOnce = false;
-  const giveWay = (): Promise<void> | null => (isAtOnce ? null : (clock.giveWay?.() ?? null));
-  const asking = new StartTimes();
-  options.hooks?.holds?.("operations that ask replicas", () => asking.countBefore(Infinity));
+  function end(): Promise<void> {
+    finish();
+    return ended;
+  }
+  return { root, end };
+}
 
-  /**
-   * A node that stood still may come to this before the timer of the deadline. What the operation is about to store may
-   * have been replaced by then, and that forgotten: see `tombstone-collection.ts`.
-   */
-  function isLate({ startedMonoMs, untilMonoMs }: Operation, monoMs = clock.now().monoMs): boolean {
-    return monoMs > startedMonoMs + askMsMax || (honoursDeadlines && monoMs > untilMonoMs);
+function newOperation(
+  { self, incarnation, clock, ttl }: OperationsOptions,
+  number: number,
+  kind: OperationKind,
+  key: string,
+  deadlineMs: number,
+): PendingOperation {
+  const now = clock.now();
+  return {
+    kind,
+    key,
+    number,
+    id: operationId(self, incarnation, number),
+    startedMs: ttl.at(now),
+    startedMonoMs: now.monoMs,
+    deadlineMs,
+    untilMonoMs: now.monoMs + deadlineMs,
+    context: undefined,
+    mayHaveHappened: false,
+    waitsForGone: true,
+    seen: null,
+    remainingMs: null,
+    endMs: undefined,
+    forgotten: 0,
+    gather: null,
+    retries: null,
+  };
+}
+
+/** Starts the effect of each operation: usually at once, otherwise after a yield to the event loop or a `hold`. */
+class Scheduler {
+  private readonly options: OperationsOptions;
+  private readonly root: RunContext;
+  /** Resolves when the current `hold` ends. Null if there is none. */
+  private resumed: Promise<void> | null = null;
+  private mayYield = true;
+
+  constructor(options: OperationsOptions, root: RunContext) {
+    this.options = options;
+    this.root = root;
   }
 
-  function startRetrying(operation: Operation): void {
-    operation.retries = new Backoff(backoff, () => {
-      if (!isLate(operation)) operation.gather?.resend();
-    });
-    const place = asking.add(operation.startedMonoMs);
-    operation.context.defer(() => {
-      asking.remove(place);
-      operation.retries?.cancel();
-      operation.gather?.abandon();
-    });
+  run<A>(operation: PendingOperation, work: Work<A>): Promise<A> {
+    if (this.resumed !== null) return this.runAfter(this.resumed, operation, work);
+    const turn = this.giveWay();
+    return turn === null ? this.runNow(operation, work) : turn.then(() => this.runNow(operation, work));
   }
 
-  /** Ends the operation as soon as those that are there cannot be enough. */
-  function giveUpOnGone(operation: Operation, quorumCall: QuorumCall): void {
-    const gone = new Set<string>();
-    const look = (): void => {
-      if (quorumCall.isOver) return;
-      const isThere = (target: string): boolean => !gone.has(target) && mayAnswer(target, operation);
-      if (quorumCall.canComplete(isThere)) return;
-      quorumCall.diagnosis ??= { responds: (target) => (isThere(target) ? null : false) };
-      operation.context.timeout(0);
-      quorumCall.abandon();
-    };
-    const noteGone = (peer: string): void => {
-      gone.add(peer);
-      look();
-    };
-    quorumCall.whenReset = noteGone;
-    look();
-  }
-
-  /** The wait counts against the deadline. */
-  async function runAfter<A>(
-    hold: Promise<void>,
+  private runNow<A>(
     operation: PendingOperation,
-    work: (operation: Operation) => Promise<A>,
-  ): Promise<A> {
-    await new Promise<void>((resolve) => {
-      const timer = after(clock, operation.deadlineMs, resolve);
-      void hold.then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
-    return runNow(operation, work, Math.max(1, Math.floor(operation.untilMonoMs - clock.now().monoMs)));
-  }
-
-  function runNow<A>(
-    operation: PendingOperation,
-    work: (operation: Operation) => Promise<A>,
+    work: Work<A>,
     deadlineMs = operation.deadlineMs,
   ): Promise<A> {
+    const { clock, honoursDeadlines } = this.options;
     return runEffect(
       (context) => {
         context.set("operation", operation.id);
@@ -164,103 +160,43 @@ export function createOperations(options: OperationsOptions): Operations {
         operation.context = context;
         return work(operation as Operation);
       },
-      { clock, context: root, timeoutMs: honoursDeadlines ? deadlineMs : undefined },
+      { clock, context: this.root, timeoutMs: honoursDeadlines ? deadlineMs : undefined },
     );
   }
 
-  return {
-    begin(kind, key, deadlineMs) {
-      const number = ++count;
-      const now = clock.now();
-      return {
-        kind,
-        key,
-        number,
-        id: operationId(self, incarnation, number),
-        startedMs: ttl.at(now),
-        startedMonoMs: now.monoMs,
-        deadlineMs,
-        untilMonoMs: now.monoMs + deadlineMs,
-        context: undefined,
-        mayHaveHappened: false,
-        waitsForGone: true,
-        seen: null,
-        remainingMs: null,
-        endMs: undefined,
-        forgotten: 0,
-        gather: null,
-        retries: null,
-      };
-    },
-    run(operation, work) {
-      if (held !== null) return runAfter(held, operation, work);
-      const turn = giveWay();
-      return turn === null ? runNow(operation, work) : turn.then(() => runNow(operation, work));
-    },
-    giveWay,
-    atOnce(start) {
-      isAtOnce = true;
-      try {
-        start();
-      } finally {
-        isAtOnce = false;
-      }
-    },
-    nextNumber: () => ++count,
-    idOf: (number) => operationId(self, incarnation, number),
-    hold() {
-      if (held !== null) return null;
-      let resume: () => void;
-      held = new Promise((resolve) => (resume = resolve));
-      return () => {
-        held = null;
-        resume();
-      };
-    },
-    oldestMs: () => asking.oldestMs(),
-    within: (timeoutMs, work) => runEffect(work, { clock, context: root, timeoutMs }),
-    aside: (timeoutMs, work) => runEffect(work, { clock: inBackground(clock), context: root, timeoutMs }),
-    gather(host, operation, callOptions) {
-      const quorumCall = new QuorumCall(host, callOptions);
-      const { key, loadedIn, context } = operation;
-      const readIn = loadedIn ?? operation.gather?.epoch;
-      operation.gather = quorumCall;
-      // What an operation has read or sent before a flush would come back if it was stored afterwards.
-      if (loadedIn !== undefined || callOptions.outlivesFlush !== true) {
-        if (readIn !== undefined && host.membership.isFlushed(key, readIn)) {
-          quorumCall.endByFlush(context);
-          return quorumCall;
-        }
-        const { request } = callOptions;
-        if (
-          loadedIn !== undefined ||
-          operation.mayHaveHappened ||
-          ("record" in request && request.record !== null)
-        )
-          quorumCall.endsWithFlush = context;
-      }
-      // Replicas that do not know the new configuration yet keep silent, and must be asked again soon.
-      const retrySoon = (): void => operation.retries?.startAnew();
-      quorumCall.whenMoved = retrySoon;
-      const { monoMs } = clock.now();
-      quorumCall.hasWaited = operation.untilMonoMs - monoMs >= operation.deadlineMs / 2;
-      if (isLate(operation, monoMs)) {
-        if (monoMs < operation.untilMonoMs) endTooOld(operation);
-        // It never ends then, as the operation is about to.
-        return quorumCall;
-      }
-      quorumCall.start();
-      if (!operation.waitsForGone) giveUpOnGone(operation, quorumCall);
-      if (quorumCall.isOver) return quorumCall;
-      if (operation.retries === null) startRetrying(operation);
-      else operation.retries.startAnew();
-      return quorumCall;
-    },
-    task: (work, deadlineMs) => runEffect(work, { clock, context: root, timeoutMs: deadlineMs ?? undefined }),
-    onEnd: (cleanUp) => root?.defer(cleanUp),
-    end() {
-      endRoot();
-      return rootEnded;
-    },
-  };
+  /** The wait counts against the deadline. */
+  private async runAfter<A>(resumed: Promise<void>, operation: PendingOperation, work: Work<A>): Promise<A> {
+    const { clock } = this.options;
+    await new Promise<void>((resolve) => {
+      const timer = after(clock, operation.deadlineMs, resolve);
+      void resumed.then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    return this.runNow(operation, work, Math.max(1, Math.floor(operation.untilMonoMs - clock.now().monoMs)));
+  }
+
+  giveWay(): Promise<void> | null {
+    return this.mayYield ? (this.options.clock.giveWay?.() ?? null) : null;
+  }
+
+  atOnce(start: () => void): void {
+    this.mayYield = false;
+    try {
+      start();
+    } finally {
+      this.mayYield = true;
+    }
+  }
+
+  hold(): (() => void) | null {
+    if (this.resumed !== null) return null;
+    let resume: () => void;
+    this.resumed = new Promise((resolve) => (resume = resolve));
+    return () => {
+      this.resumed = null;
+      resume();
+    };
+  }
 }

@@ -5,7 +5,7 @@
 import { requireKey, requireTtl } from "../base/arguments.ts";
 import { IndeterminateError, messageOf } from "../base/errors.ts";
 import { namedKeyOf, prefixOf } from "../base/key-names.ts";
-import { countGetError, countWriteError } from "../base/observe/counting.ts";
+import { countGetError, countWriteError, failureKind } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Latencies } from "../base/observe/latencies.ts";
 import { lastChange } from "../base/record-changes.ts";
@@ -24,7 +24,6 @@ import {
 import type { Operation, PendingOperation } from "../replication/operation.ts";
 import { isPlain } from "../storage/store/stored-value.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
-import { failureKind } from "./client-operations.ts";
 import { END, endIn, updateTtlUntil } from "./exact-end.ts";
 import type { OperationHost } from "./host.ts";
 import { createKeyCalls, type KeyedParts } from "./key-calls.ts";

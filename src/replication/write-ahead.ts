@@ -1,24 +1,9 @@
 /**
- * What arrives at a node with a journal is handled when it cannot be lost any more.
+ * The write-ahead rule: a record enters the store only after the log has synced it. So a crash loses no record that a
+ * response has reported, and reads need not wait for the disk. To its peers, a node that crashes and replays its log
+ * looks like one that was partitioned for a while.
  *
- * A request to store is written to the log first and handled, as if it came only now, when it is synced: it is
- * applied and confirmed in one step, as without a journal. So what a node holds is always what it would hold after
- * a crash, every answer reports that and of nothing else, and reads wait for no disk.
- *
- * Nothing is handled out of turn in a way that the network could not have caused: a store that waits for the disk
- * is a store that was late, and one that the disk refused is one that was lost. Everything else is handled when it
- * arrives, and every answer is made when it is given. (An answer made on arrival and only held back until the sync
- * would not do: it would not report the restarts learnt meanwhile, which is how a quorum finds out that a member has
- * forgotten; see `QuorumCall`.) A policy that can bear late and lost messages can bear this, and a replica that crashes
- * and reads its log is to the others one that was cut off for a while.
- *
- * What waited while the node moved on to another configuration is not handled any more, as it would not be if it came
- * only now (see `Membership`).
- *
- * Other knowledge must survive besides the records: to whom, in which incarnation, this node has given what it held.
- * Whatever it confirms later must report that incarnation. So a request to pull waits until the asker's incarnation is kept. And what
- * a node knows of configurations, and has voted on them, is kept before it says so; a giver of records must never
- * again serve the configuration before.
+ * To "keep" a record means to make it durable and then apply it to the store.
  */
 import type { CatchUpWatch } from "./quorum/catch-up.ts";
 import type { FailStop } from "../base/fail-stop.ts";
@@ -32,16 +17,16 @@ import type { ReplyMessage, RequestMessage, StoreRequest } from "../base/message
 import type { KeepRecord, RecordLog, WriteEnd } from "../storage/wal/record-log.ts";
 
 export interface WriteAhead {
-  /** Answers a request: by what it returns, or, if that is null, by calling `reply`, at any time or never. */
+  /** Returns the response to a request. If it returns null, it may call `reply` instead. */
   serve(from: string, request: RequestMessage, reply: (message: ReplyMessage) => void): ReplyMessage | null;
-  /** Calls back when the store has taken over all of the records, or with false when not all could be kept. */
-  readonly takeOver: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
-  /** Calls back when the store holds the record, or something newer; or says why it does not. */
+  /** Keeps the records that are newer than the stored ones. Calls back with false if any could not be kept. */
+  readonly keepAll: (records: readonly CacheRecord[], done: (areAllKept: boolean) => void) => void;
+  /** Calls back when the store has the record or a newer version, or with the reason for a failure. */
   readonly keep: KeepRecord;
   /** Logs the stubs of evicted values, which the store holds already. */
   readonly keepStubs: (stubs: readonly CacheRecord[], done: (isKept: boolean) => void) => void;
-  /** The newest record of each key that is on its way to the disk. */
-  readonly underWay: () => Iterable<CacheRecord>;
+  /** For each key, the newest record that is waiting for the disk. */
+  readonly pending: () => readonly CacheRecord[];
 }
 
 export interface WriteAheadOptions {
@@ -53,190 +38,222 @@ export interface WriteAheadOptions {
   readonly membership: Membership;
   readonly hooks: Hooks;
   readonly failStop: FailStop;
-  /** False for a record that is not to be stored: the answer will say so. */
+  /** False if the policy will reject the record, which then must not be logged. */
   readonly admits: (record: CacheRecord) => boolean;
   /** Handles a request at once. */
   readonly answer: (from: string, request: RequestMessage) => ReplyMessage | null;
 }
 
-/** The disk may have room for a record for which the store has none. */
-type KeepEnd = WriteEnd | "store-full";
-
-/** Records on their way to the disk together. */
-interface Batch {
-  /** Without those whose keys have gone to other replicas meanwhile. */
-  records: readonly CacheRecord[];
-  readonly waiting: ((end: KeepEnd) => void)[];
+export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
+  const writes = new PendingWrites(options);
+  const gate = new RequestGate(options, writes);
+  return {
+    keepAll(records, done) {
+      const newer = options.store.wanted(records);
+      if (newer.length === 0) done(true);
+      else writes.persist(newer, (result) => done(result === "kept"));
+    },
+    keep: (record, done) => writes.persistOne(record, done),
+    keepStubs: (stubs, done) => writes.persist(stubs, (result) => done(result === "kept")),
+    pending: () => writes.records(),
+    serve: (from, request, reply) => gate.serve(from, request, reply),
+  };
 }
 
-/** From the best to the worst. */
-const ENDS: readonly KeepEnd[] = ["kept", "store-full", "full", "failed"];
+/** `store-full`: the records are on disk, but the store has no capacity for all of them. */
+type PersistResult = WriteEnd | "store-full";
 
-export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
-  const { log, store, incarnation, incarnations, catchUp, membership, hooks, failStop } = options;
-  const { admits, answer } = options;
-  /** The newest record of each key that is on its way. */
-  const ahead = new Map<string, { readonly record: CacheRecord; readonly batch: Batch }>();
-  hooks.holds?.("records on their way to the disk", () => ahead.size);
-  const writing = new Set<Batch>();
-  /** The log is known to have this epoch, or a later one. */
-  let keptEpoch = membership.epoch;
+const BEST_TO_WORST: readonly PersistResult[] = ["kept", "store-full", "full", "failed"];
 
-  // What is on its way goes with what is held, also if the node owns the key again before the disk is done.
-  membership.onLeave((next) => {
-    const isKept = membership.keptIn(next);
-    if (isKept === null) return;
-    for (const batch of writing) batch.records = batch.records.filter(({ key }) => isKept(key));
-    for (const key of ahead.keys()) if (!isKept(key)) ahead.delete(key);
-  });
+/** The records of one append to the log. */
+interface Batch {
+  /** Excludes records whose keys have moved to other replicas since the append began. */
+  records: readonly CacheRecord[];
+  readonly callbacks: ((result: PersistResult) => void)[];
+}
 
-  /** Writes what is newer than all that is on its way, and waits for that and for what makes up for the rest. */
-  function keep(records: readonly CacheRecord[], done: (end: KeepEnd) => void): void {
-    const own: Batch = { records: [], waiting: [] };
-    const fresh: CacheRecord[] = [];
-    /** Those before it that hold the others; mostly there are none, and then nothing is made for them. */
-    let earlier: Set<Batch> | null = null;
+/** Holds records while the disk syncs them, and then applies them to the store. */
+class PendingWrites {
+  private readonly options: WriteAheadOptions;
+  private readonly newestByKey = new Map<string, { readonly record: CacheRecord; readonly batch: Batch }>();
+  private readonly batches = new Set<Batch>();
+
+  constructor(options: WriteAheadOptions) {
+    const { hooks, membership } = options;
+    this.options = options;
+    hooks.holds?.("records on their way to the disk", () => this.newestByKey.size);
+    // A node that gives up a key also drops its pending records, even if the key returns before the sync ends.
+    membership.onLeave((next) => {
+      const staysHere = membership.keptIn(next);
+      if (staysHere === null) return;
+      for (const batch of this.batches) batch.records = batch.records.filter(({ key }) => staysHere(key));
+      for (const key of this.newestByKey.keys()) if (!staysHere(key)) this.newestByKey.delete(key);
+    });
+  }
+
+  /** Appends the records to the log. If the same or a newer version of one is pending, waits for that instead. */
+  persist(records: readonly CacheRecord[], done: (result: PersistResult) => void): void {
+    const appended: CacheRecord[] = [];
+    const batch: Batch = { records: appended, callbacks: [] };
+    // Most calls wait only for their own batch, and allocate no set.
+    let awaited: Set<Batch> | null = null;
     for (const record of records) {
-      const before = ahead.get(record.key);
-      if (before !== undefined && !isNewer(record, before.record)) (earlier ??= new Set()).add(before.batch);
-      else {
-        fresh.push(record);
-        ahead.set(record.key, { record, batch: own });
-      }
+      const pending = this.newestByKey.get(record.key);
+      if (pending === undefined || isNewer(record, pending.record)) {
+        appended.push(record);
+        this.newestByKey.set(record.key, { record, batch });
+      } else (awaited ??= new Set()).add(pending.batch);
     }
-    if (earlier === null) own.waiting.push(done);
-    else {
-      if (fresh.length > 0) earlier.add(own);
-      whenAll(earlier, done);
-    }
-    if (fresh.length === 0) return;
-    own.records = fresh;
-    writing.add(own);
-    log.write(fresh, (end) => {
-      writing.delete(own);
-      const owned = own.records.filter(({ key }) => membership.mayHold(key));
-      // Here and now: the next rewrite of the log keeps what the store holds.
-      const isRefused = end === "kept" && !store.applyAll(owned);
-      // After that, so that it is never in neither place.
-      for (const { key } of fresh) if (ahead.get(key)?.batch === own) ahead.delete(key);
-      if (end === "kept" && !isRefused && !isHeld(owned)) return;
-      for (const callback of own.waiting) callback(isRefused ? "store-full" : end);
-    });
+    if (awaited === null) batch.callbacks.push(done);
+    else whenAll(appended.length > 0 ? awaited.add(batch) : awaited, done);
+    if (appended.length === 0) return;
+    this.batches.add(batch);
+    this.options.log.write(appended, (result) => this.finish(batch, appended, result));
   }
 
-  function keepOne(record: CacheRecord, done: (end: WriteEnd) => void): void {
-    keep([record], (end) => done(end === "store-full" ? "full" : end));
+  private finish(batch: Batch, appended: readonly CacheRecord[], result: WriteEnd): void {
+    const { membership, store } = this.options;
+    this.batches.delete(batch);
+    const records = batch.records.filter(({ key }) => membership.mayHold(key));
+    // Apply the records synchronously, because the next rewrite of the log copies the store.
+    const isStoreFull = result === "kept" && !store.applyAll(records);
+    // Remove them only afterwards, so that each record is always either pending or stored.
+    for (const { key } of appended)
+      if (this.newestByKey.get(key)?.batch === batch) this.newestByKey.delete(key);
+    if (result === "kept" && !isStoreFull && !this.checkStored(records)) return;
+    for (const callback of batch.callbacks) callback(isStoreFull ? "store-full" : result);
   }
 
-  /** The next rewrite of the log keeps what the store holds, so what was written must be there, or something newer. */
-  function isHeld(records: readonly CacheRecord[]): boolean {
+  /** Stops the node and returns false unless the store has each record, or a newer version. */
+  private checkStored(records: readonly CacheRecord[]): boolean {
+    const { store, failStop } = this.options;
     const missing = records.find((record) => store.wants(record));
-    return failStop.holds(missing === undefined, () => {
-      const held = missing === undefined ? undefined : store.get(missing.key);
-      const version = held === undefined ? "nothing" : formatVersion(held.version);
-      return `the journal has "${missing?.key}" in ${missing && formatVersion(missing.version)}, and the store ${version}`;
+    if (missing === undefined) return true;
+    return failStop.holds(false, () => {
+      const stored = store.get(missing.key);
+      const version = stored === undefined ? "nothing" : formatVersion(stored.version);
+      return `the journal has "${missing.key}" in ${formatVersion(missing.version)}, and the store ${version}`;
     });
   }
 
-  /** Calls back when all of the batches have ended, as the worst of them did. */
-  function whenAll(batches: ReadonlySet<Batch>, done: (end: KeepEnd) => void): void {
-    let worst = 0;
-    let open = batches.size;
-    for (const { waiting } of batches) {
-      waiting.push((end) => {
-        worst = Math.max(worst, ENDS.indexOf(end));
-        if (--open === 0) done(ENDS[worst] as KeepEnd);
-      });
+  persistOne(record: CacheRecord, done: (result: WriteEnd) => void): void {
+    this.persist([record], (result) => done(result === "store-full" ? "full" : result));
+  }
+
+  records(): CacheRecord[] {
+    return Array.from(this.newestByKey.values(), ({ record }) => record);
+  }
+}
+
+/** Calls back with the worst result when all batches have finished. */
+function whenAll(batches: ReadonlySet<Batch>, done: (result: PersistResult) => void): void {
+  let worst = 0;
+  let remaining = batches.size;
+  for (const { callbacks } of batches) {
+    callbacks.push((result) => {
+      worst = Math.max(worst, BEST_TO_WORST.indexOf(result));
+      if (--remaining === 0) done(BEST_TO_WORST[worst] as PersistResult);
+    });
+  }
+}
+
+type Send = (response: ReplyMessage | null) => void;
+
+/**
+ * Delays a request until the state that its response relies on is durable. To the sender, a slow disk looks like a
+ * late message, and a failed write like a lost one. Policies tolerate both.
+ *
+ * The response is computed after the sync. An earlier one would omit the restarts that the node has learned of
+ * meanwhile, from which a quorum detects that a member has lost its data: see `QuorumCall`.
+ */
+class RequestGate {
+  private readonly options: WriteAheadOptions;
+  private readonly writes: PendingWrites;
+  /** The log is known to have this epoch, or a later one. */
+  private durableEpoch: number;
+
+  constructor(options: WriteAheadOptions, writes: PendingWrites) {
+    this.options = options;
+    this.writes = writes;
+    this.durableEpoch = options.membership.epoch;
+  }
+
+  serve(from: string, request: RequestMessage, reply: (message: ReplyMessage) => void): ReplyMessage | null {
+    const { log, store, membership, admits, answer } = this.options;
+    const { epoch } = membership;
+    const send: Send = (message) => {
+      if (message !== null) reply(message);
+    };
+    switch (request.type) {
+      case "store":
+        if (!store.wants(request.record) || !admits(request.record)) return answer(from, request);
+        this.writes.persistOne(request.record, (result) => {
+          if (membership.epoch !== epoch || result === "failed") return;
+          send(result === "kept" ? answer(from, request) : this.rejection(request));
+        });
+        return null;
+      case "pull":
+        // Even after a crash, this node must report the requester's incarnation, and must not serve an older epoch.
+        log.keepLife((result) => {
+          if (result === "kept" && membership.epoch === epoch) send(answer(from, request));
+        });
+        return null;
+      case "inform":
+      case "vote":
+      case "take-over":
+        this.afterVoteIsDurable(() => answer(from, request), send);
+        return null;
+      case "read":
+      case "policy":
+        if (!membership.isFlushed(request.key, this.durableEpoch)) return answer(from, request);
+        // Until the log has the flush, a crash would restore values that this response reports as deleted.
+        return this.afterEpochIsDurable(() => answer(from, request), send);
+      case "erase":
+      case "ping":
+      case "tree":
+      case "fetch":
+      case "settle":
+      case "forget":
+      case "watch":
+      case "renew":
+      case "invalidate":
+        return answer(from, request);
     }
   }
 
-  /** Answers by what it returns if the log has the present epoch already, and otherwise by `send`. */
-  function afterFlush(
-    respond: () => ReplyMessage | null,
-    send: (message: ReplyMessage | null) => void,
-  ): ReplyMessage | null {
-    const { epoch } = membership;
-    let isLate = false;
-    log.keepLife((end) => {
-      if (end !== "kept") return;
-      keptEpoch = epoch;
-      if (isLate && membership.epoch === epoch) send(respond());
+  /** Handles a membership request, syncs the resulting state, and then handles the request again for the response. */
+  private afterVoteIsDurable(respond: () => ReplyMessage | null, send: Send): void {
+    const { log, hooks } = this.options;
+    if (respond() === null) return;
+    log.keepLife((result) => {
+      if (result !== "kept") return;
+      hooks.crashpoint("after-vote");
+      const response = respond();
+      // If the state has changed again, `keepLife` does not call back synchronously, and the response is dropped.
+      let isDurable = false;
+      log.keepLife((again) => (isDurable = again === "kept"));
+      if (isDurable) send(response);
     });
-    isLate = true;
-    return keptEpoch === epoch ? respond() : null;
   }
 
-  function refusal({ request, incarnation: requester, record }: StoreRequest): ReplyMessage | null {
+  /** Returns the response if the log has the current epoch already, and otherwise sends it later. */
+  private afterEpochIsDurable(respond: () => ReplyMessage | null, send: Send): ReplyMessage | null {
+    const { log, membership } = this.options;
+    const { epoch } = membership;
+    let hasReturned = false;
+    log.keepLife((result) => {
+      if (result !== "kept") return;
+      this.durableEpoch = epoch;
+      if (hasReturned && membership.epoch === epoch) send(respond());
+    });
+    hasReturned = true;
+    return this.durableEpoch === epoch ? respond() : null;
+  }
+
+  private rejection({ request, incarnation: requester, record }: StoreRequest): ReplyMessage | null {
+    const { catchUp, incarnation, incarnations } = this.options;
     if (!catchUp.mayVote(record.key)) return null;
-    return {
-      type: "store-reply",
-      incarnation,
-      request,
-      requester,
-      known: incarnations.restarted,
-      isStored: false,
-    };
+    const known = incarnations.restarted;
+    return { type: "store-reply", incarnation, request, requester, known, isStored: false };
   }
-
-  return {
-    serve(from, request, reply) {
-      const { epoch } = membership;
-      const send = (message: ReplyMessage | null): void => {
-        if (message !== null) reply(message);
-      };
-      switch (request.type) {
-        case "store":
-          if (!store.wants(request.record) || !admits(request.record)) return answer(from, request);
-          keepOne(request.record, (end) => {
-            if (membership.epoch !== epoch) return;
-            send(end === "kept" ? answer(from, request) : end === "full" ? refusal(request) : null);
-          });
-          return null;
-        case "pull":
-          log.keepLife((end) => {
-            if (end === "kept" && membership.epoch === epoch) send(answer(from, request));
-          });
-          return null;
-        case "inform":
-        case "vote":
-        case "take-over":
-          // What it binds the node to is kept first. Answered is what holds then, and if that is new again, nothing.
-          if (answer(from, request) === null) return null;
-          log.keepLife((end) => {
-            if (end !== "kept") return;
-            hooks.crashpoint("after-vote");
-            const message = answer(from, request);
-            let isKept = false;
-            log.keepLife((again) => {
-              isKept = again === "kept";
-            });
-            if (isKept) send(message);
-          });
-          return null;
-        case "read":
-        case "policy":
-          if (!membership.isFlushed(request.key, keptEpoch)) return answer(from, request);
-          // Until the log has the flush, a crash would bring back what this answer says is gone.
-          return afterFlush(() => answer(from, request), send);
-        case "erase":
-        case "ping":
-        case "tree":
-        case "fetch":
-        case "settle":
-        case "forget":
-        case "watch":
-        case "renew":
-        case "invalidate":
-          return answer(from, request);
-      }
-    },
-    keep: keepOne,
-    keepStubs: (stubs, done) => keep(stubs, (end) => done(end === "kept")),
-    underWay: () => Array.from(ahead.values(), ({ record }) => record),
-    takeOver(records, done) {
-      const wanted = store.wanted(records);
-      if (wanted.length === 0) done(true);
-      else keep(wanted, (end) => done(end === "kept"));
-    },
-  };
 }

@@ -1,6 +1,6 @@
 /** How the statistics grow. Each takes a state and gives the next: made for `Atom.swap`. */
 import type { Atom } from "@phyxius/atom";
-import type { CacheErrorCode } from "../errors.ts";
+import { CacheError, type CacheErrorCode } from "../errors.ts";
 import { type CacheState, copyOf } from "../state.ts";
 import {
   copyOfStatistics,
@@ -8,8 +8,8 @@ import {
   type DiskCounts,
   type LoadingCounts,
   NO_DISK_COUNTS,
-  NO_LOADING_COUNTS,
   NO_FAILOVER_COUNTS,
+  NO_LOADING_COUNTS,
   type RejectedFrameKind,
   type Statistics,
 } from "./statistics.ts";
@@ -169,4 +169,8 @@ function oneMore<Kind extends string>(
   kind: Kind,
 ): Readonly<Partial<Record<Kind, number>>> {
   return { ...counts, [kind]: (counts[kind] ?? 0) + 1 };
+}
+
+export function failureKind(error: unknown): FailureKind {
+  return error instanceof CacheError ? error.code : "unexpected";
 }

@@ -1,6 +1,6 @@
 /**
- * What a cache does by itself. Each kind of work is a supervised process that schedules its own next round, so a
- * round that fails is followed by a restart and not by silence, and stopping the cache stops them all.
+ * Each kind of background work is a supervised `Process` that schedules its own next round. If a round throws, the
+ * supervisor in `start.ts` restarts the process. Stopping the node stops all processes.
  */
 import type { ProcessSpec } from "@phyxius/process";
 import type { HandoverWatch } from "../membership/handover.ts";
@@ -13,16 +13,14 @@ import type { StatisticsReport } from "../../base/observe/statistics.ts";
 export type BackgroundWork = "expiry" | "health" | "statistics" | "repair" | "hints";
 
 export interface BackgroundKit extends PolicyKit {
-  /** See the property of this name of the policy. */
+  /** See `Policy.hasFixedOwners`. */
   readonly hasFixedOwners: boolean;
-  /** See the property of this name of the policy. */
+  /** See `Policy.endsWithOperations`. */
   readonly endsWithOperations: boolean;
   readonly membership: Membership;
   readonly handover: HandoverWatch;
-  /** Only with eviction and a write-ahead log. */
+  /** Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
-  /** Completes a change of members that nobody else completes. */
-  readonly tendMembers: () => void;
   readonly statistics: () => StatisticsReport;
 }
 
@@ -31,7 +29,7 @@ export interface Reminder {
   readonly type: string;
 }
 
-/** Whoever handles it fails: for those who want to see what happens then. */
+/** This message makes a process throw, to test its restart. */
 export const FAILURE: Reminder = { type: "fail" };
 
 export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
@@ -39,19 +37,17 @@ export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
 /** Restarts are cheap and the work is never urgent: a second's wait at first, at most half a minute. */
 const BACKOFF = { initial: 1000, max: 30_000, factor: 2 };
 
-/**
- * A process that does `work` every `everyMs`, the first time somewhere within the first period, so that nodes
- * which start together do not work together ever after.
- */
+/** A process that calls `work` after `firstMs`, and then every `everyMs`. */
 export function createPeriodicProcess(options: {
   readonly name: BackgroundWork;
   readonly emit: BackgroundKit["emit"];
+  /** The type of the message that starts a round. */
   readonly reminder: string;
   readonly everyMs: number;
   readonly firstMs: number;
-  /** Returns when to come back, if not after `everyMs`. */
+  /** May return the delay until the next round, in milliseconds, to override `everyMs`. */
   readonly work: () => number | void;
-  /** Gives up what only the next round would end. */
+  /** Called when the process fails, to cancel work that its next round would have finished. */
   readonly onFailure?: () => void;
 }): BackgroundProcess {
   const { name, everyMs, firstMs, work, emit } = options;
@@ -81,7 +77,7 @@ export function createPeriodicProcess(options: {
   };
 }
 
-/** A whole number of milliseconds within a period, at least 1. */
+/** A random delay from 1 to `periodMs`. As `firstMs`, it keeps nodes that start together from working in lockstep. */
 export function somewhereWithin(periodMs: number, random: () => number): number {
   return 1 + Math.floor(random() * periodMs);
 }

@@ -12,6 +12,8 @@ export interface RepairHost extends PullHost {
   readonly pulls: Pulls;
   /** Finds out whether there is anybody to catch up with. */
   readonly seekVotes: () => void;
+  /** Does the periodic membership work, such as completing a change whose coordinator has failed. */
+  readonly tendMembers: () => void;
 }
 
 /**
@@ -80,7 +82,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
       for (const session of comparisons.values()) session.end();
     },
     work() {
-      kit.tendMembers();
+      host.tendMembers();
       if (epoch !== membership.epoch) {
         epoch = membership.epoch;
         waitMs = timing.retryMs;

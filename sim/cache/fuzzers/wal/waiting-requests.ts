@@ -67,7 +67,7 @@ function play(story: Story, trail: string[]): void {
       trail.push((calls.at(-1) as Call).name);
     }
     calls = calls.filter((call) => !isOver(call));
-    const underWay = [...node.ahead.underWay()].map(textOf).toSorted().join();
+    const underWay = [...node.ahead.pending()].map(textOf).toSorted().join();
     const written = KEYS.flatMap((key) => node.newest(key) ?? []).map(textOf);
     must(underWay === written.join(), `it took [${underWay}] for what is on its way`);
   }
@@ -136,7 +136,7 @@ function askToStore(story: Story): Call {
   const answers: string[] = [];
   if (way === "store") serve(story, { type: "store", ...HEAD, record }, answers);
   else if (way === "keep") node.ahead.keep(record, (end) => answers.push(end));
-  else node.ahead.takeOver(records, (isWhole) => answers.push(String(isWhole)));
+  else node.ahead.keepAll(records, (isWhole) => answers.push(String(isWhole)));
   for (const each of wanted) {
     const written = node.newest(each.key);
     must(written !== undefined && !isNewer(each, written), `${textOf(each)} was not written`);

@@ -1,0 +1,112 @@
+/** The parts of a node that must be notified when a record in its store changes. */
+import { isFlushable } from "../base/key-names.ts";
+import { isNewer } from "../base/record.ts";
+import { type ChangeLog, createChangeLog } from "../replication/near/change-log.ts";
+import type { NearCopies } from "../replication/near/near-copies.ts";
+import type { Watches } from "../replication/near/watches.ts";
+import type { Hints } from "../replication/quorum/hints.ts";
+import { createValues } from "../storage/store/serializer.ts";
+import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
+import type { Rpc } from "../wire/transport/rpc.ts";
+import type { CacheNode, ReplacedListener } from "./cache-node.ts";
+import type { NodeContext, RecordListener } from "./context.ts";
+import type { Knowledge } from "./knowledge.ts";
+import type { Messaging } from "./messaging.ts";
+
+export interface StoreListeners {
+  /** Recently changed keys, for `followChanges`. */
+  readonly changes: ChangeLog;
+  /** Tracks the near copies that peers have of this node's records. */
+  readonly watches: Watches;
+  /** This node's near copies, or null if the option is off. */
+  readonly near: NearCopies | null;
+  /** Undefined unless the node has both eviction and a write-ahead log. */
+  readonly evictions: EvictionLog | undefined;
+  readonly onReplaced: CacheNode["onReplaced"];
+  readonly notify: RecordListener;
+}
+
+export function createStoreListeners(
+  context: NodeContext,
+  knowledge: Knowledge,
+  { rpc, writeAhead }: Messaging,
+): StoreListeners {
+  const { options, parts, clock, ttl, hooks } = context;
+  const { limits } = context.resolved;
+  const { incarnation, incarnations, catchUp, store } = knowledge;
+  const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
+  const watches = parts.createWatches({
+    clock,
+    ttl,
+    incarnation,
+    incarnations,
+    catchUp,
+    watchesMax: limits.recordsMax,
+    hooks,
+    rpc: () => rpc,
+    store: () => store,
+  });
+  const evictions =
+    writeAhead !== null && options.eviction === "lru"
+      ? createEvictionLog({ clock, peek: (key) => store.peek(key), write: writeAhead.keepStubs })
+      : undefined;
+  const near = createNearCache(context, knowledge, rpc);
+  let onReplaced: ReplacedListener | null = null;
+
+  const notify: RecordListener = (before, after) => {
+    hooks.witness?.changed(before, after);
+    if (changes.isFollowed) changes.note(before, after);
+    if (after === undefined) {
+      // Near copies expire with their value, so they need no invalidation any more.
+      if (before !== undefined && ttl.remainingMs(before) <= 0) watches.forget(before.key, before.version);
+      return;
+    }
+    if (before !== undefined) {
+      if (evictions !== undefined && store.isStub(after) && !isNewer(after, before)) evictions.add(after);
+      onReplaced?.(before, after);
+    }
+    watches.noteHeld(after);
+    near?.noteNewer(after.key, after.version);
+  };
+  return { changes, watches, near, evictions, notify, onReplaced: (next) => void (onReplaced = next) };
+}
+
+function createNearCache(
+  { options, resolved, parts, policy, clock, ttl, hooks }: NodeContext,
+  { self, membership, store, catchUp }: Knowledge,
+  rpc: Rpc,
+): NearCopies | null {
+  if (resolved.nearCopies === null) return null;
+  return parts.createNearCopies({
+    self,
+    clock,
+    ttl,
+    values: createValues(options.serializer, resolved.limits),
+    rpc,
+    placement: membership,
+    store,
+    mayVote: (key) => catchUp.mayVote(key),
+    ...resolved.nearCopies,
+    acknowledgedBy: policy.acknowledgedBy?.(resolved.replication, resolved.parameters) ?? 0,
+    createChannel: parts.createReplicaChannel,
+    hooks,
+  });
+}
+
+/** Membership changes and flushes remove records without a call of `notify`, so they need their own handlers. */
+export function followMembership(
+  { membership, store, counts }: Knowledge,
+  { changes, watches, near }: StoreListeners,
+  hints: Hints,
+): void {
+  membership.onMove(() => near?.dropAll());
+  membership.onFlush(() => {
+    store.noteFlush(counts.unflushable());
+    hints.keepFor((_replica, key) => !isFlushable(key));
+    watches.forgetAll();
+    changes.noteAll();
+  });
+  membership.onDropped((records) => {
+    for (const { key } of records) watches.forget(key);
+  });
+}

@@ -1,0 +1,93 @@
+/** The steps that all single-key writes share: audit the start, run the policy, then count and audit the outcome. */
+import { IndeterminateError, messageOf } from "../base/errors.ts";
+import { countConflict, countWriteError, failureKind } from "../base/observe/counting.ts";
+import type { CacheEvent } from "../base/observe/events.ts";
+import type { Operation, PendingOperation } from "../replication/operation.ts";
+import type { OperationHost } from "./host.ts";
+
+/** One write: its call to the policy, and its audit events. */
+export interface Write<A> {
+  readonly operation: PendingOperation;
+  /** The type of the event that reports a failure. */
+  readonly failed:
+    | "cache.set.error"
+    | "cache.delete.error"
+    | "cache.touch.error"
+    | "cache.compare_and_set.error"
+    | "cache.update.error";
+  started(): CacheEvent;
+  completed(result: A): CacheEvent;
+  run(operation: Operation): Promise<A>;
+  /** A synchronous fast path for a key without other replicas. If it returns undefined, `run` is called. */
+  alone?(): { readonly result: A } | undefined;
+  /** Whether the write changed the value; `changed` by default. */
+  effectOf?(result: A): "changed" | "unchanged" | "conflict";
+}
+
+/** Called when a write has succeeded or failed. */
+export type OnWritten = (key: string, hasSucceeded: boolean) => void;
+
+/** The result of a write: a promise, unless the write completed synchronously. */
+export type Written<A> = Promise<A> | { readonly result: A };
+
+export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => Written<A>;
+
+/** The steps that writes share with reads. */
+interface SharedSteps {
+  readonly recordLatency: (operation: PendingOperation) => void;
+  /** Converts a timeout, an interruption or a policy bug into the error that the caller receives. */
+  readonly explain: (operation: PendingOperation, thrown: unknown) => unknown;
+  /** Returns a promise to wait for if a series of synchronous operations should yield to the event loop. */
+  readonly yieldIfDue: () => Promise<void> | null;
+}
+
+export function createRunWrite(
+  { state, operations, emit, isAudited, counted, hooks, noteHit }: OperationHost,
+  { recordLatency, explain, yieldIfDue }: SharedSteps,
+): RunWrite {
+  function recordSuccess<A>(write: Write<A>, onWritten: OnWritten, result: A): A {
+    const { operation } = write;
+    const outcome = write.effectOf?.(result) ?? "changed";
+    recordLatency(operation);
+    if (outcome === "conflict") state.swap(countConflict);
+    else counted.writes++;
+    // A write that changes nothing has still read the value, which counts as a use for eviction.
+    if (outcome !== "changed") noteHit?.(operation.key);
+    if (isAudited()) emit(write.completed(result));
+    onWritten(operation.key, true);
+    return result;
+  }
+
+  /** Returns the error that the caller receives. */
+  function recordFailure<A>({ operation, failed }: Write<A>, onWritten: OnWritten, thrown: unknown): unknown {
+    const { id, key } = operation;
+    recordLatency(operation);
+    const error = explain(operation, thrown);
+    const code = failureKind(error);
+    if (error instanceof IndeterminateError) hooks.sometimes("write-unclear");
+    state.swap((current) => countWriteError(current, code));
+    emit({ type: failed, operation: id, key, code, error: messageOf(error) });
+    onWritten(key, false);
+    return error;
+  }
+
+  return function runWrite<A>(write: Write<A>, onWritten: OnWritten = () => {}): Written<A> {
+    if (isAudited()) emit(write.started());
+    let immediate: { readonly result: A } | undefined;
+    try {
+      immediate = write.alone?.();
+    } catch (thrown) {
+      return Promise.reject(recordFailure(write, onWritten, thrown));
+    }
+    if (immediate === undefined) {
+      return operations
+        .run(write.operation, (operation) => write.run(operation))
+        .then(
+          (result) => recordSuccess(write, onWritten, result),
+          (thrown: unknown) => Promise.reject(recordFailure(write, onWritten, thrown)),
+        );
+    }
+    const result = recordSuccess(write, onWritten, immediate.result);
+    return yieldIfDue()?.then(() => result) ?? immediate;
+  };
+}
