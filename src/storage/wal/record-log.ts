@@ -1,17 +1,14 @@
 /**
- * The log of a node at work: what is written to it survives a crash once it is reported as kept.
+ * The write-ahead log. A write survives a crash once it is reported as "kept".
  *
- * Every write is appended and synced at once; the disk lets writes that wait together share a sync. The log is
- * rewritten with what is live
- * - at the start of an incarnation, so whatever a crash left at its end is gone before anything is appended (where there is no
- *   room for two logs, and a crash left nothing, the old one goes on; a long one goes on while it is rewritten);
- * - when it has grown to several times that;
- * - when the disk is full, and a rewrite may free space. The disk keeps a reserve for that, and rejected writes wait for the new file;
- * - after any failure but a full disk. The writes that waited then fail, and nothing more is written to the
- *   old file: after a failed sync nobody knows what of it is on the disk, and no later sync tells.
+ * Each write is appended and synced at once, and the disk lets concurrent writes share a sync. The log is rewritten
+ * from the node's live data:
+ * - at startup, which removes a torn tail (see `startRecordLog` for the exceptions);
+ * - when it has grown to a multiple of the live data;
+ * - when the disk is full and a rewrite may free space, for which the disk keeps a reserve;
+ * - after any other disk error, because the file's contents are then unknown, even if a later sync succeeds.
  *
- * What failed may be on the disk all the same, and come back after a crash. That is a write which took effect
- * without being confirmed, as when a confirmation is lost on its way.
+ * A failed write may still be on disk, and reappear after a crash. That is equivalent to a lost acknowledgement.
  */
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
 import { type AppendPurpose, type Disk, DiskError, isDiskFull } from "./disk.ts";
@@ -27,14 +24,15 @@ import { type PatchedWrite, PatchWriter } from "./patch-writer.ts";
 import type { EntriesChange, PolicyEntries } from "./policy-entries.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
-/** What the log is kept for. */
+/** The node as the log sees it: the source of the data for rewrites, and the receiver of disk events. */
 export interface LogOwner {
-  /** What must survive, at any time. */
+  /** The node's durable state apart from records, such as its incarnation, configuration and promises. */
   readonly life: () => IncarnationState;
+  /** The records in the store. */
   readonly live: () => Iterable<CacheRecord>;
-  /** What `live` has of a key. Without it, a long value is written whole after each rewrite. */
+  /** The live record of a key. Without this function, a long value is written in full after each rewrite. */
   readonly liveOf?: (key: string) => CacheRecord | undefined;
-  /** About how much room those take. A long log is not rewritten while it takes less. */
+  /** The approximate size of the live records. A large log is not compacted while it is smaller than that. */
   readonly liveBytes?: () => number;
   /** The size of `live`, for which the disk reserves space. O(1). */
   readonly liveSize?: () => LiveSize;
@@ -44,45 +42,44 @@ export interface LogOwner {
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the configuration in `life`, where that may change. */
   readonly epoch?: () => number;
-  /** False for a key that others own by now, or that was flushed after that epoch; never by default. */
+  /** False if the key has moved to other replicas, or was flushed after that epoch. True by default. */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   readonly onFailure: (error: unknown) => void;
   /** An append was rejected for lack of space. */
   readonly onFull?: (error: unknown) => void;
   /** The log can be written again, after `onFailure` or `onFull`. */
   readonly onWritable?: () => void;
-  /** The log was written anew and has this many bytes. */
+  /** The log was rewritten, and now has this many bytes. */
   readonly onRewritten: (bytes: number) => void;
 }
 
-/** `full`: there is no room, and nothing was written. `failed`: it may have been written, and must not count. */
+/** `kept`: the write is durable. `full`: nothing was written, for lack of space. `failed`: the outcome is unknown. */
 export type WriteEnd = "kept" | "full" | "failed";
 
-/** Keeps a record so that a crash does not lose it, if that is what the node does, and then in memory. */
+/** Makes a record durable if the node has a write-ahead log, and then applies it to the store. */
 export type KeepRecord = (record: CacheRecord, done: (end: WriteEnd) => void) => void;
 
 export interface RecordLog {
   /** How many writes with records this incarnation has synced. */
   readonly recordWrites?: number;
   /**
-   * Appends the records, in this order, each of which must supersede those of its key that were written before.
-   * Calls back once: at once if the log has failed and is not mended yet, otherwise later. When the result is "kept",
-   * the caller must make the records part of what `live` gives before it returns.
+   * Appends the records in order. Each must supersede all earlier records of its key. Calls back once, and
+   * synchronously if the log is broken. On "kept", the callback must add the records to `LogOwner.live`.
    */
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void;
-  /** Calls back when what `life` gives now is kept; at once if it is already. */
+  /** Makes the node's state (`LogOwner.life`) durable. Calls back synchronously if it is durable already. */
   keepLife(done: (end: WriteEnd) => void): void;
-  /** Writes down votes for records that are kept already: see `vote-log.ts`. They may be lost. */
+  /** Appends votes for records that are durable already: see `vote-log.ts`. The votes may be lost. */
   writeVotes(votes: readonly number[]): void;
-  /** Leaves only what `live` gives now. Resolves to false if that fails; then nothing more is kept until it has worked. */
+  /** Rewrites the log from the live data. If that fails, resolves to false, and writes fail until a retry succeeds. */
   readonly startOver?: () => Promise<boolean>;
-  /** Begins a rewrite, since much of the log is of no use any more. False while another one is under way. */
+  /** Starts a compaction, because much of the log is obsolete. Returns false if a rewrite is in progress. */
   readonly shrink?: () => boolean;
   /** Rewrites the log if it has patches, which earlier releases cannot read. Null if it has none. Never rejects. */
   readonly dropPatches?: () => Promise<unknown> | null;
-  /** From now on it is kept for this owner. */
+  /** Connects the log to the running node. */
   follow(owner: LogOwner): void;
-  /** Nothing more is written, and nobody called back. */
+  /** Stops writing. The callbacks of pending writes are never called. */
   close(): void;
 }
 
@@ -95,19 +92,19 @@ export interface RecordLogOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly format: LogFormat;
-  /** After how long a log that could not be mended is tried again, the first time; then ever more slowly. */
+  /** The initial delay between attempts to repair a broken log. */
   readonly retryMs: number;
-  /** The longest wait; how much of it is waited is drawn from `random`, as by `Backoff`. */
+  /** The maximum of that delay: see `Backoff`. */
   readonly retryMsMax: number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** How much longer than its live part the log may always be. */
+  /** The log may always exceed its live data by this much without a compaction. */
   readonly slackBytes: number;
-  /** Whether the log that was found has patches. */
+  /** Whether the existing file has patches: long values that are stored as differences from earlier ones. */
   readonly hasPatches?: boolean | undefined;
   /** The policy's durable log. Each rewrite includes its contents at that time. */
   readonly policyEntries?: PolicyEntries;
-  /** Notified of each append, since checksums cover all of it. */
+  /** Reports the size of each append to the simulator, since computing its checksums takes CPU time. */
   readonly onWork?: Hooks["onWork"];
 }
 
@@ -115,35 +112,36 @@ export interface RecordLogOptions {
 const PROBE_BYTES = { min: 4096, max: 1_048_576 };
 const FILE_CHECK_MS = 1000;
 const NO_SIZE: LiveSize = { size: 0, bytes: 0 };
-/** Writes can wait until a shorter log is rewritten. */
-const ASIDE_BYTES_MIN = 1_048_576;
-const ASIDE_RECORDS_MIN = 20_000;
+/** Larger logs are rewritten in the background. For smaller ones, writes can wait. */
+const BACKGROUND_BYTES_MIN = 1_048_576;
+const BACKGROUND_RECORDS_MIN = 20_000;
 
 interface Write {
   readonly bytes: Uint8Array;
-  readonly incarnationState: IncarnationState | null;
+  readonly nodeState: IncarnationState | null;
   readonly epoch: number;
   readonly records: readonly CacheRecord[];
   readonly patched: PatchedWrite | null;
   /** Whether it adds entries to the policy's log, and so must not use the disk's reserve. */
   readonly addsEntries: boolean;
-  readonly waiting: ((end: WriteEnd) => void)[];
+  readonly callbacks: ((end: WriteEnd) => void)[];
 }
 
 /**
- * Writes the log anew, as the first act of an incarnation. Rejects as the disk does.
+ * Opens the log for a new incarnation by rewriting it. If the log is large, or the disk has no space for a second
+ * copy, appends to the existing file instead. Rejects with the disk's error.
  *
- * @param mayGoOn whether the old log ends with a whole entry, so that something may be appended to it
+ * @param canAppend whether the existing file ends with a complete entry
  */
 export async function startRecordLog(
   options: RecordLogOptions,
-  incarnationState: IncarnationState,
+  nodeState: IncarnationState,
   records: { readonly size: number; readonly bytes?: number; values(): Iterable<CacheRecord> },
-  mayGoOn: boolean,
+  canAppend: boolean,
   isVote?: LogOwner["isVote"],
 ): Promise<RecordLog & EntriesWriter> {
   const log = new DiskLog(options, {
-    life: () => incarnationState,
+    life: () => nodeState,
     live: () => records.values(),
     liveSize: () => ({ size: records.size, bytes: records.bytes ?? 0 }),
     isVote,
@@ -151,38 +149,38 @@ export async function startRecordLog(
     onRewritten() {},
   });
   if (
-    mayGoOn &&
-    incarnationState.isWhole &&
-    records.size > ASIDE_RECORDS_MIN &&
+    canAppend &&
+    nodeState.isWhole &&
+    records.size > BACKGROUND_RECORDS_MIN &&
     options.disk.compact !== undefined
   ) {
-    await log.goOn();
-    log.isDue = true;
+    await log.continueFile();
+    log.isRewritePostponed = true;
     return log;
   }
   try {
     await log.rewrite();
   } catch (error) {
-    if (!mayGoOn || !isDiskFull(error)) throw error;
-    await log.goOn();
+    if (!canAppend || !isDiskFull(error)) throw error;
+    await log.continueFile();
   }
   return log;
 }
 
 class DiskLog implements RecordLog, EntriesWriter {
   recordWrites = 0;
-  /** The rewrite with which an incarnation begins is left until the node runs. */
-  isDue = false;
+  /** Whether the startup rewrite was postponed until the node runs. */
+  isRewritePostponed = false;
   private readonly options: RecordLogOptions;
   private owner: LogOwner;
-  /** In the order in which they were asked for. */
+  /** Writes without a result yet, oldest first. */
   private readonly unsettled = new Set<Write>();
   private readonly patches: PatchWriter;
   /** How many writes have had patches, and how many of these a rewrite has replaced. */
   private patchedWrites: number;
-  private unpatchedWrites = 0;
-  private keptIncarnation: IncarnationState | null = null;
-  private incarnationWrite: Write | null = null;
+  private rewrittenPatchedWrites = 0;
+  private durableState: IncarnationState | null = null;
+  private stateWrite: Write | null = null;
   private readonly space: LogSpace;
   /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
   private readonly parked = new Map<Write, unknown>();
@@ -198,8 +196,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   private isFull = false;
   private isRewriting = false;
   private isClosed = false;
-  /** Runs while something is left to be done again. */
-  private mending: TimerHandle | null = null;
+  /** Retries while the log is broken, or the node's state could not be written. */
+  private repairTimer: TimerHandle | null = null;
 
   constructor(options: RecordLogOptions, owner: LogOwner) {
     this.options = options;
@@ -209,45 +207,158 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.patchedWrites = options.hasPatches === true ? 1 : 0;
   }
 
-  follow(owner: LogOwner): void {
-    this.owner = owner;
-    if (this.isDue) void this.compact(true);
-    else void this.reserve();
-    this.isDue = false;
-    if (this.fileTimer === null) this.watchFile(false);
-  }
+  // Appending. A successful write passes through `write`, `submit`, `appendAndSync` and `settle`.
 
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
     const { format } = this.options;
     const { entries, write: patched } = this.patches.encode(records);
     if (patched?.hasPatches === true) this.patchedWrites++;
-    // Whoever reads the log must know in which configuration they came, and a full disk may have refused that.
+    // Replay needs the configuration that the records belong to, and a full disk may have rejected that entry.
     const epoch = this.owner.epoch?.();
-    if (epoch !== undefined && epoch !== this.keptIncarnation?.membership?.configuration.epoch)
+    if (epoch !== undefined && epoch !== this.durableState?.membership?.configuration.epoch)
       entries.unshift(format.life(this.owner.life()));
     const bytes = entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries);
-    this.start(bytes, null, done, records, patched);
+    this.submit(bytes, null, done, records, patched);
+  }
+
+  private submit(
+    bytes: Uint8Array,
+    nodeState: IncarnationState | null,
+    done: (end: WriteEnd) => void,
+    records: readonly CacheRecord[] = [],
+    patched: PatchedWrite | null = null,
+    addsEntries = false,
+  ): Write | null {
+    if (this.isClosed) return null;
+    if (this.isBroken) {
+      if (patched !== null) this.patches.end(patched, false);
+      done("failed");
+      return null;
+    }
+    const write: Write = {
+      bytes,
+      nodeState,
+      epoch: this.owner.epoch?.() ?? 0,
+      records,
+      patched,
+      addsEntries,
+      callbacks: [done],
+    };
+    this.unsettled.add(write);
+    this.options.onWork?.(0, bytes.length);
+    this.space.bytes += bytes.length;
+    void this.appendAndSync(write);
+    return write;
+  }
+
+  private async appendAndSync(write: Write): Promise<void> {
+    const { disk } = this.options;
+    // The disk executes calls in order, so issue both at once. Catch both, to avoid an unhandled rejection.
+    const appending = failureOf(disk.append(write.bytes, () => this.purposeOf(write)));
+    const syncing = failureOf(disk.sync());
+    const appendFailure = await appending;
+    const syncFailure = await syncing;
+    // `fail` or `close` may have removed this write in the meantime.
+    if (!this.unsettled.has(write)) {
+      // If the write was queued behind the rewrite that repaired the log, its failure has damaged the new file.
+      const failure = syncFailure ?? (isDiskFull(appendFailure?.reason) ? null : appendFailure);
+      if (failure !== null && !this.isBroken) this.fail(failure.reason);
+      return;
+    }
+    if (syncFailure !== null) this.fail(syncFailure.reason);
+    else if (appendFailure === null) {
+      if (this.isFull && disk.reserve === undefined) this.noteWritable();
+      this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
+      this.afterAppend();
+    } else if (isDiskFull(appendFailure.reason)) {
+      this.space.bytes -= write.bytes.length;
+      if (write === this.probeWrite) return this.settle(write, "full");
+      this.parked.set(write, appendFailure.reason);
+      this.resolveParked();
+    } else this.fail(appendFailure.reason);
+  }
+
+  private settle(write: Write, end: WriteEnd): void {
+    this.unsettled.delete(write);
+    if (end === "kept" && write.records.length > 0) this.recordWrites++;
+    // The rewrite that keeps a parked write has a later state.
+    const wasParked = this.parked.delete(write);
+    if (write.patched !== null) this.patches.end(write.patched, end === "kept");
+    if (write === this.stateWrite) this.stateWrite = null;
+    if (write.nodeState !== null && end === "kept" && !wasParked) this.durableState = write.nodeState;
+    for (const done of write.callbacks) done(end);
+    // The node's state must become durable eventually, even if no caller retries.
+    if (write.nodeState !== null && end === "full" && write !== this.probeWrite) this.scheduleRepair();
   }
 
   keepLife(done: (end: WriteEnd) => void): void {
-    const incarnationState = this.owner.life();
-    if (isSame(incarnationState, this.keptIncarnation)) done("kept");
-    else if (
-      this.incarnationWrite !== null &&
-      isSame(incarnationState, this.incarnationWrite.incarnationState)
-    )
-      this.incarnationWrite.waiting.push(done);
-    else
-      this.incarnationWrite = this.start(this.options.format.life(incarnationState), incarnationState, done);
+    const nodeState = this.owner.life();
+    if (isSameState(nodeState, this.durableState)) done("kept");
+    else if (this.stateWrite !== null && isSameState(nodeState, this.stateWrite.nodeState))
+      this.stateWrite.callbacks.push(done);
+    else this.stateWrite = this.submit(this.options.format.life(nodeState), nodeState, done);
   }
 
   writeVotes(votes: readonly number[]): void {
-    const incarnationState = this.owner.life();
-    this.start(this.options.format.life({ ...incarnationState, votes }), incarnationState, () => {});
+    const nodeState = this.owner.life();
+    this.submit(this.options.format.life({ ...nodeState, votes }), nodeState, () => {});
   }
 
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
-    this.start(this.options.format.entries(change), null, done, [], null, change.texts.length > 0);
+    this.submit(this.options.format.entries(change), null, done, [], null, change.texts.length > 0);
+  }
+
+  // Startup and shutdown.
+
+  /** Begins the new incarnation at the end of the existing file. */
+  async continueFile(): Promise<void> {
+    const { disk, format } = this.options;
+    const nodeState = this.owner.life();
+    const bytes = format.life(nodeState);
+    await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
+    await disk.sync();
+    this.durableState = nodeState;
+    this.space.bytes += bytes.length;
+  }
+
+  follow(owner: LogOwner): void {
+    this.owner = owner;
+    if (this.isRewritePostponed) void this.compact(true);
+    else void this.reserve();
+    this.isRewritePostponed = false;
+    if (this.fileTimer === null) this.watchFile(false);
+  }
+
+  dropPatches(): Promise<unknown> | null {
+    return this.patchedWrites > this.rewrittenPatchedWrites ? this.startOver() : null;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.unsettled.clear();
+    this.parked.clear();
+    this.fileTimer?.cancel();
+    this.spaceTimer?.cancel();
+    this.cancelRepair();
+  }
+
+  // Compaction.
+
+  private afterAppend(): void {
+    const { space } = this;
+    const live = this.liveSize();
+    if (space.hasOutgrownReserve(live) && !this.isFull) void this.reserve();
+    if (!this.canRewrite()) return;
+    if (space.isOvergrown() && !this.isMostlyLive() && !space.isPaused(live, this.nowMs()))
+      void this.compact();
+    else if (this.isFull) this.reclaim();
+  }
+
+  shrink(): boolean {
+    if (this.isRewriting) return false;
+    if (!this.isClosed && !this.isBroken)
+      void this.compact((this.owner.liveBytes?.() ?? 0) > BACKGROUND_BYTES_MIN);
+    return true;
   }
 
   async startOver(): Promise<boolean> {
@@ -262,62 +373,60 @@ class DiskLog implements RecordLog, EntriesWriter {
     }
   }
 
-  dropPatches(): Promise<unknown> | null {
-    return this.patchedWrites > this.unpatchedWrites ? this.startOver() : null;
-  }
-
-  shrink(): boolean {
-    if (this.isRewriting) return false;
-    if (!this.isClosed && !this.isBroken)
-      void this.compact((this.owner.liveBytes?.() ?? 0) > ASIDE_BYTES_MIN);
-    return true;
-  }
-
-  close(): void {
-    this.isClosed = true;
-    this.unsettled.clear();
-    this.parked.clear();
-    this.fileTimer?.cancel();
-    this.spaceTimer?.cancel();
-    this.stopMending();
+  private async compact(isLarge = this.space.bytes > BACKGROUND_BYTES_MIN): Promise<void> {
+    const isBackground = isLarge && this.options.disk.compact !== undefined;
+    try {
+      await this.rewrite(isBackground);
+      // Writes that found no space meanwhile are in neither file.
+      if (isBackground && this.parked.size > 0) return void this.compact(false);
+      this.afterRewrite();
+    } catch (error) {
+      if (!isDiskFull(error)) return this.fail(error);
+      // In the background, a rewrite also needs space for all appends that arrive meanwhile.
+      if (isBackground && this.options.disk.reserve !== undefined && this.canRewrite())
+        return void this.compact(false);
+      // The old file remains in use, and may have space for appends.
+      this.resolveParked();
+      if (this.isFull && this.canRewrite() && !this.isProbing) void this.probe();
+    }
   }
 
   /**
-   * The new file holds what is live, and what is being written: its place in the old file is about to go. Whatever
-   * is written from now on comes after it, since a disk keeps the order of what it is asked for.
+   * Replaces the file with the live data and the unsettled writes. Later appends follow them in the new file, because
+   * the disk executes calls in order.
    *
-   * @param isAside writes need not wait for it
+   * @param isBackground whether appends continue during the rewrite
    */
-  async rewrite(isAside = false): Promise<void> {
+  async rewrite(isBackground = false): Promise<void> {
     const { format } = this.options;
-    const incarnationState = this.owner.life();
+    const nodeState = this.owner.life();
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
-    // An incarnation on its way is older than the one at the beginning, or the same.
+    // Only records are copied from unsettled writes. Their node state is no newer than `nodeState`.
     const included = [...this.unsettled];
-    const underWay = included.flatMap((write) =>
+    const pendingRecords = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
     const changes = this.options.policyEntries?.snapshot() ?? [];
     const { patchedWrites } = this;
     this.patches.moveOn(
-      (key) => underWay.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
+      (key) => pendingRecords.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
     );
     this.isRewriting = true;
     try {
       await this.writeFile(
-        partsOf(format, incarnationState, records, isVote, underWay, changes),
-        underWay,
-        isAside,
+        encodeLog(format, nodeState, records, isVote, pendingRecords, changes),
+        pendingRecords,
+        isBackground,
       );
     } finally {
       this.isRewriting = false;
     }
     if (this.isClosed) return;
-    this.unpatchedWrites = patchedWrites;
-    // Otherwise a later incarnation may have been kept meanwhile, or a write may have failed.
-    if (!isAside) {
-      this.keptIncarnation = incarnationState;
+    this.rewrittenPatchedWrites = patchedWrites;
+    // During a background rewrite, a newer state may have become durable, or a write may have failed.
+    if (!isBackground) {
+      this.durableState = nodeState;
       if (this.isBroken) this.noteWritable();
     }
     this.owner.onRewritten(this.space.bytes);
@@ -327,8 +436,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** Replaces the file, and keeps account of its size. */
   private async writeFile(
     parts: Iterable<Uint8Array>,
-    underWay: readonly CacheRecord[],
-    isAside: boolean,
+    pendingRecords: readonly CacheRecord[],
+    isBackground: boolean,
   ): Promise<void> {
     const {
       space,
@@ -336,14 +445,14 @@ class DiskLog implements RecordLog, EntriesWriter {
     } = this;
     const { size, bytes } = this.liveSize();
     const live = {
-      size: size + underWay.length,
-      bytes: underWay.reduce((sum, record) => sum + bytesOf(record), bytes),
+      size: size + pendingRecords.length,
+      bytes: pendingRecords.reduce((sum, record) => sum + bytesOf(record), bytes),
     };
     const [oldBytes, beganMs] = [space.bytes, this.nowMs()];
     let written = 0;
     try {
       const counted = tapped(parts, ({ length }) => (written += length));
-      await (isAside ? disk.compact?.(counted) : disk.replace(counted));
+      await (isBackground ? disk.compact?.(counted) : disk.replace(counted));
     } catch (error) {
       if (isDiskFull(error)) space.noteRewrite({ size, bytes }, null, { beganMs, endedMs: this.nowMs() });
       throw error;
@@ -352,94 +461,38 @@ class DiskLog implements RecordLog, EntriesWriter {
     space.noteRewrite(live, written, { beganMs, endedMs: this.nowMs() });
   }
 
-  /** Begins an incarnation at the end of the log of the one before. */
-  async goOn(): Promise<void> {
-    const { disk, format } = this.options;
-    const incarnationState = this.owner.life();
-    const bytes = format.life(incarnationState);
-    await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
-    await disk.sync();
-    this.keptIncarnation = incarnationState;
-    this.space.bytes += bytes.length;
-  }
-
-  private start(
-    bytes: Uint8Array,
-    incarnationState: IncarnationState | null,
-    done: (end: WriteEnd) => void,
-    records: readonly CacheRecord[] = [],
-    patched: PatchedWrite | null = null,
-    addsEntries = false,
-  ): Write | null {
-    if (this.isClosed) return null;
-    if (this.isBroken) {
-      if (patched !== null) this.patches.end(patched, false);
-      done("failed");
-      return null;
-    }
-    const write: Write = {
-      bytes,
-      incarnationState,
-      epoch: this.owner.epoch?.() ?? 0,
-      records,
-      patched,
-      addsEntries,
-      waiting: [done],
-    };
-    this.unsettled.add(write);
-    this.options.onWork?.(0, bytes.length);
-    this.space.bytes += bytes.length;
-    void this.carryOut(write);
-    return write;
-  }
-
-  private async carryOut(write: Write): Promise<void> {
-    const { disk } = this.options;
-    // Both are asked for at once, and neither may be left without somebody who takes its failure.
-    const appending = failureOf(disk.append(write.bytes, () => this.purposeOf(write)));
-    const syncing = failureOf(disk.sync());
-    const notAppended = await appending;
-    const notSynced = await syncing;
-    // Another one's failure may have been this one's too.
-    if (!this.unsettled.has(write)) {
-      // If it waited behind a rewrite that has mended the log since, it has spoilt the new file.
-      const failure = notSynced ?? (isDiskFull(notAppended?.reason) ? null : notAppended);
-      if (failure !== null && !this.isBroken) this.fail(failure.reason);
-      return;
-    }
-    if (notSynced !== null) this.fail(notSynced.reason);
-    else if (notAppended === null) {
-      if (this.isFull && disk.reserve === undefined) this.noteWritable();
-      this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
-      this.afterAppend();
-    } else if (isDiskFull(notAppended.reason)) {
-      this.space.bytes -= write.bytes.length;
-      if (write === this.probeWrite) return this.settle(write, "full");
-      this.parked.set(write, notAppended.reason);
-      this.resolveParked();
-    } else this.fail(notAppended.reason);
-  }
-
-  private purposeOf({ records, incarnationState, addsEntries }: Write): AppendPurpose | null {
-    if (addsEntries) return null;
-    return incarnationState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
-  }
-
-  private afterAppend(): void {
-    const { space } = this;
-    const live = this.liveSize();
-    if (space.hasOutgrownReserve(live) && !this.isFull) void this.reserve();
-    if (!this.isIdle()) return;
-    if (space.isOvergrown() && !this.isMostlyLive() && !space.isPaused(live, this.nowMs()))
-      void this.compact();
-    else if (this.isFull) this.reclaim();
-  }
-
   private afterRewrite(): void {
     this.resolveParked();
-    if (!this.isIdle()) return;
+    if (!this.canRewrite()) return;
     void this.reserve();
     if (this.isFull) this.seekSpace();
+  }
+
+  private canRewrite(): boolean {
+    return !this.isRewriting && !this.isBroken && !this.isClosed;
+  }
+
+  private isMostlyLive(): boolean {
+    const { bytes } = this.space;
+    return bytes > BACKGROUND_BYTES_MIN && bytes < (this.owner.liveBytes?.() ?? 0);
+  }
+
+  private liveSize(): LiveSize {
+    const live = this.owner.liveSize?.() ?? NO_SIZE;
+    const { policyEntries } = this.options;
+    if (policyEntries === undefined || policyEntries.bytes === 0) return live;
+    return { size: live.size + policyEntries.texts.length, bytes: live.bytes + policyEntries.bytes };
+  }
+
+  private nowMs(): number {
+    return this.options.clock.now().monoMs;
+  }
+
+  // Handling a full disk.
+
+  private purposeOf({ records, nodeState, addsEntries }: Write): AppendPurpose | null {
+    if (addsEntries) return null;
+    return nodeState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
   }
 
   /** Starts a compaction for the parked writes, or rejects them if that would not help. */
@@ -456,7 +509,7 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
   private reclaim(): boolean {
-    if (!this.isIdle() || !this.space.mayReclaim(this.liveSize(), this.nowMs())) return false;
+    if (!this.canRewrite() || !this.space.mayReclaim(this.liveSize(), this.nowMs())) return false;
     void this.compact(false);
     return true;
   }
@@ -481,42 +534,23 @@ class DiskLog implements RecordLog, EntriesWriter {
     });
   }
 
-  /** Writes and syncs of a deleted file still succeed, but the next start would find none of them. */
-  private watchFile(needsReserve: boolean): void {
-    const { clock, disk } = this.options;
-    if (disk.findOutsideChange === undefined || this.isClosed) return;
-    this.fileTimer = after(inBackground(clock), FILE_CHECK_MS, () => void this.checkFile(needsReserve));
-  }
-
-  private async checkFile(needsReserve: boolean): Promise<void> {
-    if (!this.isIdle()) return this.watchFile(needsReserve);
-    const change = (await this.options.disk.findOutsideChange?.()) ?? null;
-    if (change !== null) this.fail(new DiskError("disk-failed", change));
-    else if (needsReserve) void this.reserve();
-    this.watchFile(change !== null);
-  }
-
   private seekSpace(): void {
-    if (this.isIdle() && !this.reclaim() && !this.isProbing) void this.probe();
+    if (this.canRewrite() && !this.reclaim() && !this.isProbing) void this.probe();
   }
 
   private async probe(): Promise<void> {
     const { disk, format } = this.options;
     this.isProbing = true;
     if (disk.reserve === undefined) {
-      const incarnationState = this.owner.life();
-      this.probeWrite = this.start(
-        format.life(incarnationState),
-        incarnationState,
-        () => (this.isProbing = false),
-      );
+      const nodeState = this.owner.life();
+      this.probeWrite = this.submit(format.life(nodeState), nodeState, () => (this.isProbing = false));
       return;
     }
     const hasSpace = await disk.reserve.hasSpaceFor(
       Math.min(PROBE_BYTES.max, Math.max(PROBE_BYTES.min, this.rejectedBytes)),
     );
     this.isProbing = false;
-    if (hasSpace && this.isFull && this.isIdle()) this.noteWritable();
+    if (hasSpace && this.isFull && this.canRewrite()) this.noteWritable();
   }
 
   private noteWritable(): void {
@@ -526,40 +560,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.owner.onWritable?.();
   }
 
-  /** Whether a rewrite could begin now. */
-  private isIdle(): boolean {
-    return !this.isRewriting && !this.isBroken && !this.isClosed;
-  }
-
-  private liveSize(): LiveSize {
-    const live = this.owner.liveSize?.() ?? NO_SIZE;
-    const { policyEntries } = this.options;
-    if (policyEntries === undefined || policyEntries.bytes === 0) return live;
-    return { size: live.size + policyEntries.texts.length, bytes: live.bytes + policyEntries.bytes };
-  }
-
-  private nowMs(): number {
-    return this.options.clock.now().monoMs;
-  }
-
-  private isMostlyLive(): boolean {
-    const { bytes } = this.space;
-    return bytes > ASIDE_BYTES_MIN && bytes < (this.owner.liveBytes?.() ?? 0);
-  }
-
-  private settle(write: Write, end: WriteEnd): void {
-    this.unsettled.delete(write);
-    if (end === "kept" && write.records.length > 0) this.recordWrites++;
-    // The rewrite that keeps a parked write has a later state.
-    const wasParked = this.parked.delete(write);
-    if (write.patched !== null) this.patches.end(write.patched, end === "kept");
-    if (write === this.incarnationWrite) this.incarnationWrite = null;
-    if (write.incarnationState !== null && end === "kept" && !wasParked)
-      this.keptIncarnation = write.incarnationState;
-    for (const done of write.waiting) done(end);
-    // Nobody may ask again, yet it must become known some time.
-    if (write.incarnationState !== null && end === "full" && write !== this.probeWrite) this.startMending();
-  }
+  // Recovery from other disk errors.
 
   private fail(error: unknown): void {
     if (this.isClosed) return;
@@ -568,29 +569,11 @@ class DiskLog implements RecordLog, EntriesWriter {
     const failed = [...this.unsettled];
     this.unsettled.clear();
     for (const write of failed) this.settle(write, "failed");
-    this.startMending();
-    void this.mend();
+    this.scheduleRepair();
+    void this.repair();
   }
 
-  private async compact(isLong = this.space.bytes > ASIDE_BYTES_MIN): Promise<void> {
-    const isAside = isLong && this.options.disk.compact !== undefined;
-    try {
-      await this.rewrite(isAside);
-      // Writes that found no space meanwhile are in neither file.
-      if (isAside && this.parked.size > 0) return void this.compact(false);
-      this.afterRewrite();
-    } catch (error) {
-      if (!isDiskFull(error)) return this.fail(error);
-      // In the background, a rewrite also needs space for all appends that arrive meanwhile.
-      if (isAside && this.options.disk.reserve !== undefined && this.isIdle())
-        return void this.compact(false);
-      // The old file goes on, and may have space for appends.
-      this.resolveParked();
-      if (this.isFull && this.isIdle() && !this.isProbing) void this.probe();
-    }
-  }
-
-  private async mend(): Promise<void> {
+  private async repair(): Promise<void> {
     if (this.isRewriting) return;
     if (this.isBroken) {
       try {
@@ -601,24 +584,39 @@ class DiskLog implements RecordLog, EntriesWriter {
       }
     }
     this.keepLife((end) => {
-      if (end === "kept") this.stopMending();
+      if (end === "kept") this.cancelRepair();
     });
   }
 
-  private startMending(): void {
+  private scheduleRepair(): void {
     if (this.isClosed) return;
     const { clock, retryMs, retryMsMax, random } = this.options;
     const backoff = { clock: inBackground(clock), firstMs: retryMs, maxMs: retryMsMax, random };
-    this.mending ??= new Backoff(backoff, () => void this.mend());
+    this.repairTimer ??= new Backoff(backoff, () => void this.repair());
   }
 
-  private stopMending(): void {
-    this.mending?.cancel();
-    this.mending = null;
+  private cancelRepair(): void {
+    this.repairTimer?.cancel();
+    this.repairTimer = null;
+  }
+
+  /** Writes and syncs of a deleted file still succeed, but the next start would find none of them. */
+  private watchFile(needsReserve: boolean): void {
+    const { clock, disk } = this.options;
+    if (disk.findOutsideChange === undefined || this.isClosed) return;
+    this.fileTimer = after(inBackground(clock), FILE_CHECK_MS, () => void this.checkFile(needsReserve));
+  }
+
+  private async checkFile(needsReserve: boolean): Promise<void> {
+    if (!this.canRewrite()) return this.watchFile(needsReserve);
+    const change = (await this.options.disk.findOutsideChange?.()) ?? null;
+    if (change !== null) this.fail(new DiskError("disk-failed", change));
+    else if (needsReserve) void this.reserve();
+    this.watchFile(change !== null);
   }
 }
 
-/** Null when all went well. */
+/** Resolves to null on success, and never rejects. */
 function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown } | null> {
   return work.then(
     () => null,
@@ -626,28 +624,28 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
   );
 }
 
-/** Of one node: everything but its name and number may change. */
-function isSame(a: IncarnationState, b: IncarnationState | null): boolean {
+/** Compares two states of the same node, to decide whether the newer one must be written. */
+function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
   // A change of membership makes a new object.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
   if (a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
-  return a.known.every(({ node, incarnation }, place) => {
-    const other = b.known[place];
+  return a.known.every(({ node, incarnation }, index) => {
+    const other = b.known[index];
     return other?.node === node && other.incarnation === incarnation;
   });
 }
 
 /** The entries of a rewritten log. */
-function* partsOf(
+function* encodeLog(
   format: LogFormat,
-  incarnationState: IncarnationState,
+  nodeState: IncarnationState,
   records: Iterable<CacheRecord>,
   isVote: (record: CacheRecord) => boolean,
-  underWay: readonly CacheRecord[],
+  pendingRecords: readonly CacheRecord[],
   changes: readonly EntriesChange[],
 ): Generator<Uint8Array> {
-  yield format.life(incarnationState);
+  yield format.life(nodeState);
   for (const change of changes) yield format.entries(change);
   let votes: number[] = [];
   let written = 0;
@@ -655,9 +653,9 @@ function* partsOf(
     yield format.record(record);
     if (isVote(record)) votes.push(signOf(record));
     if (++written % VOTES_MAX !== 0 || votes.length === 0) continue;
-    yield format.life({ ...incarnationState, votes });
+    yield format.life({ ...nodeState, votes });
     votes = [];
   }
-  if (votes.length > 0) yield format.life({ ...incarnationState, votes });
-  for (const record of underWay) yield format.record(record);
+  if (votes.length > 0) yield format.life({ ...nodeState, votes });
+  for (const record of pendingRecords) yield format.record(record);
 }
