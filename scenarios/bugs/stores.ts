@@ -1,6 +1,7 @@
 import type { Atom } from "@phyxius/atom";
 import { hashText } from "../../src/base/hash.ts";
-import { createStore, type Store, type StoreOptions } from "../../src/storage/store/store.ts";
+import { createStore, type Store } from "../../src/storage/store/store.ts";
+import type { StoreOptions } from "../../src/storage/store/store-writer.ts";
 import type { CacheRecord, CacheState } from "../../src/index.ts";
 import type { NodeParts } from "../../src/node/parts.ts";
 import { recordsOf } from "../../src/base/state.ts";
