@@ -25,6 +25,8 @@ export interface TrialCounts {
   readonly skipped?: readonly SkippedRequest[] | undefined;
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[] | undefined;
+  /** The routes that read and move a stored amount, and whose repeats never reached a limit. */
+  readonly untestedLimits?: readonly string[] | undefined;
   readonly unreached?: readonly string[] | undefined;
   /** The labels of all known writes, and of the writes in a judged trial. Earlier reports have neither. */
   readonly writes?: readonly string[] | undefined;

@@ -13,7 +13,7 @@ const COUNTS_FIELD = {
 
 /** @param judgedSeed the pair that has a verdict, if any */
 export function pairCounts(
-  { scenario, pairs, requests, skipped = [], unreached = [], uncaptured }: TrialCatalog,
+  { scenario, pairs, requests, skipped = [], unreached = [], uncaptured, untestedLimits }: TrialCatalog,
   judgedSeed: number | null,
   { watchedMs, table = [], ...own }: Partial<TrialCounts> & { readonly table?: readonly object[] },
 ): Partial<JobTally> {
@@ -34,6 +34,7 @@ export function pairCounts(
     ...(skipped.length > 0 && { skipped }),
     ...(unreached.length > 0 && { unreached }),
     ...(uncaptured && { uncaptured }),
+    ...(untestedLimits && { untestedLimits }),
     table,
   };
   return { [COUNTS_FIELD[scenario]]: counts };

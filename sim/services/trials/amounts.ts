@@ -2,10 +2,13 @@
 import { jsonOf } from "../workloads/openapi/json.ts";
 import { type Observation, sentCallsIn } from "./observation.ts";
 import { valuesIn } from "./outcome.ts";
+import type { FieldUpdate } from "./updates.ts";
 
 /** The number in a field of an outcome, or NaN. Databases return decimals as strings. */
 export const numberIn = (field: string | undefined): number =>
   Number(/^"?(-?\d+(?:\.\d+)?)"?$/.exec(field ?? "")?.[1]);
+
+export const numberOf = (value: unknown): number => numberIn(JSON.stringify(value));
 
 /** The numbers in a text, without their signs. Digits inside a word, a date or a UUID do not count. */
 export const numbersIn = (text: string): number[] =>
@@ -13,6 +16,10 @@ export const numbersIn = (text: string): number[] =>
 
 /** Removes the floating-point error of a subtraction. */
 export const roundedAmount = (difference: number): number => Number(difference.toFixed(6));
+
+/** NaN unless the field holds a number before and after. */
+export const stepOf = ({ from, to }: FieldUpdate): number =>
+  roundedAmount(numberOf(to[0]) - numberOf(from[0]));
 
 /** The numbers in the bodies that clients have sent, without their signs. A retry adds none. */
 export const sentNumbersIn = (seen: Observation): number[] =>

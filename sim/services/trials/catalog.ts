@@ -140,7 +140,12 @@ export async function findPairs(
   });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
   const pairs = listsRaces
-    ? await listPairs(survey, stateFilter(leftOut[RACES].ignoredTables).isIgnored, userCount)
+    ? await listPairs(
+        survey,
+        stateFilter(leftOut[RACES].ignoredTables).isIgnored,
+        userCount,
+        leftOut[RACES].bookkeeping,
+      )
     : [];
   const uncaptured = await runner.effects.uncaptured();
 
@@ -194,11 +199,13 @@ export async function findPairs(
     const { refusals } = runner.requester;
     const tried = new Set(listed.flatMap(({ requests }) => requests.map(({ f }) => f)));
     const untried = new Map([...refused].filter(([f]) => !tried.has(f)));
+    const untestedLimits = scenario === RACES ? survey.untestedLimits(labelOf) : [];
     return {
       scenario,
       readyMs,
       ...ignored,
       ...(uncaptured.length > 0 && { uncaptured }),
+      ...(untestedLimits.length > 0 && { untestedLimits }),
       ...(refusals.size > 0 && { refusals: Object.fromEntries(refusals) }),
       storedReads: survey.afterEffects.storedReads,
       ...(runner.keepsSetup && { keepsSetup: true }),
@@ -288,6 +295,10 @@ export async function findPairs(
         ...(scenario === SCALE_OUT ? [] : jobs.notes),
         ...uncompared,
         ...noteOf("not compared, since the simulator cannot see changes to this data", uncaptured),
+        ...noteOf(
+          "these requests move a stored amount and were never rejected, so any limit on it is untested (start closer to the limit)",
+          untestedLimits,
+        ),
         ...noteOf("ignored by the machine file", ignore),
         ...noteOf(
           "accepted by the machine file, so never reported",

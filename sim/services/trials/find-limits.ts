@@ -1,22 +1,25 @@
 /** Finds the states in which a service accepts either of two requests but not both, as at the end of a stock or a balance. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import type { RequestChoice, TrialRequest } from "../workloads/request-source.ts";
 import type { AfterEffects } from "./after-effects.ts";
-import { numberIn, numbersIn } from "./amounts.ts";
+import { numbersIn } from "./amounts.ts";
 import { answersOf, hasFailed, type Observation, quotaCallsOf } from "./observation.ts";
 import { isTime } from "./outcome.ts";
 import type { Candidate, Surveyed } from "./surveyed.ts";
-import { changesIn } from "./updates.ts";
+import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
 /** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
 const REPEATS_MAX = 12;
 /** The most repeats that are spent on a limit which the stored numbers predict. */
 const DISTANT_REPEATS_MAX = 500;
+/** The repeats for a moving number whose ceiling may be in the code. Enough for the common limit of 100. */
+const UNSEEN_REPEATS = 102;
 /** A limit in the service's code is in no state or response. It is looked for up to this many powers of ten above the usual amount. */
 const UNSEEN_POWERS = 6;
 
-export type Limit = readonly [last: Candidate, next: Candidate];
+type Limit = readonly [last: Candidate, next: Candidate];
 type Change = Partial<RequestChoice>;
 
 /** The members of a survey that send requests. */
@@ -27,16 +30,77 @@ interface Survey {
   variant(of: Surveyed, change: Change, before: readonly PlanOperation[]): Promise<Candidate | null>;
 }
 
-export async function findLimits(survey: Survey, of: Surveyed): Promise<Limit[]> {
+export interface Limits {
+  readonly reached: readonly Limit[];
+  /** The operation reads and moves an amount, and no repeat was rejected. */
+  readonly hasUntested: boolean;
+}
+
+/** The repeats of one variant of a request. */
+interface Series {
+  readonly change: Change;
+  readonly seen: Observation;
+  readonly limit: Limit | null;
+}
+
+type Lead = Trend & { readonly change: Change };
+
+/** @param isIgnored takes a table, or the path of a field */
+export async function findLimits(
+  survey: Survey,
+  of: Surveyed,
+  isIgnored: (name: string) => boolean,
+): Promise<Limits> {
+  const { reached, leads } = await findNearLimits(survey, of, isIgnored);
+  let hasUntested = false;
+  // A request without an amount, or with a capped one, needs many repeats to use up a quota or a balance.
+  for (const [change, trends] of groupBy(leads, (lead) => lead.change)) {
+    const { limit, seen } = await repeatUntilRejected(
+      survey,
+      of,
+      change,
+      Math.max(...trends.map(repeatsFor)),
+    );
+    if (limit !== null) return { reached: [limit], hasUntested: false };
+    const { length } = answersOf(seen);
+    hasUntested ||= trends.some(
+      ({ predictedCounts, step, suggestsLimit }) =>
+        // A number that has passed zero has had its chance to be rejected.
+        predictedCounts.some((count) => count >= length) || (suggestsLimit && step > 0),
+    );
+  }
+  return { reached, hasUntested };
+}
+
+export const NEAR = 2;
+
+/** `NEAR` if a few requests reach a limit, 1 if the observed numbers predict one within reach, and otherwise 0. */
+export async function limitProximityOf(survey: Survey, of: Surveyed): Promise<number> {
+  const { reached, leads } = await findNearLimits(survey, of, () => false);
+  return reached.length > 0 ? NEAR : Number(leads.some((lead) => reachableCountsOf(lead).length > 0));
+}
+
+const reachableCountsOf = ({ predictedCounts }: Trend): number[] =>
+  predictedCounts.filter((count) => count <= DISTANT_REPEATS_MAX);
+
+const repeatsFor = (trend: Trend): number =>
+  Math.max(UNSEEN_REPEATS, ...reachableCountsOf(trend).map((count) => count + 2));
+
+/** Tries a few repeats with each amount. If they reach no limit, `leads` has the numbers that more repeats could exhaust. */
+async function findNearLimits(
+  survey: Survey,
+  of: Surveyed,
+  isIgnored: (name: string) => boolean,
+): Promise<{ reached: Limit[]; leads: Lead[] }> {
   const requestOf = (change: Change): string =>
     JSON.stringify(of.source.request(of.request.f, { ...of.choice, ...change }));
   const usual = await repeatUntilRejected(survey, of, { offset: 0 });
-  const acceptedCount = usual === null ? 0 : usual[0].before.length - of.before.length + 1;
-  const limits = [usual];
-  const largest: Change[] = [];
+  const acceptedCount = usual.limit === null ? 0 : usual.limit[0].before.length - of.before.length + 1;
+  const all = [usual];
+  const unlimited: Unlimited[] = [];
   // A number may have to differ between requests, as a seat number does.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
-    limits.push(await repeatUntilRejected(survey, of, {}));
+    all.push(await repeatUntilRejected(survey, of, {}));
   for (const [amountField, value] of of.source.numbersOf?.(of.request.f) ?? [[undefined, 1] as const]) {
     const changeAt = (power: number): Change => ({
       amountField,
@@ -47,48 +111,47 @@ export async function findLimits(survey: Survey, of: Surveyed): Promise<Limit[]>
     const lowest = powerAbove(Math.abs(value) * Math.max(1, acceptedCount));
     if (requestOf(changeAt(lowest + UNSEEN_POWERS)) === requestOf({ offset: 0 })) continue;
     const power = await largestAcceptedPower(survey, of, changeAt, lowest);
-    if (power === null) continue;
-    largest.push(changeAt(power));
-    limits.push(await repeatUntilRejected(survey, of, changeAt(power)));
+    if (typeof power === "number") all.push(await repeatUntilRejected(survey, of, changeAt(power)));
+    else if (power !== null) unlimited.push({ value, seen: power });
   }
-  const found = limits.filter((limit) => limit !== null);
-  return found.length > 0 ? found : findDistantLimit(survey, of, largest);
+  const reached = all.flatMap(({ limit }) => (limit === null ? [] : [limit]));
+  const leads = reached.length > 0 ? [] : await leadsOf(survey, of, all, isIgnored);
+  return { reached, leads: leads.filter((lead) => !unlimited.some((each) => isMovedBy(each, lead))) };
 }
 
-/** A request without an amount, or with a capped one, needs many repeats to use up a quota or a balance. */
-async function findDistantLimit(survey: Survey, of: Surveyed, largest: readonly Change[]): Promise<Limit[]> {
-  for (const change of [...largest, null]) {
-    const candidate = change === null ? of : await survey.variant(of, change, of.before);
-    const counts = (candidate === null ? [] : predictedCounts(candidate)).filter(
-      (count) => count >= REPEATS_MAX && count <= DISTANT_REPEATS_MAX,
-    );
-    if (counts.length === 0) continue;
-    const limit = await repeatUntilRejected(survey, of, change ?? { offset: 0 }, Math.max(...counts) + 2);
-    if (limit !== null) return [limit];
-  }
-  return [];
+/** A number in a request that the service never rejects: its usual value, and a trial with a larger one. */
+interface Unlimited {
+  readonly value: number;
+  readonly seen: Observation;
 }
 
-/** How many such requests take an updated number down to zero, or up to another number in its row. */
-function predictedCounts({ seen, calls }: Candidate): number[] {
-  const numberOf = (value: unknown): number => numberIn(JSON.stringify(value));
-  const nameOf = (table: string): string | undefined => table.split(".").at(-1);
-  // Only a limit that is checked apart from the write can race.
-  const checked = new Set(
-    calls.flatMap(({ request: { access } }) => (access?.writes.length === 0 ? access.reads.map(nameOf) : [])),
+const isMovedBy = ({ value, seen }: Unlimited, { id, step }: Trend): boolean =>
+  (Math.abs(step) !== 1 && Math.abs(step) === Math.abs(value)) ||
+  storedMovementsIn(seen).some((each) => each.id === id && Math.abs(each.step) > Math.abs(step));
+
+/** Each moving number, with the variant of the request that moves it fastest. */
+async function leadsOf(
+  survey: Survey,
+  of: Surveyed,
+  all: readonly Series[],
+  isIgnored: (name: string) => boolean,
+): Promise<Lead[]> {
+  // Sessions and request counts move with reads too.
+  const ofReads = new Set(
+    survey.operations.flatMap(({ isRead, seen }) =>
+      isRead ? storedMovementsIn(seen).map(({ id }) => id) : [],
+    ),
   );
-  return changesIn(seen.effects).updates.flatMap(({ table, fields }) => {
-    if (!checked.has(nameOf(table))) return [];
-    const ceilings = seen.effects
-      .filter((effect) => effect.table === table)
-      .flatMap(({ row, keyFields }) => Object.entries(row).filter(([name]) => !keyFields.includes(name)))
-      .map(([, value]) => numberOf(value));
-    return fields.flatMap(({ from, to }) => {
-      const start = numberOf(from[0]);
-      const step = numberOf(to[0]) - start;
-      return (step < 0 ? [0] : ceilings).map((end) => Math.ceil((end - start) / step));
-    });
-  });
+  const leads: Lead[] = [];
+  for (const { change, seen } of all) {
+    if (!seen.answers.every((answer) => answer?.isAccepted === true)) continue;
+    const once = storedMovementsIn(seen).length === 0 ? of : await survey.variant(of, change, of.before);
+    if (once === null) continue;
+    const trends = trendsIn(once.seen, seen, (name) => ofReads.has(name) || isIgnored(name));
+    leads.push(...trends.map((trend) => ({ ...trend, change })));
+  }
+  leads.sort((a, b) => Math.abs(b.step) - Math.abs(a.step));
+  return [...groupBy(leads, ({ id, start }) => `${id} ${start}`).values()].map(([fastest]) => fastest);
 }
 
 const powerAbove = (value: number): number => Math.floor(Math.log10(value || 1)) + 1;
@@ -106,20 +169,20 @@ function largestNumberSeen({ operations }: Survey, { calls }: Surveyed): number 
     .reduce((a, b) => Math.max(a, b), 0);
 }
 
-/** Bisects the powers of ten from `lowest` up. Null if the service accepts none of them, or sets no limit. */
+/** Bisects the powers of ten from `lowest` up. Null if the service accepts none of them, and an accepted trial if it sets no limit. */
 async function largestAcceptedPower(
   survey: Survey,
   of: Surveyed,
   changeAt: (power: number) => Change,
   lowest: number,
-): Promise<number | null> {
+): Promise<number | Observation | null> {
   const send = async (power: number): Promise<Observation> =>
     (await sendInTurn(survey, of, [changeAt(power)])).seen;
   const isAccepted = ({ answers }: Observation): boolean => answers[0]?.isAccepted === true;
   const first = await send(lowest);
   if (!isAccepted(first)) return null;
   const second = await send(lowest + 1);
-  if (!isAccepted(second)) return isBreakdown(second) ? null : lowest;
+  if (!isAccepted(second)) return isBreakdown(second) ? first : lowest;
   // A request that does work for each unit, such as a row for each ticket, would not finish with a huge amount.
   if (second.calls.length > 2 * first.calls.length || dataIn(second).length > 2 * dataIn(first).length)
     return lowest + 1;
@@ -128,14 +191,14 @@ async function largestAcceptedPower(
     Math.max(lowest + UNSEEN_POWERS, powerAbove(largestNumberSeen(survey, of)) + 1),
   ];
   let rejection = await send(rejected);
-  if (isAccepted(rejection)) return null;
+  if (isAccepted(rejection)) return rejection;
   while (rejected - accepted > 1) {
     const middle = Math.floor((accepted + rejected) / 2);
     const seen = await send(middle);
     if (isAccepted(seen)) accepted = middle;
     else [rejected, rejection] = [middle, seen];
   }
-  return isBreakdown(rejection) ? null : accepted;
+  return isBreakdown(rejection) ? second : accepted;
 }
 
 /** The request failed without a check by the service, as when the amount overflows its column. */
@@ -159,17 +222,17 @@ async function repeatUntilRejected(
   of: Surveyed,
   change: Change,
   repeatsMax = REPEATS_MAX,
-): Promise<Limit | null> {
+): Promise<Series> {
   const changes = Array.from({ length: repeatsMax }, (_, values) => ({ ...change, values }));
   const { requests, seen } = await sendInTurn(survey, of, changes);
   const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
   const rejected = seen.answers[count];
-  if (count < 1 || rejected === undefined) return null;
+  if (count < 1 || rejected === undefined) return { change, seen, limit: null };
   // A rate limit can race only if it is checked by a read, and not by the write that counts.
   if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
-    return null;
+    return { change, seen, limit: null };
   const before = [...of.before, ...requests.slice(0, count - 1)];
   const last = await survey.variant(of, { ...change, values: count - 1 }, before);
   const next = await survey.variant(of, { ...change, values: count }, before);
-  return last && next && [last, next];
+  return { change, seen, limit: last && next && [last, next] };
 }

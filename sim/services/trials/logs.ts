@@ -2,7 +2,7 @@
 import type { CallAccess } from "../../engine/contract/call.ts";
 import type { Effect } from "../effects/effect.ts";
 import { isDistinctive } from "./aliases.ts";
-import { numberIn, roundedAmount } from "./amounts.ts";
+import { numberOf, stepOf } from "./amounts.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
@@ -108,10 +108,9 @@ function reasonOf(
 /** Whether an operation adds a row to the table that holds the amount by which it changes a number elsewhere. */
 function recordsAmount({ effects }: Usage, table: string): boolean {
   const { inserts, updates } = changesIn(effects);
-  const numberOf = (value: unknown): number => numberIn(JSON.stringify(value));
   const steps = updates
     .flatMap((update) => (update.table === table ? [] : update.fields))
-    .map(({ from, to }) => Math.abs(roundedAmount(numberOf(to[0]) - numberOf(from[0]))));
+    .map((field) => Math.abs(stepOf(field)));
   return inserts
     .flatMap((effect) => (effect.table === table ? valuesOf(effect) : []))
     .some((value) => steps.some((step) => step === Math.abs(numberOf(value))));

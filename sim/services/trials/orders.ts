@@ -2,6 +2,7 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
+import { patternOf as keyPatternOf } from "../effects/store.ts";
 import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
 
 /** What a request does when it runs first. */
@@ -35,6 +36,14 @@ const DELAY_MS = 1200;
 export const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
 export const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
   (call.request.access?.[side] ?? []).map(patternOf);
+
+/** Whether a call names the table or key pattern of an effect. Either name may have its schema before it. */
+export function touches(call: LiveCall, side: "reads" | "writes", table: string): boolean {
+  const own = table.toLowerCase();
+  return (call.request.access?.[side] ?? [])
+    .flatMap((name) => [name.toLowerCase(), keyPatternOf(name).toLowerCase()])
+    .some((name) => name === own || own.endsWith(`.${name}`) || name.endsWith(`.${own}`));
+}
 
 /** @param index of the request that ran first */
 export function profileOf(

@@ -12,9 +12,11 @@ import {
   USUAL_CHOICE,
 } from "../workloads/request-source.ts";
 import type { AfterEffects } from "./after-effects.ts";
+import { NEAR } from "./find-limits.ts";
 import { type Observation, sentCallsIn, type TrialResponse } from "./observation.ts";
 import { patternOf } from "./orders.ts";
 import { type Candidate, referencesOf, type Surveyed } from "./surveyed.ts";
+import { storedMovementsIn } from "./trends.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
 /** The number of repeated requests that one survey examines. */
@@ -68,13 +70,13 @@ function behaviorOf({ answers, calls, waits = [], effects }: Observation): strin
 interface Survey {
   readonly afterEffects: AfterEffects;
   planned(request: TrialRequest): PlanOperation;
-  limitsOf(of: Surveyed): Promise<readonly unknown[]>;
+  limitProximityOf(of: Surveyed): Promise<number>;
 }
 
 export class RepeatedWrites {
   private readonly runner: TrialRunner;
   private readonly survey: Survey;
-  private readonly limited = new Map<string, boolean>();
+  private readonly proximities = new Map<string, number>();
   private readonly behaviors = new Map<string, string>();
 
   constructor(runner: TrialRunner, survey: Survey) {
@@ -90,27 +92,28 @@ export class RepeatedWrites {
       if (known.source !== source || shapeOf(source, known.request.f) !== repeat.first) continue;
       const expected = await this.probe(known.request.f, known.before, known);
       if (expected !== (await this.probe(f, before, known))) continue;
-      if (await this.hasLimit(known.request.f, known.before, known)) return true;
-      if (!(await this.hasLimit(f, before, known))) return true;
+      const proximity = await this.limitProximityOf(known.request.f, known.before, known);
+      if (proximity === NEAR || proximity >= (await this.limitProximityOf(f, before, known))) return true;
     }
     return false;
   }
 
-  /** Whether larger amounts reach a limit, which one account may have and another may not. */
-  private async hasLimit(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<boolean> {
+  /** Larger amounts or more repeats may reach a limit for one account, and none for another. */
+  private async limitProximityOf(
+    f: string,
+    before: readonly PlanOperation[],
+    like: Surveyed,
+  ): Promise<number> {
     const choice = { ...USUAL_CHOICE, before };
-    const request = like.source.request(f, choice);
-    if (request === null || (like.source.numbersOf?.(f) ?? []).length === 0) return false;
-    if (!this.limited.has(f)) {
-      const limits = await this.survey.limitsOf({
-        ...like,
-        request: this.survey.planned(request),
-        choice,
-        before,
-      });
-      this.limited.set(f, limits.length > 0);
-    }
-    return this.limited.get(f) === true;
+    const made = like.source.request(f, choice);
+    const hasNumbers =
+      (like.source.numbersOf?.(f) ?? []).length > 0 || storedMovementsIn(like.seen).length > 0;
+    if (made === null || !hasNumbers) return 0;
+    const proximity =
+      this.proximities.get(f) ??
+      (await this.survey.limitProximityOf({ ...like, request: this.survey.planned(made), choice, before }));
+    this.proximities.set(f, proximity);
+    return proximity;
   }
 
   /** @param like a surveyed write of this shape, which tells how long its background work takes */

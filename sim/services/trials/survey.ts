@@ -1,5 +1,6 @@
 /** Finds out which requests a service accepts, in which state, and what each of them touches. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import {
   isReplayed,
   type RequestChoice,
@@ -19,7 +20,7 @@ import {
   type Surveyed,
 } from "./surveyed.ts";
 import { isRepeat, RepeatedWrites, withOtherRows } from "./repeated-requests.ts";
-import { findLimits, type Limit } from "./find-limits.ts";
+import { findLimits, limitProximityOf, type Limits } from "./find-limits.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, sentCallsIn } from "./observation.ts";
@@ -42,6 +43,7 @@ export class Survey {
   private readonly candidates = new Map<string, Candidate | TrialResponse>();
   /** By operation, the first refusal after which something was stored. */
   private readonly storingRefusals = new Map<string, Candidate>();
+  private readonly limitResults: { f: string; isReached: boolean; hasUntested: boolean }[] = [];
   private hasLeftReplay = false;
 
   constructor(runner: TrialRunner, isIgnored: (table: string) => boolean) {
@@ -228,8 +230,23 @@ export class Survey {
   }
 
   /** For each limit that the operation can reach, the last request that is accepted and the next one. */
-  limitsOf(of: Surveyed): Promise<Limit[]> {
-    return findLimits(this, of);
+  async limitsOf(of: Surveyed, isIgnored = this.isIgnored): Promise<Limits["reached"]> {
+    const { reached, hasUntested } = await findLimits(this, of, isIgnored);
+    this.limitResults.push({ f: of.request.f, isReached: reached.length > 0, hasUntested });
+    return reached;
+  }
+
+  /** The routes that read and move an amount, if none of their requests has reached a limit. */
+  untestedLimits(labelOf: (f: string) => string): string[] {
+    return [...groupBy(this.limitResults, ({ f }) => labelOf(f))].flatMap(([label, results]) =>
+      results.some(({ hasUntested }) => hasUntested) && !results.some(({ isReached }) => isReached)
+        ? label
+        : [],
+    );
+  }
+
+  limitProximityOf(of: Surveyed): Promise<number> {
+    return limitProximityOf(this, of);
   }
 
   /** The reads that may show what these requests change. */

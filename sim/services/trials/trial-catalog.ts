@@ -48,6 +48,8 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly unreached?: readonly string[];
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[];
+  /** The routes that read and move a stored amount, and whose repeats never reached a limit. */
+  readonly untestedLimits?: readonly string[];
   /** Why the search could not start. It has no pairs then, and its first seed is an error. */
   readonly failure?: string;
   /** Its survey has left out operations for want of time. */

@@ -33,7 +33,8 @@ describe("a quota in an expiring key", () => {
   test.each([1, 3, 100])("of %i passes without repeats if it is atomic", async (limit) => {
     const { rules, log } = await search("races", quota(limit, "atomic"));
     expect(rules).toEqual([]);
-    expect(log.length).toBeLessThan(100);
+    // The requests that lead up to the last unit are sent once.
+    expect(log.length - (limit - 1)).toBeLessThan(100);
   });
 
   test("passes if the inexact counter limits nothing", async () => {

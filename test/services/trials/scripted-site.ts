@@ -29,6 +29,9 @@ export interface Handling {
   readonly read: (table: string) => Promise<Row[]>;
   /** One statement for each table. A row replaces the one with its `id`, and gets a new one if it has none. */
   readonly write: (rows: Record<string, Row>) => Promise<void>;
+  readonly insert: (table: string, row: Row) => Promise<void>;
+  /** A query whose result the search can see. */
+  readonly query: (table: string, compute: (rows: Row[]) => number) => Promise<number>;
   /** One statement that changes the first row with these values. @returns whether there is one */
   readonly swap: (table: string, where: Row, set: Row) => Promise<boolean>;
   readonly post: (path: string, body: Row) => Promise<void>;
@@ -134,7 +137,11 @@ export function scriptedSite(routes: Routes): ScriptedSite {
     call.answer = effect === "fail" ? { status: "500", isError: true, summary: "error" } : null;
     if (effect === "fail") fail("answered");
     const result = await work();
-    call.answer = { status: "OK", isError: false, summary: "OK" };
+    call.answer = {
+      status: "OK",
+      isError: false,
+      summary: to === "db" && typeof result === "number" ? `{"n":${result}}` : "OK",
+    };
     call.answeredAt = moment();
     if ((await travel(call, true)) === "lose") fail("lost");
     call.end = { at: moment(), fate: "answered", problem: null };
@@ -176,6 +183,12 @@ export function scriptedSite(routes: Routes): ScriptedSite {
           store(...old.map((each) => ({ ...each, count: -1 })), now);
         }
       }),
+    insert: (table, row) =>
+      exchange(id, "db", sql("insert", [], [table]), () =>
+        store({ machine: "db", table, row: { id: ++idCount, ...row }, keyFields: ["id"], count: 1 }),
+      ),
+    query: (table, compute) =>
+      exchange(id, "db", sql("select", [table], []), () => compute(rowsIn(table).map(({ row }) => row))),
     swap: (table, where, set) =>
       exchange(id, "db", sql("update", [], [table]), () => {
         const old = rowsIn(table).find(({ row }) =>

@@ -19,6 +19,17 @@ const counter = adding("b", 7, () => 1);
 const ledger: Step = ({ write, body }) => write({ c: { k: "zig", n: Number(body["q"]) } });
 const posting: Step = ({ write, body }) => write({ c: { k: "zag", n: -Number(body["q"]) } });
 const log: Step = ({ write }) => write({ c: { k: "zig" } });
+const inserting =
+  (table: string, rowOf: (sent: number) => Handling["body"]): Step =>
+  ({ insert, body }) =>
+    insert(table, rowOf(Number(body["q"])));
+const entry = inserting("c", (n) => ({ n }));
+const order = inserting("d", (n) => ({ n }));
+const atomicDebit: Step = async ({ read, write, body }) => {
+  const row = defined((await read("a")).find((each) => each["id"] === 1));
+  await write({ a: { ...row, n: Number(row["n"]) - Number(body["q"]) }, d: { n: Number(body["q"]) } });
+};
+const side = (p: number, k: string): Step => inserting("c", (n) => ({ p, k, n }));
 const caught =
   (step: Step): Step =>
   (handling) =>
@@ -39,8 +50,9 @@ async function rulesOf(steps: readonly Step[], sent: number, routeCount = 1): Pr
     routes[`POST /r${route}`] = async (handling) => {
       for (const step of steps) await step(handling);
     };
-  const source = sourceOf(routes, ({ amount }) => ({ p: 1, q: sent * amount }));
-  return (await search("partial-failures", routes, { source })).rules;
+  const source = sourceOf(routes, ({ amount, amountField }) => ({ p: 1, q: amountField ? amount : sent }));
+  return (await search("partial-failures", routes, { source: { ...source, numbersOf: () => [["q", sent]] } }))
+    .rules;
 }
 
 test.each([
@@ -51,10 +63,29 @@ test.each([
   ["a debit without its ledger row", [debit, ledger], 500_000],
   ["a credit of 1 without its ledger row", [credit, ledger], 1],
   ["one of two opposite ledger rows", [posting, ledger], 19.99],
+  ["a ledger insert whose error is ignored", [debit, caught(entry)], 5],
+  ["an ignored ledger insert for a debit of 1", [debit, caught(entry)], 1],
+  [
+    "an ignored signed ledger insert beside an order",
+    [atomicDebit, caught(inserting("c", (n) => ({ n: -n })))],
+    5,
+  ],
+  ["one of two unsigned ledger rows", [side(1, "zig"), side(2, "zag")], 19.99],
+  ["an unsigned ledger row whose error is ignored", [side(1, "zig"), caught(side(2, "zag"))], 1],
+  ["one of two unsigned ledger rows after their header", [order, side(1, "zig"), side(2, "zag")], 5],
+  [
+    "one of two rows with debit and credit columns",
+    [inserting("c", (n) => ({ p: 1, n, m: 0 })), inserting("c", (m) => ({ p: 2, n: 0, m }))],
+    5,
+  ],
   ["a ledger row without its debit", [ledger, debit], 5],
   ["a lost ledger row beside a best-effort total", [debit, caught(total), ledger], 5],
 ])("%s fails", async (_, steps, sent) => {
   expect(await rulesOf(steps, sent)).toContain("amounts-in-part");
+});
+
+test("a debit that is stored together with its ledger row passes", async () => {
+  expect(await rulesOf([atomicDebit], 5)).toEqual([]);
 });
 
 test("a counter beside a row with a quantity of 1 is no balance", async () => {
@@ -69,7 +100,15 @@ test.each([
   ["a best-effort total after the debit", [debit, caught(total)]],
   ["a best-effort total before the debit", [caught(total), debit]],
   ["a total that is updated after the response", [debit, later(total)]],
-  ["a best-effort log of the amount", [debit, caught(ledger)]],
+  ["the first upsert of a best-effort total", [debit, caught(ledger)]],
+  ["a best-effort copy of a stored ledger row", [atomicDebit, caught(entry)]],
+  ["a best-effort message with the amount", [debit, caught(inserting("c", (n) => ({ k: `zig ${n}` })))]],
+  ["a best-effort log of the payload", [debit, caught(inserting("c", (n) => ({ k: { n } })))]],
+  ["a best-effort log whose user id equals the amount", [debit, caught(inserting("c", () => ({ p: 5 })))]],
+  ["a best-effort log of a best-effort total", [adding("a", 1, () => 1), caught(total), caught(entry)]],
+  ["a log that is written after the response", [debit, later(entry)]],
+  ["one of two best-effort notifications", [order, caught(side(1, "zig")), caught(side(2, "zag"))]],
+  ["one of two items with the same quantity", [side(1, "zig"), side(2, "zig")]],
   ["a best-effort log beside a ledger row", [posting, caught(log)]],
   ["a counter", [debit, counter]],
   ["a log without the amount", [debit, log]],

@@ -17,15 +17,19 @@ const STOPPED = {
 export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy" | "rows">): boolean =>
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
 
-/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show, and the data that searches cannot see. */
+/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show, and what the searches could not see or reach. */
 export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
-  const data = [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.uncaptured ?? []))];
-  const more = data.splice(DATA_NAMES_MAX);
-  if (more.length > 0) data.push(`${more.length} more`);
+  function namesOf(field: "uncaptured" | "untestedLimits"): string[] {
+    const names = [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.[field] ?? []))];
+    const more = names.splice(DATA_NAMES_MAX);
+    return more.length === 0 ? names : [...names, `${more.length} more`];
+  }
+  const [data, routes] = [namesOf("uncaptured"), namesOf("untestedLimits")];
   const limits = [
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
     ...(data.length === 0 ? [] : [`unable to see changes to ${listed(data)}`]),
+    ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${listed(routes)}`]),
   ];
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }

@@ -86,6 +86,10 @@ const trialCounts = {
     .array(text)
     .optional()
     .describe("The data on database servers whose changes the search cannot see."),
+  untestedLimits: z
+    .array(text)
+    .optional()
+    .describe("The routes that read and move a stored amount, and whose repeats never reached a limit."),
   unreached: z
     .array(text)
     .optional()

@@ -37,6 +37,8 @@ export interface Attempt {
   readonly isRestOptional?: boolean;
   /** The fields whose writes can fail while the service still reports success. Unknown until a rule needs them. */
   readonly bestEffortFields?: readonly string[];
+  /** The tables that the request writes as it would write a ledger. */
+  readonly appendedTables?: readonly string[];
 }
 
 export const lastAnswerOf = ({ seen }: Stage): TrialResponse => answersOf(seen).at(-1) as TrialResponse;

@@ -27,6 +27,7 @@ import {
   pointsOf,
 } from "./points.ts";
 import { callsTo, placesOrder } from "./provider-calls.ts";
+import { appendedTablesIn } from "./ledger-tables.ts";
 import { omittedFieldsIn } from "./split-amounts.ts";
 
 /** A restart, a new connection and a first retry are over by then. */
@@ -60,6 +61,7 @@ export class Baseline {
   readonly reads: readonly PlanOperation[];
   readonly soonMs: number;
   points: readonly Point[] = [];
+  appendedTables: readonly string[] = [];
   private readonly context: TrialContext;
   /** Of the machine file, and those that are seen to be. */
   private readonly critical: string[];
@@ -110,6 +112,7 @@ export class Baseline {
     this.points = pointsOf(runner.site, all.soon, isIgnored, this.pair.observedWrites).filter(({ at }) =>
       others.some((other) => isSamePoint(other.at, at)),
     );
+    this.appendedTables = appendedTablesIn(all.soon);
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
     // The second control was like the first, so they have left nothing in memory.
     runner.isFresh = wasFresh && this.pair.restarts !== true;

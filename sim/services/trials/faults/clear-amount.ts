@@ -1,27 +1,50 @@
-/** A balance that grows by 1 looks like a counter, so faults are injected into a request with a larger amount. */
+/**
+ * Chooses the amount of the request that gets the faults. A balance that grows by 1 looks like a counter, and a log entry of user 2
+ * looks like the ledger row of an amount of 2.
+ */
+import { numberOf, stepOf } from "../amounts.ts";
+import { valuesIn } from "../outcome.ts";
 import type { Survey } from "../survey.ts";
 import type { Candidate, Surveyed } from "../surveyed.ts";
-import { changesIn, type FieldUpdate, growsByOne } from "../updates.ts";
+import { changesIn } from "../updates.ts";
 import { isWrite } from "./points.ts";
 
-const fieldsOf = ({ seen }: Candidate): FieldUpdate[] =>
-  changesIn(seen.effects).updates.flatMap(({ fields }) => fields);
+/** Small enough for most balances. One of them may equal an id too. */
+const OTHER_AMOUNTS = [2, 7];
 
-/** The operation with 2 in place of 1, if a stored number then grows by 2. Otherwise the operation itself. */
-export async function withClearAmount(survey: Survey, of: Surveyed): Promise<Surveyed> {
-  const paths = new Set(
-    fieldsOf(of)
-      .filter(growsByOne)
-      .map(({ path }) => path),
+const stepsOf = ({ seen }: Candidate): number[] =>
+  changesIn(seen.effects)
+    .updates.flatMap(({ fields }) => fields.map(stepOf))
+    .filter((step) => Math.abs(step) > 0);
+
+/** Counts the steps of 1, and the new values that equal a step. Only a coincidence goes away with another amount. */
+function ambiguityOf(candidate: Candidate): number {
+  const steps = stepsOf(candidate);
+  const { inserts, updates } = changesIn(candidate.seen.effects);
+  const listItems = updates.flatMap(({ fields }) =>
+    fields.flatMap(({ from, to }) => (from.length === 0 ? to : [])),
   );
+  const matches = [...inserts.flatMap(({ row }) => valuesIn(row)), ...listItems].filter((value) =>
+    steps.some((step) => Math.abs(step) === Math.abs(numberOf(value))),
+  );
+  return matches.length + steps.filter((step) => step === 1 || (step === -1 && matches.length > 0)).length;
+}
+
+/** The operation with another amount, if that makes its effect less ambiguous. Otherwise the operation itself. */
+export async function withClearAmount(survey: Survey, of: Surveyed): Promise<Surveyed> {
   const commits = new Set(of.calls.filter(isWrite).map((call) => call.transaction ?? call));
-  if (paths.size === 0 || commits.size < 2) return of;
-  const growsByTwo = ({ path, from, to }: FieldUpdate): boolean =>
-    paths.has(path) && Number(to[0]) - Number(from[0]) === 2;
+  if (commits.size < 2) return of;
+  const sizes = new Set(stepsOf(of).map(Math.abs));
+  let best: Candidate = of;
   for (const [amountField, value] of of.source.numbersOf?.(of.request.f) ?? [[undefined, 1] as const]) {
-    const larger = value === 1 ? await survey.variant(of, { amountField, amount: 2 }) : null;
-    if (larger !== null && fieldsOf(larger).some(growsByTwo))
-      return { ...of, request: larger.request, choice: larger.choice };
+    for (const size of sizes.has(Math.abs(value)) ? OTHER_AMOUNTS : []) {
+      if (ambiguityOf(best) === 0) break;
+      const other = await survey.variant(of, { amountField, amount: Math.sign(value) * size });
+      // A small amount may take another branch, such as one without a fee.
+      if (other?.seen.effects.length !== of.seen.effects.length) continue;
+      const isAmount = stepsOf(other).some((step) => Math.abs(step) === size);
+      if (isAmount && ambiguityOf(other) < ambiguityOf(best)) best = other;
+    }
   }
-  return of;
+  return best === of ? of : { ...of, request: best.request, choice: best.choice };
 }

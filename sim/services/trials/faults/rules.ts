@@ -3,7 +3,7 @@ import { answersOf, hasFailed, hasHung, isTurnedAway } from "../observation.ts";
 import { type Attempt, hasAllTables, lastAnswerOf, type Stage } from "./attempt.ts";
 import { changesNumber, type EffectDiff, type Left } from "./effect-diff.ts";
 import { endsProcess } from "./points.ts";
-import { splitsAmounts, splitsTransfer } from "./split-amounts.ts";
+import { losesLedgerRow, splitsAmounts, splitsTransfer } from "./split-amounts.ts";
 import { isSet } from "./stuck-values.ts";
 
 /** Chooses the words of a finding. */
@@ -284,7 +284,7 @@ export const FAILURES = {
   "reads-fail": rule("unreadable", ordinary, (_, { isUnreadable }) => isUnreadable),
   "amounts-in-part": rule("half-done", (attempt) => {
     const stage = acknowledgedWith("partial")(attempt);
-    if (stage) return splitsTransfer(stage) && stage;
+    if (stage) return (splitsTransfer(stage) || losesLedgerRow(stage, attempt)) && stage;
     return either(halfDone, unrepaired("recorded"))(attempt) && leavesAmountsSplit(attempt) && attempt.first;
   }),
 } satisfies Record<string, Rule>;

@@ -1,8 +1,8 @@
 /** Detects a request that has applied only some of its changes to amounts, such as a debit without its credit or its ledger row. */
 import { numberIn, numbersIn, roundedAmount, sentNumbersIn } from "../amounts.ts";
-import type { Observation } from "../observation.ts";
+import { type Observation, sentCallsIn } from "../observation.ts";
 import type { RowChange } from "../outcome.ts";
-import type { Stage } from "./attempt.ts";
+import type { Attempt, Stage } from "./attempt.ts";
 import type { EffectDiff, Left } from "./effect-diff.ts";
 
 interface FieldChange {
@@ -102,11 +102,78 @@ function splitsPostings({ diff }: Stage): boolean {
   );
 }
 
+/** Whether two new rows book the amount that the client sent for two accounts, with the side in a flag or in the choice of column. */
+function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
+  const wordsIn = (text: string): string[] => text.match(/[\p{L}\d@._-]+/gu) ?? [];
+  const sentWords = new Set(
+    sentCallsIn(seen).flatMap(({ request }) => wordsIn(`${request.summary} ${request.body}`)),
+  );
+  const isSent = (value: string): boolean => sentWords.has(value.replaceAll('"', ""));
+  const columns = [...(a.after ?? [])].map(([name, value]) => [value, b.after?.get(name) ?? ""] as const);
+  const differing = columns.filter(([x, y]) => x !== y && wordsIn(`${x} ${y}`).length === 2);
+  // One of the accounts may come from the session.
+  const accounts = differing.filter((pair) => pair.every(isSent) || pair.every((value) => /\d/.test(value)));
+  return accounts.some((account) => {
+    const sent = sentNumbersIn(seen);
+    const isAmount = (value: string): boolean =>
+      numberIn(value) > 0 &&
+      sent.filter((each) => each === numberIn(value)).length > Number(account.includes(value));
+    const sides = differing.filter((pair) => pair !== account);
+    const hasFlag = sides.some((pair) => pair.every((value) => !isSent(value) && !/\d/.test(value)));
+    return (
+      (hasFlag && columns.some(([x, y]) => x === y && isAmount(x))) ||
+      sides.some(([x, y]) => isAmount(x) && !numberIn(y) && sides.some(([p, q]) => p === y && q === x))
+    );
+  });
+}
+
+/** Whether only one row of an unsigned double entry was stored. */
+function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly string[]): boolean {
+  const required = omittedIn(diff).filter(
+    ({ id, row }) => row.before === null && !bestEffortFields.includes(id),
+  );
+  return [...new Set(required.map(({ row }) => row))].some((lost) =>
+    diff.rows.some(
+      (row) => row.table === lost.table && row.before === null && isDoubleEntry(row, lost, seen),
+    ),
+  );
+}
+
+/** The signed numbers in a column of a row or of a list item. A log has them inside a message or a nested payload instead. */
+function bookedIn({ row, field, gained }: FieldChange): number[] {
+  // Redis streams wrap an item in `fields`, and MongoDB wraps a decimal in `$numberDecimal`.
+  if (field.replace(/\[\]\.(?:fields\.)?|\.\$/, "").includes(".")) return [];
+  const values = (row.after?.get(field) ?? "").split(", ").map(numberIn);
+  return values.some(Number.isNaN) ? [] : values.filter((value) => gained.includes(Math.abs(value)));
+}
+
+/** Whether an amount has moved, and the only record of that movement is lost. Ignoring the error does not excuse that. */
+export function losesLedgerRow(
+  stage: Stage,
+  { appendedTables = [], bestEffortFields = [] }: Attempt,
+): boolean {
+  const { applied, omitted } = partsOf(stage, []);
+  const sizes = new Set(
+    applied.flatMap(({ id, step }) => (bestEffortFields.includes(id) ? [] : Math.abs(step))),
+  );
+  return omitted.some((entry) => {
+    const { table } = entry.row;
+    if (!appendedTables.includes(table)) return false;
+    const kept = applied.filter(({ step, row }) => Number.isNaN(step) && row.table !== table);
+    // An order with its quantity makes a second record optional, unless only that one has the sign of the movement.
+    const isOnlyRecord = (value: number): boolean =>
+      value < 0 ? kept.flatMap(bookedIn).every((other) => other > 0) : kept.length === 0;
+    return bookedIn(entry).some((value) => value !== 1 && sizes.has(Math.abs(value)) && isOnlyRecord(value));
+  });
+}
+
 /** Whether only one side of a transfer between two rows of a table was stored. Ignoring the error does not excuse that. */
 export function splitsTransfer(stage: Stage): boolean {
   if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
   const isOnlyEffect = fullEffectOf(stage.diff).length === 2;
+  // Beside other writes, two such rows may be notifications to both parties.
+  if (isOnlyEffect && splitsDoubleEntry(stage, [])) return true;
   return applied.some(
     (each) =>
       // Counters by status also move by one in opposite directions, beside the row whose status changes.
@@ -117,5 +184,9 @@ export function splitsTransfer(stage: Stage): boolean {
 /** Whether some amounts or ledger entries were stored, and others were not. */
 export function splitsAmounts(stage: Stage, bestEffortFields: readonly string[] = []): boolean {
   const { applied, omitted } = partsOf(stage, bestEffortFields);
-  return (applied.length > 0 && omitted.length > 0) || splitsTransfer(stage);
+  return (
+    (applied.length > 0 && omitted.length > 0) ||
+    splitsTransfer(stage) ||
+    splitsDoubleEntry(stage, bestEffortFields)
+  );
 }

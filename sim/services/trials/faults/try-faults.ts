@@ -359,6 +359,7 @@ class FaultTrials {
     const record: Attempted["record"] = (long) => ({
       fault,
       hit: hit?.call ?? null,
+      appendedTables: baseline.appendedTables,
       hitsProvider: hit !== null && site.roleOf(hit.call.to) === "provider",
       identity,
       isReordered: isReordered || fault === "webhook-late",

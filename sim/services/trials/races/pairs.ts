@@ -19,6 +19,7 @@ export async function listPairs(
   survey: Survey,
   isIgnored: (table: string) => boolean,
   userCount: number,
+  bookkeeping: readonly string[] = [],
 ): Promise<ListedPair[]> {
   const { operations } = survey;
   const all: ListedPair[] = [];
@@ -107,7 +108,8 @@ export async function listPairs(
     add(each, varied);
     add(each, await findRival(survey, each, varied));
     add(await survey.variant(each, { half: 0 }), await survey.variant(each, { half: 1, values: 1 }));
-    for (const limit of await survey.limitsOf(each)) add(...limit);
+    for (const limit of await survey.limitsOf(each, (name) => isIgnored(name) || bookkeeping.includes(name)))
+      add(...limit);
   }
   if (survey.ofTests !== undefined) return addOfTests(survey.ofTests).then(() => all);
   for (const [at, a] of racing.entries()) for (const b of racing.slice(at + 1)) await addAcross(a, b);

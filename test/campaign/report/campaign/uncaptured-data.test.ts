@@ -15,3 +15,10 @@ test.each([
   );
   expect(hiddenKindsText(rows)).toBe(text);
 });
+
+test("a passing verdict names the routes whose limits were out of reach", () => {
+  const tally = pairCounts({ ...EMPTY, scenario: "races", untestedLimits: ["POST /a"] }, null, {});
+  expect(hiddenKindsText([{ tally } as CampaignRow])).toBe(
+    ", but no limit was reached or tested for POST /a",
+  );
+});

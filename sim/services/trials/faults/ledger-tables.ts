@@ -1,0 +1,30 @@
+/** Tells the tables that could be a ledger from statistics and logs, by how a request writes to them. */
+import type { LiveCall } from "../../calls/live-call.ts";
+import { type Observation, sentCallOf } from "../observation.ts";
+import { touches } from "../orders.ts";
+
+/** An upsert also creates a row the first time, but that row is a running total. */
+const isAppend = ({ request: { kind } }: LiveCall): boolean =>
+  /^(?:insert|[lr]push|xadd)\b/i.test(kind) && !/\b(?:do|key) update\b/i.test(kind);
+
+/**
+ * The tables that a request only appends to, before it responds, on a server where it also updates a row.
+ *
+ * @param seen the request without a fault
+ */
+export function appendedTablesIn({ calls, answers, effects }: Observation): string[] {
+  const operation = answers[0]?.operation;
+  const respondedAt = sentCallOf(calls, operation)?.answeredAt?.order ?? Infinity;
+  const own = calls.filter(({ activity }) => activity === operation);
+  const appended = effects.filter(({ machine, table }) => {
+    const writes = own.filter((call) => touches(call, "writes", table));
+    // An ORM's upsert looks for the row first.
+    const first = own.find((call) => writes.includes(call) || touches(call, "reads", table));
+    return (
+      first !== undefined &&
+      [first, ...writes].every((call) => isAppend(call) && (call.end?.at.order ?? Infinity) < respondedAt) &&
+      effects.some((other) => other.count < 0 && other.machine === machine && other.table !== table)
+    );
+  });
+  return [...new Set(appended.map(({ table }) => table))];
+}

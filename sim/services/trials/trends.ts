@@ -1,0 +1,119 @@
+/** Finds the numbers that each repeat of a request reads and moves by the same step, and predicts where they meet a limit. */
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { LiveCall } from "../calls/live-call.ts";
+import { isDistinctive } from "./aliases.ts";
+import { numberOf, numbersIn, roundedAmount, stepOf } from "./amounts.ts";
+import { answersOf, type Observation } from "./observation.ts";
+import { touches } from "./orders.ts";
+import { isTime, valuesIn } from "./outcome.ts";
+import { changesIn } from "./updates.ts";
+
+interface Movement {
+  /** The path of a stored field, or a query with the position of the number in its result. */
+  readonly id: string;
+  /** The value before the first request. */
+  readonly start: number;
+  readonly step: number;
+}
+
+export interface Trend extends Movement {
+  /** How many requests take the number down to zero, or up to each observed number that could be its ceiling. */
+  readonly predictedCounts: readonly number[];
+  /** False if nothing suggests a limit, as for a view counter or the length of a list. */
+  readonly suggestsLimit: boolean;
+}
+
+const isQuery = ({ request }: LiveCall): boolean => request.access?.writes.length === 0;
+const resultOf = (call: LiveCall | undefined): number[] => numbersIn(call?.answer?.summary ?? "");
+const sentIn = ({ request }: LiveCall): number[] => numbersIn(request.body ?? request.summary);
+
+export const storedMovementsIn = ({ effects }: Observation): (Movement & { readonly table: string })[] =>
+  changesIn(effects)
+    .updates.flatMap(({ table, fields }) =>
+      fields.map((field) => ({ table, id: field.path, start: numberOf(field.from[0]), step: stepOf(field) })),
+    )
+    .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step));
+
+/** The queries that come before a write. Only a limit that is checked apart from the write can race. */
+function checksAmong(calls: readonly LiveCall[]): LiveCall[] {
+  const lastWrite = calls.findLastIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
+  return calls.slice(0, lastWrite + 1).filter(isQuery);
+}
+
+/** Results such as a COUNT, a SUM or the number of rows. @param repeats the calls of each request */
+function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly string[]) {
+  // The first results may have another form, such as "no rows".
+  const latest = repeats.slice(-3).map(checksAmong);
+  const written = new Set((repeats.at(-1) ?? []).filter((call) => !isQuery(call)).flatMap(sentIn));
+  return (latest.at(-1) ?? []).flatMap((query, index) => {
+    if (!tables.some((table) => touches(query, "reads", table))) return [];
+    const [a = [], b = [], c = []] = latest.map((queries) => resultOf(queries[index]));
+    const isList = /^\d+ rows:/.test(query.answer?.summary ?? "");
+    return (isList ? c.slice(0, 1) : c).flatMap((value, at) => {
+      const step = roundedAmount(value - (b[at] ?? NaN));
+      if (step === 0 || step !== roundedAmount((b[at] ?? NaN) - (a[at] ?? NaN)) || isTime(value)) return [];
+      // A count that the request goes on to store is a position or a serial number.
+      const isSerial = step === 1 && (written.has(value) || written.has(value + 1));
+      const start = roundedAmount(value - step * (repeats.length - 1));
+      return { id: `${query.request.kind} ${at}`, start, step, isAggregate: c.length === 1 && !isSerial };
+    });
+  });
+}
+
+/** The numbers in the updated rows, query results and responses that stay the same, without ids and times. */
+function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number[] {
+  const [first = [], last = []] = [0, -1].map((at) => [
+    ...checksAmong(repeats.at(at) ?? []).flatMap(resultOf),
+    ...valuesIn(answersOf(series).at(at)?.body).map(numberOf),
+    ...series.effects.flatMap(({ row, count }) =>
+      count < 0 === (at === 0) ? valuesIn(row).map(numberOf) : [],
+    ),
+  ]);
+  const keys = new Set(
+    series.effects.flatMap(({ row, keyFields }) => keyFields.map((name) => numberOf(row[name]))),
+  );
+  // Generated ids are large in trials, and rarely round.
+  const isId = (value: number): boolean => keys.has(value) || (isDistinctive(value) && value % 1000 > 0);
+  return [...new Set(first)].filter((value) => last.includes(value) && !isId(value) && !isTime(value));
+}
+
+/**
+ * @param once the request alone
+ * @param series its repeats from the same state, all accepted
+ * @param isIgnored takes a table, or the path of a field
+ */
+export function trendsIn(
+  once: Observation,
+  series: Observation,
+  isIgnored: (name: string) => boolean,
+): Trend[] {
+  const repeats = answersOf(series).map(({ operation }) =>
+    series.calls.filter(
+      ({ activity, from, request }) =>
+        activity === operation && from !== CLIENTS && request.isHousekeeping !== true,
+    ),
+  );
+  const tables = [...new Set(series.effects.map(({ table }) => table))].filter((table) => !isIgnored(table));
+  const totals = storedMovementsIn(series);
+  const stored = storedMovementsIn(once).filter(({ id, step }) =>
+    totals.some((total) => total.id === id && Math.round(total.step / step) === repeats.length),
+  );
+  // No call shows who reads a file or SQLite.
+  const mayBeChecked = (table: string): boolean =>
+    checksAmong(repeats[0] ?? []).some((query) => touches(query, "reads", table)) ||
+    !series.calls.some((call) => touches(call, "writes", table));
+  const movements: (Movement & { readonly isAggregate?: boolean })[] = [
+    ...stored.filter(({ id, table }) => tables.includes(table) && !isIgnored(id) && mayBeChecked(table)),
+    // Query results are compared without their signs.
+    ...queriedMovementsIn(repeats, tables).filter(
+      ({ start, step }) => !stored.some((each) => each.start / each.step === start / step),
+    ),
+  ];
+  const ceilings = movements.length === 0 ? [] : ceilingsIn(series, repeats);
+  return movements.map(({ id, start, step, isAggregate }) => {
+    const predictedCounts = (step < 0 ? [0] : ceilings)
+      .map((end) => Math.ceil((end - start) / step))
+      .filter((count) => count >= repeats.length);
+    return { id, start, step, predictedCounts, suggestsLimit: step !== 1 || isAggregate === true };
+  });
+}
