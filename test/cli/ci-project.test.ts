@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { nodeMajorForCache } from "../../sim/cli/ci/node-version.ts";
 import { projectFiles } from "../../sim/cli/ci/project-files.ts";
 import { setupOf } from "../../sim/cli/ci/setup.ts";
 import { emptyFolder } from "../support/cli.ts";
@@ -87,4 +88,18 @@ describe("a job installs and builds", () => {
       ],
     });
   });
+});
+
+test.each([
+  ["package.json", "{}", 26],
+  ["package.json", '{ "engines": { "node": "^20.19 || >=22.12" } }', 26],
+  ["package.json", '{ "engines": { "node": "22.x" } }', 22],
+  ["package.json", '{ "engines": { "node": ">=20 <25" } }', 24],
+  ["package.json", '{ "engines": { "node": ">=20" }, "volta": { "node": "22.1.0" } }', 22],
+  [".nvmrc", "\uFEFF# ours\r\nv22.3.0\r\n", 22],
+  [".nvmrc", "lts/*", 24],
+  [".tool-versions", "ruby 3.3.0\nnodejs 20.19.0\n", 20],
+  ["mise.toml", '[tools]\nnode = "22"\n', 22],
+])("with the %s %j, jobs for the cache that are written on Node.js 24 use %i", (file, text, major) => {
+  expect(nodeMajorForCache(project({ [file]: text }), 24)).toBe(major);
 });

@@ -30,8 +30,8 @@ test("every system and policy gets a job, and so do scenarios that lie beside th
   expect(targetsIn(cwd)).toEqual([
     { name: "store", args: "--system ./a/store.sim.ts", seeds: "1..4", services: false, hunts: true },
     { name: "store-2", args: "--system './b c/store.sim.mts'", seeds: "1..4", services: false, hunts: true },
-    { name: "mine", args: "--policy ./mine.ts", seeds: "1..4", services: false, hunts: true },
-    { name: "scenarios", args: "./ours.yaml", seeds: "1..20", services: false, hunts: true },
+    { name: "mine", args: "--policy ./mine.ts", seeds: "1..8", services: false, hunts: true },
+    { name: "scenarios", args: "./ours.yaml", seeds: "1..30", services: false, hunts: true },
   ]);
 
   const named = ["init", "ci", "github", "--system", "b c/store.sim.mts", "--variant", "sound"];
@@ -100,8 +100,9 @@ test("a project with nothing of its own is told that its code is not tested", as
   const policies = ["abd", "quorum", "async-primary", "paxos", "multi-paxos", "chain"];
   const args = `${policies.map((name) => `--policy ${name}`).join(" ")} --tag core`;
   expect(targetsIn(cwd)).toEqual([
-    { name: "shipped-cache", args, seeds: "1..4", services: false, hunts: true },
+    { name: "shipped-cache", args, seeds: "1..8", services: false, hunts: true },
   ]);
+  expect(readFileSync(join(cwd, WORKFLOW), "utf8")).toContain("node-version: 26");
 });
 
 test("scenarios of the cache that name no policy also run under those that people deploy", async () => {

@@ -57,10 +57,10 @@ interface OwnScenario {
   readonly namesPolicies: boolean;
 }
 
-/** A seed for each of four shards. The hunt does the searching. */
-const SEEDS_SHIPPED = "1..4";
-/** As in a plain `cache-sim run`: a scenario may bound a share or a quantile, which a few seeds do not measure. */
-const SEEDS_OWN = "1..20";
+/** One or two seeds for each of four shards. The hunt does the searching. */
+const SEEDS_SHIPPED = { cache: "1..8", system: "1..4" };
+/** A scenario may bound a share or a quantile, which a few seeds do not measure. */
+const SEEDS_OWN = { cache: "1..30", system: "1..20" };
 const NAME_LENGTH_MAX = 40;
 /** The server's default and the recommended policy. A plain `cache-sim run` has neither. */
 const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
@@ -151,10 +151,11 @@ export async function targetsOf(
     const guided = jobs.find(({ scenario }) => scenario.strategy === GUIDED);
     if (guided !== undefined)
       remarks.push(`${guided.file}: a hunt cannot be guided, so ${name} uses --strategy portfolio`);
+    const seeds = jobs.some(({ file }) => ownFiles.has(resolve(cwd, file))) ? SEEDS_OWN : SEEDS_SHIPPED;
     targets.push({
       name: freeName(name, targets),
       args: [...words, ...flagWords(flags), ...(guided === undefined ? [] : ["--strategy", "portfolio"])],
-      seeds: jobs.some(({ file }) => ownFiles.has(resolve(cwd, file))) ? SEEDS_OWN : SEEDS_SHIPPED,
+      seeds: testsCache(jobs) ? seeds.cache : seeds.system,
       hasServices: jobs.every(({ system }) => system !== undefined && isServiceFile(resolve(cwd, system))),
       hasOnlyTrials: jobs.every(({ trials }) => trials !== undefined),
       jobs,
@@ -217,4 +218,8 @@ function freeName(wanted: string, targets: readonly Target[]): string {
   let name = wanted;
   for (let number = 2; taken.has(name); number++) name = `${wanted}-${number}`;
   return name;
+}
+
+export function testsCache(jobs: readonly FileJob[]): boolean {
+  return jobs.every(({ system }) => system === undefined);
 }

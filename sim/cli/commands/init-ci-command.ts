@@ -7,11 +7,12 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
+import { nodeMajorForCache } from "../ci/node-version.ts";
 import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import { recordedStateOf } from "../ci/recorded-state.ts";
 import type { CiServer } from "../ci/servers.ts";
 import { hasCacheSim, setupOf } from "../ci/setup.ts";
-import { type LoadJobs, type Target, targetsOf, type Tested } from "../ci/targets.ts";
+import { type LoadJobs, type Target, targetsOf, type Tested, testsCache } from "../ci/targets.ts";
 import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -87,7 +88,12 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const state = hasCheckout ? await recordedStateOf(cwd, own, flags) : undefined;
   if (state === undefined && (flags.prepare ?? flags.start) !== undefined)
     throw new UsageError("--prepare and --start are for a recorded system, on GitHub or GitLab");
-  const setup = { ...(await setupOf(cwd, own, Number.parseInt(versions.node, 10))), state };
+  const runningMajor = Number.parseInt(versions.node, 10);
+  // A user's system may depend on the version, so it keeps the one on which it has just loaded.
+  const nodeMajor = targets.every(({ jobs }) => testsCache(jobs))
+    ? nodeMajorForCache(cwd, runningMajor)
+    : runningMajor;
+  const setup = { ...(await setupOf(cwd, own, nodeMajor)), state };
   const root = hasCheckout ? repositoryRoot(cwd) : cwd;
   const files = ciFiles(server, campaign, setup).map(({ file, text }) => {
     return { file: relative(cwd, join(root, file)), text };
