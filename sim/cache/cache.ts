@@ -69,9 +69,7 @@ export function createCacheSystem(
   return {
     name: "cache",
     policies: choice,
-    // Only a write-ahead log in a folder has names that a crash could undo.
-    rulesOf: ({ thresholds }) =>
-      thresholds?.["journalBytesPerPart"] === undefined ? undefined : ["strict-syncs"],
+    rulesOf,
     hooks: { detours: DETOURS, probes: PROBES, crashpoints: CRASHPOINTS, needs: REACH_NEEDS },
     workload: {
       ...cacheWorkload,
@@ -153,6 +151,14 @@ export function createCacheSystem(
       return createCacheSystem(choice, starts, new Map(added));
     },
   };
+}
+
+function rulesOf({ thresholds, monitors }: Plan): Plan["rules"] {
+  const rules: Plan["rules"] = [];
+  // Only a write-ahead log in a folder has names that a crash could undo.
+  if (thresholds?.["journalBytesPerPart"] !== undefined) rules.push("strict-syncs");
+  if (monitors === "basic") rules.push("no-accounting");
+  return rules.length === 0 ? undefined : rules;
 }
 
 function placementOf(

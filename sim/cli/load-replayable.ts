@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { readPlan } from "../engine/plan/load/load-file.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
-import type { Job } from "../engine/registry/job.ts";
+import { type Job, overridesOf, type ScenarioOverrides } from "../engine/registry/job.ts";
 import { type Registry, invariantsOf, planOf, systemOf } from "../engine/registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
@@ -23,14 +23,12 @@ import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.t
 import { withRequiredJournal } from "../engine/registry/policy-scenarios.ts";
 import { declarationsOf } from "../engine/registry/prepare-plan.ts";
 
-export interface SeedFlags {
+export interface SeedFlags extends ScenarioOverrides {
   /** The user's system file, and which of its variants: `policy` may name it as well. */
   readonly system?: string | undefined;
   readonly variant?: string | undefined;
   readonly policy?: string;
   readonly seed?: number;
-  /** Of a scenario, instead of its own. */
-  readonly strategy?: string;
   /** Of a study, the condition to run under. */
   readonly under?: string;
   /** The name of an invariant, or a file of the user's own, which is then checked. */
@@ -72,13 +70,13 @@ export async function drawFromFile(
   }
   const { job, registry } = await loadJob(file, { ...flags, policy }, process);
   printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
-  return { plan: planOf(registry, job, seed), registry };
+  return withNamedInvariant({ plan: planOf(registry, job, seed), registry }, flags.invariant);
 }
 
 /** The scenario of a file under one subject. */
 export async function loadJob(
   file: string,
-  { policy, strategy, invariant, under, release }: SeedFlags & { readonly policy: string },
+  { policy, invariant, under, release, ...flags }: SeedFlags & { readonly policy: string },
   process: Pick<CliContext["process"], "cwd" | "stderr">,
 ): Promise<{ readonly job: Job & { readonly file: string }; readonly registry: Registry }> {
   const cwd = process.cwd();
@@ -90,7 +88,7 @@ export async function loadJob(
   printLines(process.stderr, recordings.remarks());
   const [given = complete] = withGivenReleases([complete], release, cwd);
   printLines(process.stderr, releaseRemarks([given]));
-  const scenario = strategy === undefined ? given : { ...given, strategy };
+  const scenario = { ...given, ...overridesOf(flags) };
   const unfit = subjectProblems(`${file} with ${policy}`, policy, scenario.cluster.replication);
   if (unfit.length > 0) throw new UsageError(unfit);
   const path = subjectPath(policy, cwd);
@@ -140,8 +138,9 @@ export async function loadReplayable(
   if (!existsSync(resolve(cwd, word)) && scenarioCalled(word, cwd) !== undefined) {
     throw new UsageError(`${word} is a scenario, not a single plan: add --policy NAME and --seed NUMBER`);
   }
-  if (flags.strategy !== undefined) {
-    throw new UsageError(`${word}: a plan already contains its strategy: leave out --strategy`);
+  const [override] = Object.keys(overridesOf(flags));
+  if (override !== undefined) {
+    throw new UsageError(`${word}: a plan already contains its ${override}: leave out --${override}`);
   }
   const read = loadedOrThrow(readPlan(shippedFile(word, cwd) ?? word, knownNames));
   const plan = withMovedReleases(read, flags.release, cwd);
@@ -151,7 +150,18 @@ export async function loadReplayable(
   const unknown = invariants.find((invariant) => !known.includes(invariant));
   if (unknown !== undefined) throw unknownName(`${word} invariants`, "invariants", unknown, known);
   const declared = declarationsOf(systemOf(registry, plan), plan.policy);
-  return { plan: withRequiredJournal({ ...plan, invariants }, declared), registry };
+  return withNamedInvariant(
+    { plan: withRequiredJournal({ ...plan, invariants }, declared), registry },
+    flags.invariant,
+  );
+}
+
+/** Naming an internal invariant is a request to check it. */
+function withNamedInvariant({ plan, registry }: Replayable, wanted: string | undefined): Replayable {
+  const added = invariantsOf(registry, systemOf(registry, plan)).flatMap(({ name, isInternal }) =>
+    name === wanted && isInternal === true && !plan.invariants.includes(name) ? name : [],
+  );
+  return { plan: { ...plan, invariants: [...plan.invariants, ...added] }, registry };
 }
 
 function ownInvariants(invariant: string | undefined, cwd: string): string[] {

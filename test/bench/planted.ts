@@ -1,18 +1,22 @@
 /**
- * Hunts each bug of the bug bank as a nightly job would meet it: in all scenarios, seed after seed, with the default monitors.
- * `cache-sim bugs` knows the scenario of each. The sample `2/3` has the bugs whose id leaves 2 when divided by 3.
+ * Searches for each bug of the bug bank as `cache-sim hunt --policy POLICY --workers 1` does: with the same scenarios, checks, weights
+ * and determinism reruns. `cache-sim bugs` knows the scenario of each. The sample `2/3` has the bugs whose id leaves 2 when divided by 3.
  *
  *     npm run bench -- planted [SECONDS] [FIRST_SEED] [SAMPLE]
  */
-import { readdirSync } from "node:fs";
 import { bugs, invariants } from "../../scenarios/bugs/index.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
-import { judge, planOfBug } from "../../sim/cache/bugs/hunt.ts";
-import { scenario as scenarioNamed } from "./end-to-end.ts";
-
-const scenarios = readdirSync("scenarios").flatMap((file) =>
-  file.endsWith(".yaml") ? [scenarioNamed(file.slice(0, -".yaml".length))] : [],
-);
+import type { Batch } from "../../sim/campaign/search/batches.ts";
+import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
+import { createHuntSeeds } from "../../sim/campaign/search/hunt.ts";
+import { rowOf } from "../../sim/campaign/search/ledger.ts";
+import { runBatch } from "../../sim/campaign/search/run-batch.ts";
+import { createSchedule } from "../../sim/campaign/search/schedule.ts";
+import { prepareCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
+import type { CliContext } from "../../sim/cli/context.ts";
+import type { System } from "../../sim/engine/contract/system.ts";
+import { type Job, type SeedRange, SEEDS_MAX } from "../../sim/engine/registry/job.ts";
+import { createControl } from "../../sim/engine/threads/control.ts";
 
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
@@ -20,25 +24,54 @@ function cpuSeconds(): number {
 }
 
 /** What broke, and where. Null if the time was up first. */
-async function search(bug: Bug, firstSeed: number, untilSeconds: number): Promise<string | null> {
+async function search(
+  bug: Bug,
+  jobs: readonly Job[],
+  firstSeed: number,
+  untilSeconds: number,
+): Promise<string | null> {
   const isOver = (): boolean => cpuSeconds() > untilSeconds;
-  for (let seed = firstSeed; ; seed++) {
-    for (const scenario of scenarios) {
-      const options = { bug, scenario, invariants };
-      const plan = planOfBug(options, seed);
-      // A bug may keep a run from ending.
-      const judged = await judge(plan, bug.planted, options, isOver).catch((error: unknown) => {
-        if (!isOver()) throw error;
-        return null;
-      });
-      if (judged === null || isOver()) return null;
-      const { broken } = judged;
-      if (broken.length === 0) continue;
-      const { broken: anyway } = await judge(plan, bug.sound, options);
-      const own = broken.filter((invariant) => !anyway.includes(invariant));
-      if (own.length > 0) return `${own.join(", ")} in ${scenario.name}, seed ${seed}`;
+  const control = { ...createControl(1), isStopRequested: isOver };
+  const campaign = { first: firstSeed, last: firstSeed + SEEDS_MAX };
+  const isExpected = expectedViolations({ systems: [bug.sound], invariants }, false);
+
+  async function runOn(system: System, job: Job, seeds: SeedRange) {
+    const fromSeconds = cpuSeconds();
+    const task = {
+      job,
+      seeds,
+      campaign,
+      isLaterJob: job !== jobs[0],
+      slot: 0,
+      isStrict: false,
+      budgetMs: Infinity,
+    };
+    const result = await runBatch(task, { systems: [system], invariants }, control);
+    const failures = rowFindings(rowOf(job, result.tally, true), isExpected).filter(
+      (finding) => !finding.isExpected && finding.kind !== "untested" && finding.kind !== "bound",
+    );
+    // CPU time keeps the schedule independent of the computer's load.
+    return { ...result, seeds, failures, busyMs: 1000 * (cpuSeconds() - fromSeconds) };
+  }
+
+  const huntSeeds = createHuntSeeds({ index: 1, count: 1 }, firstSeed - 1, firstSeed);
+  const claims = jobs.map(({ scenario, weight = scenario.weight }) => ({ weight }));
+  const schedule = createSchedule(claims, (count) => huntSeeds.take(count), true);
+  while (!isOver()) {
+    const { jobIndex, seeds } = schedule.next().value as Batch;
+    const job = jobs[jobIndex] as Job;
+    const results = await runOn(bug.planted, job, seeds);
+    schedule.add(jobIndex, results);
+    for (const seed of results.failedSeeds) {
+      const sound = await runOn(bug.sound, job, { first: seed, last: seed });
+      const own = results.failures.filter(
+        (each) => each.seed === seed && !sound.failures.some(({ name }) => name === each.name),
+      );
+      if (sound.isComplete && own.length > 0)
+        return `${[...new Set(own.map(({ name }) => name))].join(", ")} in ${job.scenario.name}, seed ${seed}`;
     }
   }
+  return null;
 }
 
 export async function plantedFigures(
@@ -49,10 +82,13 @@ export async function plantedFigures(
   const [remainder, divisor] = sample.split("/").map(Number);
   const sampled = bugs.filter(({ id }) => id % (divisor ?? NaN) === remainder);
   if (sampled.length === 0) throw new RangeError(`the sample "${sample}" has no bugs: write it like 2/3`);
+  const policy = [...new Set(sampled.map(({ base }) => base))];
+  const { jobs } = await prepareCampaign({ process } as unknown as CliContext, { policy }, []);
   const startedSeconds = cpuSeconds();
   for (const bug of sampled) {
     const fromSeconds = cpuSeconds();
-    const found = await search(bug, Number(first), fromSeconds + Number(seconds));
+    const own = jobs.filter((job) => job.policy === bug.base);
+    const found = await search(bug, own, Number(first), fromSeconds + Number(seconds));
     const took = cpuSeconds() - fromSeconds;
     if (found !== null) times.push(took);
     print(`  ${bug.name.padEnd(32)}${took.toFixed(1).padStart(6)} s  ${found ?? "missed"}`);

@@ -163,7 +163,7 @@ export function leftoversOf(
   cache: Cache,
   holdings: Holdings,
   timers: MachineTimers,
-  { forgetsSoon, replication, fillsDisks, addresses = [] }: Keeping,
+  { forgetsSoon, replication, fillsDisks, addresses = [], countsBackgroundWork = true }: Keeping,
 ): Gauge[] {
   const stats = cache.getStats();
   const { nodeCount } = stats;
@@ -171,10 +171,13 @@ export function leftoversOf(
   const calledCount = addresses.filter(
     (name) => !cache.members().members.some(({ id }) => id === name),
   ).length;
-  return [
+  const backgroundWork = [
     { name: "requests without an answer", level: unansweredIn(stats), max: maxOf(REQUESTS) },
     // The node is one of those that it asks.
     { name: "timers", level: timers.count(), max: maxOf(TIMERS) + TIMERS.ofEach + calledCount },
+  ];
+  return [
+    ...(countsBackgroundWork ? backgroundWork : []),
     { name: "nodes last heard of at no time of day", level: heardAtNoTime(cache), max: 0 },
     { name: "restarts after which it has not caught up", level: isBehind(cache) ? 1 : 0, max: 0 },
     ...(fillsDisks

@@ -12,7 +12,7 @@ import type { PolicyParameters } from "../../../src/base/policy-parameters.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
 
@@ -253,10 +253,12 @@ export interface Keeping {
   readonly fillsDisks: boolean;
   /** With discovery, a node goes on calling these machines when they are no members, and has a timer for each. */
   readonly addresses?: readonly string[];
+  /** Whether timers and open requests are compared with the numbers that the built-in background tasks need. Default: true. */
+  readonly countsBackgroundWork?: boolean;
 }
 
 export function keepingOf(
-  { cluster, disk, faults, timing, thresholds }: Plan,
+  { cluster, disk, faults, timing, thresholds, monitors, rules }: Plan,
   { endsWithOperations = false, hasFixedOwners }: Pick<Policy, "endsWithOperations" | "hasFixedOwners">,
 ): Keeping {
   const { replication } = cluster;
@@ -264,6 +266,7 @@ export function keepingOf(
   const { expiryMs = Infinity } = timing ?? {};
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
+    countsBackgroundWork: checksAccounting({ monitors, rules }),
     replication: hasFixedOwners ? replication : null,
     fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),

@@ -5,7 +5,7 @@ import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { REFUSED } from "../../engine/contract/history.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { answerImports } from "../workload/api/backups.ts";
@@ -102,6 +102,7 @@ export function createPerformers(
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         mayBeFlushed: plan.protocol === "flushes",
         setBackMs,
+        checksAccounting: checksAccounting(plan),
         policy: policyName,
         files,
       });

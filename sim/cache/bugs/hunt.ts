@@ -45,14 +45,17 @@ export interface HuntOptions {
   readonly isStopped?: () => boolean;
 }
 
-/** The plan that a seed draws from the scenario of a defect. */
+/** The plan that a seed draws from the scenario of a defect. Some defects show only in internal checks, so it has all of them. */
 export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seeds">, seed: number): Plan {
-  return preparePlan(scenario, {
-    seed,
-    policy: bug.base,
-    system: bug.sound,
-    invariants: invariants.map(({ name }) => name),
-  });
+  return preparePlan(
+    { monitors: "all", ...scenario },
+    {
+      seed,
+      policy: bug.base,
+      system: bug.sound,
+      invariants: invariants.map(({ name }) => name),
+    },
+  );
 }
 
 /**

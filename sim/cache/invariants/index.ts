@@ -52,7 +52,7 @@ const noEarlyFailures: Invariant = {
   check: () => [],
 };
 
-/** The invariants that plans of the cache check by default. To add one, write its file and name it here. */
+/** The invariants that plans of the cache check by default, or with `monitors: all` if they are internal. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
   ...[
     withSpecification(judgingHits(linearizable)),

@@ -20,6 +20,7 @@ const REQUESTS = ["read", "store", "policy"] as const;
  */
 export const noNeedlessMessages = defineInvariant({
   name: "no-needless-messages",
+  isInternal: true,
   isUnconditional: true,
   looksInside: true,
   summary: "When a run has settled, nodes send no more requests than the final reads need.",

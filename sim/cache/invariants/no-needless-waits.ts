@@ -15,6 +15,7 @@ import { quietOperationsOf } from "./quiet-operations.ts";
  */
 export const noNeedlessWaits = defineInvariant({
   name: "no-needless-waits",
+  isInternal: true,
   isUnconditional: true,
   isPrefixClosed: true,
   dependsOnSpeed: true,

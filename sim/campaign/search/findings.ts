@@ -4,6 +4,7 @@ import {
   missingEvidence,
   type RunEvidence,
 } from "../../engine/contract/run-evidence.ts";
+import { overridesOf } from "../../engine/registry/job.ts";
 import { TRIAL_SCENARIOS } from "../trials/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
@@ -197,7 +198,7 @@ function idleFindings(rows: readonly CampaignRow[]): Finding[] {
 }
 
 function findingIn(
-  { scenario, policy, system, strategy, releases, tally }: CampaignRow,
+  { scenario, policy, system, strategy, monitors, releases, tally }: CampaignRow,
   kind: Finding["kind"],
   { name, shape, seedCount, seed, routes, sizeCounts, seeds }: ProblemKind<unknown>,
   summary: string,
@@ -206,7 +207,7 @@ function findingIn(
     scenario,
     policy,
     ...(system !== undefined && { system }),
-    ...(strategy !== undefined && { strategy }),
+    ...overridesOf({ strategy, monitors }),
     ...(releases !== undefined && { releases }),
     kind,
     name,

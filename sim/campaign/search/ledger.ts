@@ -1,17 +1,21 @@
-import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
+import {
+  countSeeds,
+  type Job,
+  type SeedRange,
+  overridesOf,
+  type ScenarioOverrides,
+} from "../../engine/registry/job.ts";
 import { pathsOf, type ReleasePaths } from "../../engine/contract/release.ts";
 import { emptyTally, mergeTallies, type JobTally } from "./tally.ts";
 
 /** A row of a campaign's table: all results of one job. */
-export interface CampaignRow {
+export interface CampaignRow extends ScenarioOverrides {
   readonly scenario: string;
   readonly policy: string;
   /** The path of the system, if it is the user's own. */
   readonly system?: string | undefined;
   /** The number of owners of each key. Promises may depend on it. */
   readonly replication: number;
-  /** The strategy, if the campaign set one. */
-  readonly strategy?: string | undefined;
   /** The paths of other releases, by name. */
   readonly releases?: ReleasePaths | undefined;
   readonly tally: JobTally;
@@ -104,11 +108,11 @@ export interface LedgerOptions {
 }
 
 export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignRow {
-  const { scenario, policy, system, strategy } = job;
+  const { scenario, policy, system } = job;
   const { replication } = scenario.cluster;
   const asked = {
     ...(system !== undefined && { system }),
-    ...(strategy !== undefined && { strategy }),
+    ...overridesOf(job),
     ...(scenario.releases !== undefined && { releases: pathsOf(scenario.releases) }),
   };
   return { scenario: scenario.name, policy, replication, ...asked, tally, isComplete };

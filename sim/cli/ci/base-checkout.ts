@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
+import { overrideFlags, subjectFlags } from "../../campaign/report/text/command-line.ts";
 import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
 import { DocumentError, readDocument } from "../../campaign/search/document/load-document.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
@@ -74,7 +74,7 @@ export function lendMachineFile(file: string, cwd: string, { folder }: Side): st
 export function jobFlags(row: DocumentRow, cwd: string): string[] {
   return [
     ...subjectFlags(row),
-    ...strategyFlag(row.strategy),
+    ...overrideFlags(row),
     ...Object.entries(row.releases ?? {}).flatMap(([name, path]) => [
       "--release",
       `${name}=${resolve(cwd, path)}`,

@@ -10,7 +10,7 @@ import { type Release, releaseText } from "../../engine/contract/release.ts";
 import { packageFile, packageVersion } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import { renderCompared } from "../../experiments/report/compared-table.ts";
-import { commandLine, strategyFlag, subjectFlags } from "../../campaign/report/text/command-line.ts";
+import { commandLine, overrideFlags, subjectFlags } from "../../campaign/report/text/command-line.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
@@ -80,7 +80,7 @@ async function compareBuilds(
         ["npx", "cache-sim", "compare", path, job.file].concat(
           subjectFlags(job),
           ["--seeds", String(seed)],
-          strategyFlag(job.strategy),
+          overrideFlags(job),
         ),
       );
     const isPartial = compared.length < jobs.length * countSeeds(seeds);

@@ -1,4 +1,6 @@
 import { existsSync, statSync } from "node:fs";
+import { includesInternalChecks } from "../../engine/contract/monitor-level.ts";
+import { overridesOf, type ScenarioOverrides } from "../../engine/registry/job.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
@@ -26,7 +28,7 @@ import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 
 /** Selects what runs. */
-export interface JobFlags {
+export interface JobFlags extends ScenarioOverrides {
   /** The user's system file, and which of its variants: `policy` may name them as well. */
   readonly system?: string;
   readonly variant?: readonly string[];
@@ -34,7 +36,6 @@ export interface JobFlags {
   /** The user's invariant files. */
   readonly invariant?: readonly string[];
   readonly tag?: readonly string[];
-  readonly strategy?: string;
   readonly release?: GivenReleases;
 }
 
@@ -84,8 +85,8 @@ export async function prepareCampaign(
   const formats = new Set(flags.output?.map(({ format }) => format));
   const reportsCode = formats.has("lcov") || formats.has("html") || flags.html === true;
   const drawn: FileJob[] = [];
-  const { strategy, release } = flags;
-  const { tag: tags = [] } = flags;
+  const overrides = overridesOf(flags);
+  const { release, tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
   const sets = isUsual && usual.scenarios === undefined ? await usualSets(subjects) : tags;
   const isTrials = (word: string): word is TrialScenario =>
@@ -100,7 +101,9 @@ export async function prepareCampaign(
     usual.policies,
   );
   const found = all.filter(({ scenario }) =>
-    isUsual ? isDefault(scenario, sets, usual) : words.length > 0 || !isNewerThanHunt(scenario, usual),
+    isUsual
+      ? isDefault(scenario, sets, usual)
+      : words.length > 0 || isDefaultForCache(scenario, flags, usual),
   );
   const scenarios = withGivenReleases(
     found.map((job) => job.scenario),
@@ -109,12 +112,7 @@ export async function prepareCampaign(
   );
   for (const [index, job] of found.entries()) {
     const scenario = await recordings.complete(scenarios[index] as Scenario, job.file, [job.policy]);
-    drawn.push({
-      ...job,
-      scenario: strategy === undefined ? scenario : { ...scenario, strategy },
-      ...(strategy !== undefined && { strategy }),
-      invariantFiles,
-    });
+    drawn.push({ ...job, ...overrides, scenario: { ...scenario, ...overrides }, invariantFiles });
   }
   printLines(stderr, recordings.remarks());
   if (words.length > 0) printLines(stderr, releaseRemarks(scenarios));
@@ -250,9 +248,17 @@ function isDefault(
   return scenarios?.includes(name) ?? sets.some((set) => tags.includes(set));
 }
 
-/** A hunt that began before the set `protocol` existed resumes without it. */
-function isNewerThanHunt({ name, tags, isShipped }: Scenario, { scenarios }: UsualJobs): boolean {
-  return isShipped === true && tags.includes(SCENARIO_SETS.protocol) && scenarios?.includes(name) === false;
+/** Whether the cache runs a scenario that nobody has named. A resumed hunt keeps the scenarios with which it began. */
+function isDefaultForCache(
+  { name, tags, isShipped, workload }: Scenario,
+  { monitors, tag = [] }: JobFlags,
+  { scenarios }: UsualJobs,
+): boolean {
+  if (isShipped !== true || scenarios?.includes(name) === true) return true;
+  if (tags.includes(SCENARIO_SETS.protocol)) return scenarios === undefined;
+  const { edge = 0, own = 0 } = workload.mix;
+  const fuzzesComponents = edge + own > 0;
+  return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);
 }
 
 /** Reports a path that cannot be a folder before the first run. */

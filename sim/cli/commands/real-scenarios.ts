@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import type { SeedRange } from "../../engine/registry/job.ts";
+import { type SeedRange, overridesOf } from "../../engine/registry/job.ts";
 import { planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import { replayCommand } from "../../campaign/report/text/command-line.ts";
 import { renderWorlds, type ComparedWorlds } from "../../experiments/report/worlds-table.ts";
@@ -62,10 +62,7 @@ export async function runRealScenarios(
   const plans: RealPlan[] = [];
   for (const job of jobs) {
     const complete = await recordings.complete(job.scenario, job.file);
-    const scenario: Scenario = {
-      ...complete,
-      ...(flags.strategy !== undefined && { strategy: flags.strategy }),
-    };
+    const scenario: Scenario = { ...complete, ...overridesOf(flags) };
     const registry = await registryFor([job.policy], {
       invariants: [...(scenario.invariants ?? []), ...invariantFiles],
     });

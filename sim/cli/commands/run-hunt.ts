@@ -234,7 +234,7 @@ function huntDocument(hunt: Hunt, { jobs, registry }: PreparedCampaign, flags: H
     shard,
     regressions: { replayed: 0, wrong: [] },
     keptPlans: [],
-    invariants: registry.invariants.map(({ name }) => name),
+    invariants: registry.invariants,
     isExpected: expectedViolations(registry, isStrict),
     systems: registry.systems,
   });

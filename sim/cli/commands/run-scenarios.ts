@@ -78,7 +78,7 @@ export async function runScenarios(
         ...wrong,
         ...corpus.map(({ file, summary }) => ({ from: "corpus" as const, file, summary })),
       ],
-      invariants: registry.invariants.map(({ name }) => name),
+      invariants: registry.invariants,
       isExpected,
       systems: registry.systems,
     });

@@ -6,7 +6,7 @@ import {
   commandLine,
   releaseFlags,
   replayCommand,
-  strategyFlag,
+  overrideFlags,
 } from "../../campaign/report/text/command-line.ts";
 import { plainPage } from "../../campaign/report/text/page.ts";
 import { counted } from "../../campaign/report/text/units.ts";
@@ -225,7 +225,7 @@ async function keepPages(
 ): Promise<{ madeCount: number; lackingCount: number; lateCount: number } | null> {
   const endMs = performance.now() + budgetMs;
   const tasks = [...plansOf(plans, findings)].map(([name, plan, finding]) => {
-    const flags = [...strategyFlag(finding.strategy), ...releaseFlags(finding.releases)];
+    const flags = [...overrideFlags(finding), ...releaseFlags(finding.releases)];
     return [
       name,
       { plan, command: replayCommand(plans.fileOf(finding), finding, plan.seed, flags), isStrict },

@@ -58,7 +58,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const seed = seedGiven(given.seed ?? 1);
   const drawn = withReleasesGiven(scenarioToDraw(scenario, registry), releases);
   const policy = given.policy ?? (system === cacheSystem ? defaultPolicyOf(drawn) : usualSubject(system));
-  const names = invariants?.flatMap((each) => (typeof each === "string" ? each : usualNames([each])));
+  const names = invariants?.flatMap((each) => (typeof each === "string" ? each : usualNames([each], "all")));
   const present = typeof system === "string" ? named(system) : systemGiven(system, registry.systems);
   const known = invariantsOf(registry, present).map(({ name }) => name);
   if (typeof system !== "string") {
@@ -80,7 +80,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
     isForeign === true && present.name !== cacheSystem.name
       ? { ...drawn, invariants: adaptedInvariants(drawn, available) }
       : drawn;
-  const checked = names ?? usualNames(invariantsOf(registry, present));
+  const checked = names ?? usualNames(invariantsOf(registry, present), drawn.monitors);
   // A shipped scenario cannot be adapted to a system of which only the name is known.
   const prepared = typeof system === "string" ? { ...adapted, isShipped: false } : adapted;
   const { systems } = registry;

@@ -11,7 +11,7 @@ import {
   withDefault,
 } from "../route.ts";
 import { output, runLimit, shard, tag, whichSubjects, workers } from "./campaign-parameters.ts";
-import { invariantFile, release, strategy, strict } from "./parameters.ts";
+import { invariantFile, monitors, release, strategy, strict } from "./parameters.ts";
 
 export const hunt = {
   brief: "Fuzz continuously, guided by coverage",
@@ -51,6 +51,7 @@ ${EXIT_CODES}`,
     invariant: repeatable(invariantFile),
     tag,
     strategy,
+    monitors,
     release,
     strict,
     shard: shard("One of several machines: 3/8, or auto"),

@@ -1,4 +1,5 @@
 /** Flags that several commands take. */
+import { MONITOR_LEVELS, type MonitorLevel } from "../../engine/contract/monitor-level.ts";
 import { strategyProblem } from "../../engine/plan/strategy.ts";
 import { parseSeed } from "../parse/parse-seeds.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
@@ -14,6 +15,8 @@ export const variant = text("NAME", "Variant of that system");
 export const invariantFile = text("FILE", "Additional invariant file");
 
 export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPTH, portfolio or guided");
+
+export const monitors = parsed(parseMonitors, "LEVEL", "basic (default), sampled or all");
 
 export const under = text("CONDITION", "Study condition to run under");
 
@@ -41,6 +44,7 @@ export const whichRun = {
   policy: text("NAME", "Policy to run, if FILE is a scenario"),
   seed: seed("Seed to run, if FILE is a scenario"),
   strategy,
+  monitors,
   under,
   release,
 } as const;
@@ -71,6 +75,12 @@ export const RUN_USAGE = [
   "FILE.yaml --policy NAME --seed N [FLAGS]",
   "STUDY.yaml --under CONDITION --policy NAME --seed N [FLAGS]",
 ];
+
+function parseMonitors(input: string): MonitorLevel {
+  const level = MONITOR_LEVELS.find((each) => each === input);
+  if (level !== undefined) return level;
+  throw new Error(`expected basic, sampled or all, got "${input}"`);
+}
 
 /** "pct:3" */
 export function parseStrategy(input: string): string {

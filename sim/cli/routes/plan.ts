@@ -1,5 +1,14 @@
 import { type FlagsOf, oneArgument, required, type Route, text } from "../route.ts";
-import { invariantFile, release, seed, strategy, systemFile, under, variant } from "./parameters.ts";
+import {
+  invariantFile,
+  monitors,
+  release,
+  seed,
+  strategy,
+  systemFile,
+  under,
+  variant,
+} from "./parameters.ts";
 
 export const plan = {
   brief: "Print the plan for a scenario and a seed",
@@ -15,6 +24,7 @@ with one operation or fault per line. You can edit it and replay it.`,
     policy: text("NAME", "Policy that the plan is for"),
     seed: required(seed("Seed that generates the plan")),
     strategy,
+    monitors,
     under,
     release,
     invariant: invariantFile,

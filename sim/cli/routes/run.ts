@@ -23,7 +23,18 @@ import {
   whichSubjects,
   workers,
 } from "./campaign-parameters.ts";
-import { invariantFile, json, programs, real, release, seed, strategy, strict, times } from "./parameters.ts";
+import {
+  invariantFile,
+  monitors,
+  json,
+  programs,
+  real,
+  release,
+  seed,
+  strategy,
+  strict,
+  times,
+} from "./parameters.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 
 export const run = {
@@ -32,13 +43,17 @@ export const run = {
   intro: `Runs each scenario under each policy with each seed.
 
   cache-sim run          runs your scenarios/ folder. If you have none, it runs
-                         all built-in scenarios (several minutes on two cores)
+                         the built-in scenarios (several minutes on two cores)
   cache-sim run "*"      runs your scenarios and the built-in ones
   cache-sim run NAME...  runs the named scenarios
 
 --system FILE tests your own system instead of the cache. If you have no
 scenarios, it uses those tagged "general". For Node.js programs it uses those
 tagged "dense", plus "replicas" if several machines run the same program.
+
+Runs of the cache check what clients and operators can observe, and the safety
+invariants of its protocols. If you change the cache itself, --monitors all
+adds the checks of its internals and the fuzzers of its components.
 
 NODE.JS SERVICES
   By default, a service first goes through searches that need no invariant:
@@ -162,6 +177,7 @@ ${EXIT_CODES}`,
     compare: toggle("Compare real and simulated runs"),
     times,
     strategy,
+    monitors,
     release,
     workers,
     timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 60s"),

@@ -1,3 +1,4 @@
+import { includesInternalChecks, type MonitorLevel } from "./monitor-level.ts";
 import type { TimeSpan } from "../kernel/time-span.ts";
 import type { ClaimsByKind } from "../world/machines/claims.ts";
 import type { Gauge, IncarnationAccount } from "./accounts.ts";
@@ -335,6 +336,8 @@ export interface Invariant {
   readonly replacedBy?: string;
   /** True if a new plan has it only if its scenario names it. */
   readonly isOptIn?: boolean;
+  /** True if it checks the implementation rather than a guarantee. A new plan has it if its scenario names it or asks for more `monitors`. */
+  readonly isInternal?: boolean;
   /** True if plans that are drawn from a scenario leave it out. */
   readonly needsTrials?: boolean;
   /** True if it needs what only the simulator knows of machines, such as what they store. */
@@ -353,10 +356,13 @@ export interface Invariant {
 
 /** The names of the invariants that a new plan has by default. */
 export function usualNames(
-  invariants: readonly Pick<Invariant, "name" | "replacedBy" | "isOptIn">[],
+  invariants: readonly Pick<Invariant, "name" | "replacedBy" | "isOptIn" | "isInternal">[],
+  monitors?: MonitorLevel,
 ): string[] {
-  return invariants.flatMap(({ name, replacedBy, isOptIn }) =>
-    replacedBy === undefined && isOptIn !== true ? name : [],
+  return invariants.flatMap(({ name, replacedBy, isOptIn, isInternal }) =>
+    replacedBy === undefined && isOptIn !== true && (isInternal !== true || includesInternalChecks(monitors))
+      ? name
+      : [],
   );
 }
 

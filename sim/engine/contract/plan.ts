@@ -120,6 +120,8 @@ const ruleSchema = z.enum([
   "independent-hits",
   // A policy's messages also go by their own kinds, and aimed faults hit the messages between nodes.
   "message-kinds",
+  // With `monitors: "basic"`, the system's internal accounting is not checked either.
+  "no-accounting",
   // After a 429, the clients of generated operations take another address and ask again.
   "other-addresses",
   // During the faults, a client whose `audit` operation has failed asks again after 400 ms, not 50.
@@ -140,6 +142,11 @@ export type Rule = z.infer<typeof ruleSchema>;
 
 export function hasRule({ rules }: Pick<Plan, "rules">, rule: Rule): boolean {
   return rules?.includes(rule) === true;
+}
+
+/** Whether a run checks the system's internal accounting, such as its number of timers. */
+export function checksAccounting(plan: Pick<Plan, "monitors" | "rules">): boolean {
+  return plan.monitors !== "basic" || !hasRule(plan, "no-accounting");
 }
 
 const opaqueTrials: z.ZodType<Opaque<"plan">, Opaque<"plan">> = z.any();

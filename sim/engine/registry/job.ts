@@ -1,15 +1,28 @@
+import type { MonitorLevel } from "../contract/monitor-level.ts";
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { Opaque } from "../contract/opaque.ts";
 
+/** The fields of a scenario that flags replace. A command that repeats a run must repeat these flags. */
+export interface ScenarioOverrides {
+  readonly strategy?: string | undefined;
+  readonly monitors?: MonitorLevel | undefined;
+}
+
+/** Picks the overrides that are set. */
+export function overridesOf({ strategy, monitors }: ScenarioOverrides): {
+  strategy?: string;
+  monitors?: MonitorLevel;
+} {
+  return { ...(strategy !== undefined && { strategy }), ...(monitors !== undefined && { monitors }) };
+}
+
 /** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
-export interface Job {
+export interface Job extends ScenarioOverrides {
   readonly scenario: Scenario;
   readonly policy: string;
   /** The path of the system, if it is the user's own. */
   readonly system?: string | undefined;
-  /** The strategy that the campaign sets. It replaces that of the scenario. */
-  readonly strategy?: string | undefined;
   /** Its share of a hunt or a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
   /** Whether its tally counts what runs of the user's code. */

@@ -117,9 +117,9 @@ export function planOf(
     onDropped,
     system: found.system,
     systems: registry.systems,
-    invariants: usualNames(invariantsOf(registry, found.system).filter(isDrawn)),
+    invariants: usualNames(invariantsOf(registry, found.system).filter(isDrawn), scenario.monitors),
   });
-  const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [])];
+  const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [], "all")];
   return { ...plan, invariants: [...new Set([...plan.invariants, ...added])] };
 }
 

@@ -3,7 +3,7 @@ import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
 import { type Operation, REFUSED } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { Plan } from "../contract/plan.ts";
+import { checksAccounting, type Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
@@ -152,7 +152,8 @@ class NearbySearch {
     let count = 0;
     while (this.failure === null && count < seedCount) {
       const drawn = planOf(options.registry, job, saved.seed + count++);
-      const plan = { ...drawn, invariants };
+      // The search needs the checks that found the failure.
+      const plan = { ...drawn, invariants, ...(checksAccounting(saved) && { monitors: undefined }) };
       const outcome = await this.runs.run(plan);
       const violation = this.runs
         .failuresIn(outcome)

@@ -122,7 +122,7 @@ function promisesIn(
   if (system === undefined || guarantees === undefined)
     throw new RangeError(`no policy is called "${policy}"`);
   const known = invariantsOf(registry, system);
-  const names = scenario.invariants ?? usualNames(known);
+  const names = scenario.invariants ?? usualNames(known, scenario.monitors);
   const checked = known.filter(({ name }) => names.includes(name));
   const { parameters = {} } = parseSubject(policy, guarantees.parameters) ?? {};
   return promisedBy(guarantees, parameters, scenario.cluster.replication, checked);

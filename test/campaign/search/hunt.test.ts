@@ -35,7 +35,7 @@ test("a hunt stops for what is broken for the first time, and goes on after it w
     shard: null,
     regressions: { replayed: 0, wrong: [] },
     keptPlans: [],
-    invariants: invariants.map(({ name }) => name),
+    invariants,
     isExpected,
     systems,
   });

@@ -63,7 +63,10 @@ test("a scenario may be written in the program, and everything has a default", a
   expect(plan.invariants).toEqual(usualNames(invariants));
   expect((await run(plan)).violations).toEqual([]);
   expect(drawPlan(loadScenario(JSON.stringify(small)))).toEqual(plan);
-  expect(drawPlan(small, { system: cacheSystem, invariants })).toEqual(plan);
+  expect(drawPlan(small, { system: cacheSystem, invariants })).toEqual({
+    ...plan,
+    invariants: usualNames(invariants, "all"),
+  });
 });
 
 test("what was given before gives what it gave", async () => {
@@ -71,7 +74,7 @@ test("what was given before gives what it gave", async () => {
   const scenario = loadScenario(JSON.stringify(small), "small.json", known);
   if (!scenario.ok) throw new Error("not a scenario");
   const choice = { system: "cache", policy: "abd", invariants: ["linearizable"], seed: 3 };
-  const plan = drawPlan(scenario.value, choice);
+  const plan = drawPlan({ ...scenario.value, monitors: "all" }, choice);
   expect(plan).toEqual(drawFrom(scenario.value, { ...choice, system: plainCache }));
   expect(plan.detours).toBeUndefined();
   const checks = [invariantByName("linearizable") as Invariant];

@@ -47,6 +47,8 @@ export interface ApiCall {
   readonly mayBeFlushed?: boolean | undefined;
   /** By how much clocks are set back for good in the whole run. */
   readonly setBackMs: number;
+  /** Like `must`, for exact counters and timings that follow from the implementation. Does nothing unless the plan checks accounting. */
+  readonly internalCheck: typeof must;
   /** The rest of the operation's time. */
   readonly left: () => { readonly deadlineMs: number };
 }

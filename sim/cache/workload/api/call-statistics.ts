@@ -43,7 +43,7 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
 const AGAIN: ReadonlySet<string> = new Set(["increment", "update", "updateEntry", "compareAndSet"]);
 
 /** The same namespace, which throws if a call is not counted as what it was. */
-export function countedCalls(cache: Cache, part: Namespace): Namespace {
+export function countedCalls(cache: Cache, part: Namespace, check = must): Namespace {
   const counted = Object.entries(CALLS).map(([name, countsOf]) => {
     const call = part[name as keyof KeyedOperations] as (...inputs: unknown[]) => Promise<unknown>;
     return [
@@ -53,15 +53,15 @@ export function countedCalls(cache: Cache, part: Namespace): Namespace {
         const { loading } = cache.getStateSnapshot().stats;
         const { value, error } = await endOf(call(...inputs));
         if (error === null) {
-          requireCounts(name, countsOf(value as never), differenceOf(before, part.getStats()));
-          requireLoading(value, loading, cache.getStateSnapshot().stats.loading);
+          requireCounts(check, name, countsOf(value as never), differenceOf(before, part.getStats()));
+          requireLoading(check, value, loading, cache.getStateSnapshot().stats.loading);
         } else if (isCounted(error)) {
           const { getErrors, writeErrors } = differenceOf(before, part.getStats());
           // A load may have looked the key up before it failed.
           const isRight = getErrors + writeErrors === 1 || name === "lookupOrLoad";
-          must(isRight, `a ${name} that failed counts as ${getErrors + writeErrors} errors`);
+          check(isRight, `a ${name} that failed counts as ${getErrors + writeErrors} errors`);
         }
-        requireRate(part.getStats());
+        requireRate(check, part.getStats());
         if (error !== null) throw error;
         return value;
       },
@@ -88,26 +88,31 @@ function differenceOf(before: Counts, now: Counts): Counts {
   };
 }
 
-function requireCounts(name: string, expected: Partial<Counts>, counted: Counts): void {
+function requireCounts(check: typeof must, name: string, expected: Partial<Counts>, counted: Counts): void {
   if (Object.keys(expected).length === 0) return;
   const wrong = (Object.keys(counted) as (keyof Counts)[]).find((what) => {
     const least = expected[what] ?? 0;
     return counted[what] < least || (counted[what] > least && !(what === "writes" && AGAIN.has(name)));
   });
-  must(
+  check(
     wrong === undefined,
     `a ${name} counts as ${JSON.stringify(counted)}, and not as ${JSON.stringify(expected)}`,
   );
 }
 
 /** The node counts those of all clients, so there may be more. */
-function requireLoading(result: unknown, before?: LoadingCounts, now?: LoadingCounts): void {
+function requireLoading(
+  check: typeof must,
+  result: unknown,
+  before?: LoadingCounts,
+  now?: LoadingCounts,
+): void {
   const { status } = (result ?? {}) as { readonly status?: string };
   const isCounted = status !== "stale" || (now?.stale ?? 0) > (before?.stale ?? 0);
-  must(isCounted, "a stale value was found, and not counted");
+  check(isCounted, "a stale value was found, and not counted");
 }
 
-function requireRate({ hits: found, misses, hitRate }: NamespaceStatistics): void {
+function requireRate(check: typeof must, { hits: found, misses, hitRate }: NamespaceStatistics): void {
   const rate = found === 0 ? 0 : found / (found + misses);
-  must(hitRate === rate, `of ${found} hits and ${misses} misses, the rate is ${hitRate}`);
+  check(hitRate === rate, `of ${found} hits and ${misses} misses, the rate is ${hitRate}`);
 }

@@ -144,7 +144,10 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
       return;
     // One slow message may have taken that long. A load that waits for the other one does so each time.
     const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`, LONG_MS - HELD_UP_MS);
-    must(tookMs < HELD_UP_MS, `a key was loaded after ${tookMs} ms, while another node loaded another one`);
+    apiCall.internalCheck(
+      tookMs < HELD_UP_MS,
+      `a key was loaded after ${tookMs} ms, while another node loaded another one`,
+    );
   },
 ];
 

@@ -38,6 +38,7 @@ export interface Sequence {
   readonly part: Namespace;
   readonly tag: string;
   readonly left: ApiCall["left"];
+  readonly internalCheck: ApiCall["internalCheck"];
   /** One of so many, another one for each step and sequence. */
   readonly pick: (count: number) => number;
   readonly expected: Expected;

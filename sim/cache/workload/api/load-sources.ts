@@ -266,7 +266,14 @@ function isCutOff(cache: Cache): boolean {
  * Loads on a node that knows that it can reach nobody.
  * Nobody waits for replicas that are known to be gone, so the source is asked at once.
  */
-export async function loadWhenCutOff({ cache, clock, id, number, left }: ApiCall): Promise<void> {
+export async function loadWhenCutOff({
+  cache,
+  clock,
+  id,
+  number,
+  left,
+  internalCheck,
+}: ApiCall): Promise<void> {
   if (!isCutOff(cache)) return;
   let isAsked = false;
   const loader = (): string => {
@@ -281,6 +288,9 @@ export async function loadWhenCutOff({ cache, clock, id, number, left }: ApiCall
     await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
     if (isAsked || !isCutOff(cache)) return;
   }
-  must(false, `a loader was not called within ${SOON_MS} ms, though all owners were known to be gone`);
+  internalCheck(
+    false,
+    `a loader was not called within ${SOON_MS} ms, though all owners were known to be gone`,
+  );
   await loading;
 }

@@ -1,7 +1,7 @@
 /** Nodes keep copies of what they read, where the policy allows that. If they did not, each answer would be right all the same. */
 import { ms } from "@phyxius/clock";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
-import { type ApiCall, FOREVER_MS, must } from "./api-call.ts";
+import { type ApiCall, FOREVER_MS } from "./api-call.ts";
 
 /** Where there is room for few copies, others may take the place of this one. */
 const ROUNDS = 5;
@@ -29,5 +29,5 @@ export async function staysNear(apiCall: ApiCall): Promise<void> {
     }
     wasCrowded ||= (cache.getStats().near?.copies ?? 0) >= nearCopiesMax;
   }
-  must(wasCrowded, `a node read a value ${ROUNDS} times, and never kept a copy of it`);
+  apiCall.internalCheck(wasCrowded, `a node read a value ${ROUNDS} times, and never kept a copy of it`);
 }

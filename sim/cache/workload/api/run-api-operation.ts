@@ -88,7 +88,7 @@ export type ApiSurroundings = Pick<
   | "nearCopiesMax"
   | "mayBeFlushed"
   | "setBackMs"
->;
+> & { readonly checksAccounting?: boolean };
 
 /** @throws Error if an answer was wrong */
 export async function runApiOperation(
@@ -111,7 +111,8 @@ export async function runApiOperation(
     return { deadlineMs: leftMs };
   };
   const number = numberOf(id);
-  const apiCall: ApiCall = { cache, clock, key, id, number, left, ...surroundings };
+  const internalCheck = surroundings.checksAccounting === false ? () => {} : must;
+  const apiCall: ApiCall = { cache, clock, key, id, number, left, internalCheck, ...surroundings };
   try {
     return { result: "ok", output: (await PERFORM[f as keyof typeof PERFORM](apiCall)) ?? null, error: null };
   } catch (error) {

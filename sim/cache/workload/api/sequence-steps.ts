@@ -134,7 +134,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     const now = part.getStats();
     const isFound = isValue(expected) || expected.stale !== undefined;
     const [hits, misses] = [now.hits - before.hits, now.misses - before.misses];
-    must(
+    sequence.internalCheck(
       hits === (isFound ? 1 : 0) && hits + misses === 1,
       `a load of ${sayValue(expected)} counts as ${hits} hits and ${misses} misses`,
     );

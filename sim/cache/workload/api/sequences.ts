@@ -17,7 +17,7 @@ const LAST = 1 / 4;
 const OUTSIDE = -1;
 const NAMES = Object.keys(STEPS);
 
-export async function sequence({ cache, clock, id, left }: ApiCall): Promise<void> {
+export async function sequence({ cache, clock, id, left, internalCheck }: ApiCall): Promise<void> {
   const namespace = `${API_NAMESPACE} sequence ${id}`;
   const parts = [cache.namespace(namespace), cache.namespace(namespace)] as const;
   const pick = createPick(id);
@@ -28,8 +28,18 @@ export async function sequence({ cache, clock, id, left }: ApiCall): Promise<voi
   const lastMs = left().deadlineMs * LAST;
   for (let step = 0; step < LENGTH && left().deadlineMs > lastMs; step++) {
     const name = NAMES[pick(NAMES.length)] as string;
-    const partOf = () => countedCalls(cache, parts[pick(3)] ?? cache.namespace(namespace));
-    const present = { cache, clock, namespace, tag: `sequence ${id}`, left, pick, expected, versions };
+    const partOf = () => countedCalls(cache, parts[pick(3)] ?? cache.namespace(namespace), internalCheck);
+    const present = {
+      cache,
+      clock,
+      namespace,
+      tag: `sequence ${id}`,
+      left,
+      pick,
+      expected,
+      versions,
+      internalCheck,
+    };
     try {
       const next = await STEPS[name]?.({ ...present, part: partOf() });
       if (next === null || next === undefined) return;
@@ -66,7 +76,7 @@ const READS: readonly ((sequence: Sequence) => Promise<Seen>)[] = [
 
   async ({ part, left, expected }) => seenIn(expected, await part.lookup<number>(KEY, left())),
 
-  async ({ part, left, expected }) => {
+  async ({ part, left, expected, internalCheck }) => {
     const before = part.getStats();
     const found = (await part.getMany<number>([KEY], left())).get(KEY);
     if (found === undefined || found.status === "refused")
@@ -75,7 +85,7 @@ const READS: readonly ((sequence: Sequence) => Promise<Seen>)[] = [
     const now = part.getStats();
     const counted = `${now.hits - before.hits} hits and ${now.misses - before.misses} misses`;
     const isRight = counted === (found.status === "hit" ? "1 hits and 0 misses" : "0 hits and 1 misses");
-    must(isRight, `a ${found.status} counts as ${counted}`);
+    internalCheck(isRight, `a ${found.status} counts as ${counted}`);
     return seen;
   },
 ];
@@ -93,7 +103,7 @@ async function look(sequence: Sequence, names: readonly string[]): Promise<void>
   const before = part.getStats().hits;
   const peeked = part.peek<number>(KEY);
   const hits = part.getStats().hits - before;
-  must(hits === (peeked === undefined ? 0 : 1), `a peek counts as ${hits} hits ${after}`);
+  sequence.internalCheck(hits === (peeked === undefined ? 0 : 1), `a peek counts as ${hits} hits ${after}`);
   must(peeked?.value !== OUTSIDE, `a peek found what is outside of the namespace ${after}`);
   let version: string | null | undefined;
   for (let reads = pick(3) === 0 ? 2 : 1; reads > 0; reads--) {

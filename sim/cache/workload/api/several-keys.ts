@@ -155,7 +155,10 @@ function requireAll(listed: readonly string[], keys: readonly string[], areAll =
 }
 
 /** @param namespace none for the keys that are in none */
-async function listedIn({ cache, left }: ApiCall, namespace?: string): Promise<readonly string[]> {
+async function listedIn(
+  { cache, left, internalCheck }: ApiCall,
+  namespace?: string,
+): Promise<readonly string[]> {
   const listed: string[] = [];
   let from: number | null = 0;
   while (from !== null) {
@@ -165,7 +168,7 @@ async function listedIn({ cache, left }: ApiCall, namespace?: string): Promise<r
     const { keys, next }: KeyPage = await cache.listKeys(page);
     // Each node reports so many at most, though not all report the same. During a change, the previous members report too.
     const most = (page.count ?? 0) * new Set([...before, ...nodesOf(cache.members())]).size;
-    must(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
+    internalCheck(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
     listed.push(...keys);
     from = next;
   }
@@ -182,7 +185,7 @@ async function asWhole<Result>(call: Promise<Result>): Promise<Result> {
 }
 
 /** Writes, reads and loads several keys with one call each. Each key has a result of its own, which must be true. */
-export async function batch({ cache, id, number, left }: ApiCall): Promise<void> {
+export async function batch({ cache, id, number, left, internalCheck }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} batched by ${id}`);
   const options = () => ({ concurrency: 1 + (number % 4), ...left() });
   const { deadlineMs } = left();
@@ -215,7 +218,7 @@ export async function batch({ cache, id, number, left }: ApiCall): Promise<void>
     }
   }
   const stored = [...written.values()].filter(({ status }) => status === "stored").length;
-  must(writes === stored, `a namespace counted ${writes} writes, of which ${stored} were stored`);
+  internalCheck(writes === stored, `a namespace counted ${writes} writes, of which ${stored} were stored`);
   await loadMissing(part, id, options());
   const deletions = KEYS.map((key) => part.delete(key, left()).then(() => key, failKnown));
   const deleted = (await Promise.all(deletions)).filter((key) => key !== undefined);

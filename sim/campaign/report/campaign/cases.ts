@@ -6,7 +6,7 @@ import { type FindingGroup, findingIdentity, groupFindings } from "../../search/
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { isUnchanged } from "../../trials/trial-tally.ts";
-import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
+import { releaseFlags, replayCommand, overrideFlags } from "../text/command-line.ts";
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -87,11 +87,14 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
     const same = caseOf(SAME, broken("nondeterminism"));
+    const wasRepeated = row.tally.rerunCount > 0 || same.status !== "passed";
     const hasServerDiffered = row.tally.warnings?.some(({ name }) => name === SERVER_NONDETERMINISM) === true;
     return [
       ...(broken("untested").length > 0 ? [caseOf(TESTS, broken("untested"))] : []),
       caseOf(ENDS, broken("error")),
-      same.status === "passed" && hasServerDiffered ? { ...same, status: "outside" as const } : same,
+      ...(wasRepeated
+        ? [same.status === "passed" && hasServerDiffered ? { ...same, status: "outside" as const } : same]
+        : []),
       ...[...row.mustHold, ...others].map((name) => caseOf(name, broken("violation", name))),
       ...row.tally.gates
         .filter(({ bound }) => !isPart || expectationOf(bound).measure.isOfRun === true)
@@ -158,7 +161,7 @@ export function storyText(story: Story | null): string[] {
 
 /** The command that shows a finding again. */
 export function findingCommand(
-  { policy, system, strategy, releases, seed, kind, name, violation }: Finding,
+  { policy, system, strategy, monitors, releases, seed, kind, name, violation }: Finding,
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
   flags: readonly string[] = [],
@@ -166,7 +169,7 @@ export function findingCommand(
   const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
   const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [
-    ...strategyFlag(strategy),
+    ...overrideFlags({ strategy, monitors }),
     ...releaseFlags(releases),
     ...invariants,
     ...(kind === "nondeterminism" ? ["--twice"] : []),

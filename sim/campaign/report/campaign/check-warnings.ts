@@ -1,7 +1,7 @@
 /** What the built-in checks of programs have found in a campaign: each defect once, with the command that shows its source line. */
 import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { replayCommand, strategyFlag } from "../text/command-line.ts";
+import { replayCommand, overrideFlags } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -19,11 +19,11 @@ export function listedWarnings({
 }: Pick<CampaignDocument, "rows" | "diagnoses">): ListedWarning[] {
   const listed = new Map<string, ListedWarning>();
   for (const row of rows) {
-    const { scenario, policy, file, strategy, tally } = row;
+    const { scenario, policy, file, tally } = row;
     for (const { name, shape, seed, seedCount, example: summary } of tally.warnings ?? []) {
       const identity = JSON.stringify([policy, name, shape]);
       const twice = name === SERVER_NONDETERMINISM ? ["--twice"] : [];
-      const replay = replayCommand(file, row, seed, [...strategyFlag(strategy), ...twice]);
+      const replay = replayCommand(file, row, seed, [...overrideFlags(row), ...twice]);
       const first = listed.get(identity) ?? { name, policy, summary, seedCount: 0, scenario, seed, replay };
       listed.set(identity, { ...first, seedCount: first.seedCount + seedCount });
     }

@@ -9,7 +9,7 @@ import { emptyTally, mergeTallies } from "../../search/tally.ts";
 import {
   commandLine,
   releaseFlags,
-  strategyFlag,
+  overrideFlags,
   subjectFlags,
   verifyCommand,
 } from "../text/command-line.ts";
@@ -162,12 +162,12 @@ function bySubject(timed: readonly TimedRow[]): TimedRow[] {
 }
 
 function shrinkCommand(finding: Finding, file: string): string {
-  const { seed, name, strategy, releases } = finding;
+  const { seed, name, releases } = finding;
   const flags = [
     ...subjectFlags(finding),
     "--seed",
     String(seed),
-    ...strategyFlag(strategy),
+    ...overrideFlags(finding),
     ...releaseFlags(releases),
   ];
   return commandLine(["npx", "cache-sim", "shrink", file, ...flags, "--invariant", name]);

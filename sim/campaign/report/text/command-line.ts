@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
+import { overridesOf, type ScenarioOverrides } from "../../../engine/registry/job.ts";
 import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
 import { containerFlag } from "../../../engine/files/container.ts";
@@ -54,12 +54,11 @@ export function releaseFlags(releases: ReleasePaths | undefined): string[] {
   return Object.entries(releases ?? {}).flatMap(([name, path]) => ["--release", `${name}=${path}`]);
 }
 
-interface SeedWords {
+interface SeedWords extends ScenarioOverrides {
   readonly system?: string | undefined;
   readonly policy?: string | undefined;
   readonly seed?: number | undefined;
   readonly invariant?: string | undefined;
-  readonly strategy?: string | undefined;
   readonly under?: string | undefined;
   readonly release?: readonly (readonly [name: string, path: string])[] | undefined;
 }
@@ -69,23 +68,22 @@ export function underFlag(condition: string | undefined): string[] {
   return condition === undefined ? [] : ["--under", condition];
 }
 
-/** The words that ask for a strategy, if one was asked for. */
-export function strategyFlag(strategy: string | undefined): string[] {
-  return strategy === undefined ? [] : ["--strategy", strategy];
+export function overrideFlags(overrides: ScenarioOverrides): string[] {
+  return Object.entries(overridesOf(overrides)).flatMap(([name, value]) => [`--${name}`, value]);
 }
 
 /** The line that replays what was named: a plan or trace, or a scenario with a subject and a seed. */
 export function replayLine(source: string, words: SeedWords): string {
-  const { system, policy, seed, invariant, strategy, under, release = [] } = words;
+  const { system, policy, seed, invariant, under, release = [] } = words;
   const flags = [
     ...releaseFlags(Object.fromEntries(release)),
-    ...(invariant !== undefined && isInvariantFile(invariant) ? ["--invariant", invariant] : []),
+    ...(invariant === undefined ? [] : ["--invariant", invariant]),
   ];
   return policy === undefined || seed === undefined
     ? commandLine(["npx", "cache-sim", "replay", source, ...flags])
     : replayCommand(source, { policy, system }, seed, [
         ...underFlag(under),
-        ...strategyFlag(strategy),
+        ...overrideFlags(words),
         ...flags,
       ]);
 }

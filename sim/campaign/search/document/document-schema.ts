@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { MONITOR_LEVELS } from "../../../engine/contract/monitor-level.ts";
 import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
@@ -337,6 +338,7 @@ const row = z.strictObject({
   system: name.optional().describe("The file of the system, if it is one of the user's own."),
   replication: count,
   strategy: name.optional(),
+  monitors: z.enum(MONITOR_LEVELS).optional(),
   releases: z
     .record(name, text)
     .optional()

@@ -2,6 +2,7 @@
  * The report of a campaign or of a part of it, as plain JSON. It is written to a file, merged with the other
  * parts, compared with an earlier one, and rendered in all formats for build servers.
  */
+import type { Invariant } from "../../../engine/contract/invariant.ts";
 import { type IsExpected, type Finding, rowFindings, untestedFindings } from "../findings.ts";
 import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
@@ -150,8 +151,8 @@ export interface DocumentOptions {
   readonly shard: Shard | null;
   readonly regressions: RegressionCounts;
   readonly keptPlans: readonly KeptPlan[];
-  /** The names of all checked invariants, apart from those of the systems. */
-  readonly invariants: readonly string[];
+  /** All known invariants, apart from those of the systems. */
+  readonly invariants: readonly Pick<Invariant, "name" | "isInternal">[];
   readonly isExpected: IsExpected;
   readonly systems: readonly System[];
 }
@@ -167,9 +168,14 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
       ? []
       : reachableIn(job, found);
   };
-  const mustHold = ({ scenario, policy, replication }: CampaignRow): string[] => {
+  const mustHold = ({ scenario, policy, replication, tally }: CampaignRow): string[] => {
     const own = findSubject(options.systems, policy)?.system.invariants ?? [];
-    const names = new Set([...invariants, ...own.map(({ name }) => name)]);
+    const ran = new Set([...(tally.evidence?.guarantees ?? []), ...tally.violations].map(({ name }) => name));
+    const names = new Set(
+      [...invariants, ...own].flatMap(({ name, isInternal }) =>
+        isInternal !== true || ran.has(name) ? name : [],
+      ),
+    );
     const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
     return checkedIn(hasTrials ? scenario : null, [...names]).filter(
       (name) => !isExpected(policy, name, replication),

@@ -50,7 +50,7 @@ async function documentFor(shard: Shard | null): Promise<CampaignDocument> {
     shard,
     regressions: { replayed: 0, wrong: [] },
     keptPlans: [],
-    invariants: invariants.map(({ name }) => name),
+    invariants,
     isExpected: expectedViolations({ systems, invariants }, false),
     systems,
   });

@@ -47,7 +47,7 @@ async function documentFor(expected: readonly string[], shard: Shard | null = nu
     shard,
     regressions: { replayed: 0, wrong: [] },
     keptPlans: [],
-    invariants: invariants.map(({ name }) => name),
+    invariants,
     isExpected: expectedViolations({ systems, invariants }, false),
     systems,
   });

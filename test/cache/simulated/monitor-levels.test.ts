@@ -1,0 +1,68 @@
+import { ms } from "@phyxius/clock";
+import { expect, test } from "vitest";
+import { bugs } from "../../../scenarios/bugs/index.ts";
+import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
+import { createCacheSystem } from "../../../sim/cache/cache.ts";
+import type { Policy } from "../../../src/index.ts";
+import { abd } from "../../../src/policies/abd.ts";
+
+const SCENARIO = { name: "tiny", story: "One read.", workload: { clients: 1, operations: 1 } };
+
+function seedsWithAll(settings: object, count: number) {
+  const seeds = Array.from({ length: count }, (_, index) => index + 1);
+  return seeds.filter((seed) => drawPlan({ ...SCENARIO, ...settings }, { seed }).monitors === undefined);
+}
+
+test.each([{}, { worlds: "small" }])("by default, no seed has all monitors with %o", (settings) => {
+  expect(seedsWithAll(settings, 20)).toEqual([]);
+});
+
+test.each([
+  [{}, false],
+  [{ monitors: "all" as const }, true],
+  [{ invariants: ["no-needless-messages"] }, true],
+])("with %o, a plan counts messages: %s", (settings, isCounted) => {
+  expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
+});
+
+test("timers are counted with all monitors and in plans that were saved with that check, but not by default", async () => {
+  const withTimers: Policy = {
+    ...abd,
+    create(kit) {
+      for (let count = 0; count < 50; count++) void kit.clock.sleep(ms(3_600_000));
+      return abd.create(kit);
+    },
+  };
+  const system = createCacheSystem([withTimers]);
+  const plan = { ...drawPlan(SCENARIO, { policy: "abd" }), progress: { limitMs: 1000 } };
+  expect((await run(plan, { system })).violations).toEqual([]);
+  for (const change of [{ monitors: "all" as const }, { rules: [] }]) {
+    const { violations } = await run({ ...plan, ...change }, { system });
+    expect(violations[0]?.summary).toMatch(/had \d+ timers/);
+  }
+});
+
+test("when sampled, the first ten seeds have all monitors, and about one later seed in eight", () => {
+  const seeds = seedsWithAll({ monitors: "sampled" }, 410);
+  expect(seeds[9]).toBe(10);
+  expect(seeds.length - 10).toBeGreaterThan(35);
+  expect(seeds.length - 10).toBeLessThan(65);
+});
+
+test.each([{ monitors: "all" }, { monitors: "sampled", worlds: "small" }])(
+  "every seed has all monitors with %o",
+  (settings) => {
+    expect(seedsWithAll(settings, 20)).toHaveLength(20);
+  },
+);
+
+test.each(["last-arrival-wins", "votes-at-once", "forgets-deletes-early"])(
+  "the basic monitors find %s, and nothing without it",
+  async (name) => {
+    const { scenario, base, planted, sound } = bugs.find((bug) => bug.name === name)!;
+    const plan = { ...drawPlan(`scenarios/${scenario}.yaml`, { policy: base }), monitors: "basic" as const };
+    const { violations } = await run(plan, { system: planted });
+    expect(violations.map(({ invariant }) => invariant)).toContain("no-contradiction");
+    expect((await run(plan, { system: sound })).violations).toEqual([]);
+  },
+);

@@ -1,0 +1,45 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
+import { type JobFlags, prepareCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
+import type { CliContext } from "../../sim/cli/context.ts";
+import { loadReplayable } from "../../sim/cli/load-replayable.ts";
+import { cli, emptyFolder } from "../support/cli.ts";
+
+const context = { process } as unknown as CliContext;
+
+test.each<[JobFlags, string[], string[] | undefined, boolean]>([
+  [{ tag: ["everything"] }, [], undefined, false],
+  [{ tag: ["everything"], monitors: "all" }, [], undefined, true],
+  [{ tag: ["everything"] }, [], ["edges"], true],
+  [{ tag: ["fuzz"] }, [], undefined, true],
+  [{}, ["edges"], undefined, true],
+])(
+  "with the flags %j, the words %j and a resumed hunt of %j, edges runs: %s",
+  async (flags, words, scenarios, runs) => {
+    const { jobs } = await prepareCampaign(context, { ...flags, policy: ["abd"] }, words, { scenarios });
+    expect(jobs.some(({ scenario }) => scenario.name === "edges")).toBe(runs);
+  },
+);
+
+test.each([false, true])("reports list only the checks that ran, with --monitors all: %s", async (hasAll) => {
+  const cwd = emptyFolder();
+  const words =
+    "run calm partition-heal --policy naive --seed 1 --strict --workers 1 --output json=a.json --output tap=a.tap";
+  await cli([...words.split(" "), ...(hasAll ? ["--monitors", "all"] : [])], { cwd });
+  const { rows, findings } = JSON.parse(readFileSync(join(cwd, "a.json"), "utf8")) as CampaignDocument;
+  const tap = readFileSync(join(cwd, "a.tap"), "utf8");
+  expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, hasAll ? 1 : 0]);
+  expect(tap.match(/the same twice/g)).toHaveLength(hasAll ? 2 : 1);
+  expect(tap.includes("no-needless-messages")).toBe(hasAll);
+  expect(findings?.[0]?.replay.includes("--monitors all")).toBe(hasAll);
+});
+
+test.each([{ monitors: "all" as const }, { invariant: "no-needless-waits" }])(
+  "a replay with %j checks an internal invariant",
+  async (flags) => {
+    const { plan } = await loadReplayable("calm", { policy: "abd", seed: 1, ...flags }, context.process);
+    expect(plan.invariants).toContain("no-needless-waits");
+  },
+);
