@@ -117,7 +117,6 @@ function connect(
       heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
     },
     slotsMax: sizeOf(hooks, "callSlots"),
-    witness: hooks.witness,
     onWork: hooks.onWork,
     onBehind: createConfigurationSync(clock, membership, () => lateRpc.get()),
     answer: serve,

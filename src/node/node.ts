@@ -267,7 +267,7 @@ function registerCleanup(
 
 /** Lets the simulator check the node for leaks and inspect its state. In production, these hooks are undefined. */
 function exposeToSimulator(
-  { resolved, clock, state, hooks }: NodeContext,
+  { resolved, clock, hooks }: NodeContext,
   knowledge: Knowledge,
   { rpc }: Messaging,
   { near }: StoreListeners,
@@ -275,7 +275,7 @@ function exposeToSimulator(
 ): void {
   const repairCycleMs = (): number => knowledge.membership.others.length * resolved.timing.repairMs;
   hooks.holds?.("requests that were long without an answer", createLongUnanswered(clock, rpc, repairCycleMs));
-  hooks.witness?.meet(inspect({ state, knowledge, rpc, near, isRetired }));
+  hooks.witness?.meet(inspect({ knowledge, rpc, near, isRetired }));
 }
 
 /** The store evicts recovered values that exceed its limits, and does so before the eviction log exists. */

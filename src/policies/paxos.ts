@@ -64,7 +64,7 @@ export const paxos: Policy = {
 export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const { clock, hooks, membership, store, ttl } = kit;
   const ballots = createBallots(clock);
-  const promises = parts.createPromises(store, sizeOf(hooks, "promisedKeys"), kit.votes);
+  const promises = parts.createPromises(store, sizeOf(hooks, "promisedKeys"), kit.votes, kit.failStop);
   const acceptor = parts.createAcceptor(kit, promises, ballots.note);
   const proposer = parts.createProposer(kit, ballots, promises.lowest);
   const register = createRegister(kit, proposer, promises.lowest, parts);

@@ -8,7 +8,7 @@ import { isFull } from "../support/depth.ts";
 /** By golden plan and monitors. */
 const PLANS = {
   "partition-heal-abd basic": { events: 1700, allocatedKb: 13_600 },
-  "partition-heal-abd all": { events: 1700, allocatedKb: 24_500 },
+  "partition-heal-abd all": { events: 1700, allocatedKb: 18_500 },
   "everything-quorum basic": { events: 2400, allocatedKb: 26_300 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 86_000 },
 };

@@ -93,6 +93,19 @@ describe("a lock", () => {
     expect(await lockAt("n3")).toBeUndefined();
   });
 
+  test("is given up nine tenths of its time after it was requested, unless it is renewed", async () => {
+    start();
+    await cluster.await(cluster.node("n1").get("other"));
+    const requestedMs = cluster.clock.now().monoMs;
+    const lock = (await lockAt("n1")) as Lock;
+    cluster.network.cut(["n1"], ["n2", "n3"]);
+    // The holder also allows for clock drift.
+    cluster.clock.advanceBy(requestedMs + 890 - cluster.clock.now().monoMs);
+    expect(lock.isHeld()).toBe(true);
+    cluster.clock.advanceBy(10);
+    expect(lock.isHeld()).toBe(false);
+  });
+
   test("stays lost for who has heard so, though a renewal comes late", async () => {
     start();
     const lock = (await lockAt("n1")) as Lock;

@@ -1,5 +1,6 @@
 import { createControlledClock } from "@phyxius/clock";
 import { afterEach, describe, expect, test } from "vitest";
+import { createFailStop } from "../../src/base/fail-stop.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import type { CacheRecord } from "../../src/base/record.ts";
 import type { Version } from "../../src/base/version.ts";
@@ -216,6 +217,7 @@ describe("what a replica has promised", () => {
   function start(forgotten = 0, votes: PolicyKit["votes"] = null) {
     let held: CacheRecord | undefined;
     let promisedUpTo = 0;
+    const failStop = createFailStop(() => {});
     const promises = createPromises(
       {
         get: () => held,
@@ -227,8 +229,10 @@ describe("what a replica has promised", () => {
       },
       undefined,
       votes,
+      failStop,
     );
     return {
+      failStop,
       promises,
       hold: (record: CacheRecord): void => {
         held = record;
@@ -236,6 +240,14 @@ describe("what a replica has promised", () => {
       promisedUpTo: (): number => promisedUpTo,
     };
   }
+
+  test("stops the node if a promise replaces a higher one", () => {
+    const { promises, failStop } = start();
+    for (const counter of [4, 5, 5]) promises.make("k", ballot(counter));
+    expect(failStop.problem).toBeNull();
+    promises.make("k", ballot(4));
+    expect(failStop.problem).toMatch(/^the ballot 4\.\S+ of "k" was promised after a higher one$/);
+  });
 
   test("keeps lower ballots out, also when it is given up", () => {
     const { promises, promisedUpTo } = start();

@@ -53,7 +53,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const machine = withProcessClock(env, plan, holdings);
   const incarnation = incarnationOf(machine, plan, policy);
   const watches = watchIncarnation(incarnation, holdings);
-  const { witness, journal } = watches;
+  const { monitor, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
   let policyNode: PolicyNode | undefined;
@@ -70,7 +70,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
     files: machine.release === PRESENT ? files : null,
-    look: (key) => witness?.look(key),
+    look: (key) => monitor?.look?.(key),
   });
   const listen = announces(plan) ? watchAnnouncements(machine, plan, policy) : null;
   const performerOf = (cache: Cache): SystemNode["perform"] => {
@@ -86,12 +86,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     let joined: ClusterCache | null = null;
     const start = async () =>
       (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
-    const performerWhenReady = (cache: Cache) => {
-      witness?.ready(cache.members().members.map(({ id }) => id));
-      return performerOf(cache);
-    };
     return {
-      ...lateNode(machine, plan, contents, performerWhenReady, start),
+      ...lateNode(machine, plan, contents, performerOf, start),
       // However long it takes: a node that nobody relieves is still there when the run ends.
       leave: () => joined?.leave({ limitMs: Math.ceil(plan.phases.endMs) }) ?? null,
     };
@@ -109,7 +105,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     };
     const open = (): Promise<Cache> =>
       openFromDisk(metered(journal.disk), machine.disk.number, options, starts);
-    return lateNode(machine, plan, contents, performerAfter, () => journal.fullStarts?.tried(open) ?? open());
+    return lateNode(machine, plan, contents, performerAfter, open);
   }
   const isStartedAsNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
   const cache = starts.createCache(isStartedAsNew ? { ...options, start: "new" } : options);
@@ -130,7 +126,7 @@ function optionsOf(
   const { machine, plan, timing, ttlMode, hasNear } = incarnation;
   const { health, sizes, limits, eviction, parameters } = incarnation.settings;
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
-  const network = watches.witness?.listenTo(ending.network) ?? ending.network;
+  const network = watches.monitor?.listenTo?.(ending.network) ?? ending.network;
   return {
     transport: plan.monitors === "basic" ? network : withInnerFrames(network),
     clock: machine.clock,

@@ -16,8 +16,6 @@ const FOLDER = "/data/journal";
 const OPEN_MAX = 4;
 /** A program may start a node again and again, and leave the disks of those before as they are. */
 const EARLIER_DISKS = 2;
-/** More than what a node writes to begin an incarnation. */
-const SPARE_BYTES_MIN = 60_000;
 /** Incarnations are short here, and few. So the second one finds what the ninth would have left, and is the first with two digits. */
 const OWNERS = { first: `${FOLDER}/owner-1`, ninth: `${FOLDER}/owner-9` };
 
@@ -26,8 +24,6 @@ export interface JournalFolder {
   /** Rejects with an Error if another process could use the folder as well, or if it says that there are other copies. */
   requireOwn(): Promise<void>;
   readonly gauges: () => readonly Gauge[];
-  /** Whether there is a file that can make way for the few bytes without which a node cannot start. */
-  hasSpareRoom(): Promise<boolean>;
   cutOff(): void;
 }
 
@@ -74,10 +70,6 @@ export function openFolder(
       if (end !== null) throw new Error(`a second process in the folder of a journal ${end}`);
     },
     gauges: () => [{ name: "open files of a journal", level: computer.countOpen(), max: OPEN_MAX }],
-    async hasSpareRoom() {
-      const spare = await computer.stat(`${FOLDER}/spare`).catch(() => null);
-      return spare !== null && spare.size >= SPARE_BYTES_MIN;
-    },
     cutOff: () => computer.cutOff(),
   };
 }

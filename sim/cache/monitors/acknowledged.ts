@@ -30,6 +30,8 @@ export function countingHolders(
   const incarnations = incarnationsIn(plan, machine);
   // Clients may have clusters of their own, with nodes of the same names.
   const keys = new Set(plan.operations.map(({ key }) => key));
+  const checksTraffic = plan.traffic !== undefined && plan.monitors !== "basic";
+  if (keys.size === 0 && !checksTraffic) return policy;
   return wrapped(policy, (kit) => {
     const node = policy.create(kit);
     incarnations.push(kit);
@@ -38,7 +40,7 @@ export function countingHolders(
       set(operation, value, ttlMs) {
         const { epoch } = kit.membership;
         const setting = node.set(operation, value, ttlMs);
-        if (plan.traffic === undefined && !keys.has(operation.key)) return setting;
+        if (!checksTraffic && !keys.has(operation.key)) return setting;
         return onResult(setting, () => {
           if (incarnations.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
           const count = holdersOf(incarnations, operation, value);

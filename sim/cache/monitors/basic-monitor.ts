@@ -1,31 +1,68 @@
 /**
- * The cross-replica assertions that every run has: no read quorum can miss an acknowledged write, and no deleted value can come
- * back. They cost little, because they run when a write is acknowledged, a record is dropped or a node starts to vote, and not
- * for each message. `node-monitor.ts` has these and all others.
+ * The safety invariants that every run checks across replicas: no read quorum can miss an acknowledged write, no deleted value can come
+ * back, and an epoch has one set of members. They cost little, because they run when a write is acknowledged, a record is dropped or a
+ * node starts to vote, and not for each message. `full-monitor.ts` adds the expensive checks.
  */
+import type { CacheEvent } from "../../../src/index.ts";
+import type { Witness } from "../../../src/base/witness.ts";
 import { formatVersion } from "../../../src/base/version.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { enterView, noteConfirmed, viewOf } from "./cluster-view.ts";
-import { failedByItself } from "./event-watches.ts";
+import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import type { Backing } from "./backing.ts";
+import { type ClusterView, enterView, noteConfirmed, type SeenNode, viewOf } from "./cluster-view.ts";
+import { decidedTwice } from "./decisions.ts";
+import { failedByItself } from "./failure-events.ts";
 import { forgottenTooEarly } from "./forgetting.ts";
 import { missedRead, missedWrite, votesTooEarly } from "./missed-write.ts";
-import type { MonitorOptions, NodeMonitor } from "./node-monitor.ts";
 import { reporterOf } from "./watching.ts";
 
-export type BasicMonitor = Pick<NodeMonitor, "hooks" | "note" | "reached" | "end">;
+export interface BasicOptions {
+  /** How many replicas respond to a read. */
+  readonly readers: number;
+  /** Whether a read makes sure that a majority holds what it returns. */
+  readonly writesBack: boolean;
+  /** Whether a node that has lost its memory gets every acknowledged write back before it votes. */
+  readonly recoversAll: boolean;
+  /** Whether the node has a write-ahead log. */
+  readonly isKept: boolean;
+  /** Whether the node evicts. A load may then replace an acknowledged write, so a write is checked only when it is acknowledged. */
+  readonly isEvicting: boolean;
+}
+
+/** The monitor of one incarnation of a node. */
+export interface NodeMonitor {
+  readonly view: ClusterView;
+  readonly self: SeenNode;
+  readonly hooks: Witness;
+  /** Called with each audit event of the node. */
+  readonly note: (event: CacheEvent) => void;
+  /** Called with each probe that the node reaches. */
+  readonly reached: (probe: string) => void;
+  /** Called when the incarnation is over. */
+  readonly end: () => void;
+  /** Compares what the nodes know of a key. */
+  readonly look?: (key: string) => void;
+  /** Wraps the node's network to read its messages. */
+  readonly listenTo?: (network: NetworkPort) => NetworkPort;
+}
 
 function ignore(): void {}
 
-export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: MonitorOptions): BasicMonitor {
-  const { readers, writesBack, recoversAll, isKept } = options;
+export function createBasicMonitor(
+  machine: MachineEnv,
+  plan: Plan,
+  options: BasicOptions,
+  backing: Backing | null = null,
+): NodeMonitor {
+  const { readers, writesBack, recoversAll, isKept, isEvicting } = options;
   const view = viewOf(plan, machine);
-  const { self, end } = enterView(view, machine, plan, isKept, null);
+  const { self, end } = enterView(view, machine, plan, isKept, backing);
   /** These keys are checked at the node's next event, when its store is no longer in the middle of a change. */
   const dropped: string[] = [];
   const report = reporterOf(machine);
 
   function lookAtAllKeys(): void {
+    if (isEvicting) return;
     for (const key of view.confirmed.keys()) {
       report(missedWrite(view, key, readers) ?? (recoversAll ? votesTooEarly(view, key) : null));
     }
@@ -40,13 +77,18 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
   }
 
   return {
+    view,
+    self,
     end,
     note(event) {
+      if (isEvicting) return;
       while (dropped.length > 0) report(missedWrite(view, dropped.pop() as string, readers));
       if (event.type === "cache.get.hit") {
         if (writesBack && event.version !== null) lookAtRead(event.key, event.version);
-      } else if (event.type === "cache.membership.changed") lookAtAllKeys();
-      else report(failedByItself(event));
+      } else if (event.type === "cache.membership.changed") {
+        report(decidedTwice(view, self));
+        lookAtAllKeys();
+      } else report(failedByItself(event));
     },
     reached(probe) {
       if (probe === "caught-up") lookAtAllKeys();
@@ -54,6 +96,7 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
     hooks: {
       meet(insight) {
         self.insights.push(insight);
+        if (insight.members !== undefined) report(decidedTwice(view, self));
         if (insight.voteOn !== undefined) lookAtAllKeys();
       },
       confirmed(record) {
@@ -63,12 +106,10 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
       changed(before, after) {
         if (before === undefined || after !== undefined) return;
         report(forgottenTooEarly(view, self, before));
-        dropped.push(before.key);
+        if (!isEvicting) dropped.push(before.key);
       },
       compares: () => ignore,
       takesOver: () => ignore,
-      ignored: ignore,
-      spared: ignore,
     },
   };
 }

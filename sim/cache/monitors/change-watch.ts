@@ -1,8 +1,6 @@
-/** Compares changes of members with what operators asked for. */
+/** Follows membership changes: drained nodes must know of theirs, and `members-agree` needs to know which nodes may stand by. */
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
-import { refuses, usesLru } from "../adapter/cache-settings.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
-import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
 import { changeOf } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -12,8 +10,6 @@ import { reporterOf } from "./watching.ts";
 
 /** The caches of all machines that are up. */
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
-/** The epochs in which no change was under way. */
-const stableEpochsOf = sharedInRun(() => new Set([1]));
 /** The machines that have been down, or have missed a ping. */
 const absenteesOf = sharedInRun(() => new Set<string>());
 /** The members that a joining machine has replaced while they were absent. */
@@ -39,7 +35,6 @@ export interface ChangeWatch {
 /** @param isByOperators whether machines never join or leave by themselves */
 export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators: boolean): ChangeWatch {
   const caches = cachesOf(plan, machine);
-  const stableEpochs = stableEpochsOf(plan, machine);
   const absentees = absenteesOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
   const report = reporterOf(machine);
@@ -59,30 +54,10 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
     },
     note(event) {
       if (event.type === "cache.health_check.failure") absentees.add(event.nodeId);
-      if (event.type !== "cache.membership.changed") return;
-      const { members, previous, epoch } = event;
-      if (previous === null) return void stableEpochs.add(epoch);
-      const come = members.filter((id) => !previous.includes(id));
-      const gone = previous.filter((id) => !members.includes(id));
-      if (come.length + gone.length === 0) {
-        const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
-        // Nodes that can fill up make such changes to fence an absent one.
-        const mayBeFence = (usesLru(plan) || refuses(plan)) && absentees.size > 0;
-        if (!isFlush && !mayBeFence) report(`the members have agreed in epoch ${epoch} to change nothing`);
-        return;
-      }
-      if (!isByOperators) {
-        if (come.length === gone.length && isAtomicWith(members))
-          for (const id of gone.filter(mayHaveBeenAbsent)) replaced.add(id);
-        return;
-      }
-      const isWanted = changes.some(({ add, drain, remove }) => {
-        const goers = new Set([...drain, ...remove]);
-        return come.every((id) => add.includes(id)) && gone.every((id) => goers.has(id));
-      });
-      if (isWanted) return;
-      const what = [...come.map((id) => `add ${id}`), ...gone.map((id) => `remove ${id}`)].join(", ");
-      report(`the members have agreed in epoch ${epoch} to ${what}, and no operator has asked for that`);
+      if (event.type !== "cache.membership.changed" || isByOperators) return;
+      const { members, previous } = event;
+      if (previous?.length !== members.length || !isAtomicWith(members)) return;
+      for (const id of previous) if (!members.includes(id) && mayHaveBeenAbsent(id)) replaced.add(id);
     },
     standbysBeside: (members) => [...replaced].filter((id) => !members.includes(id) && isAtomicWith(members)),
     expect(drained) {

@@ -28,8 +28,6 @@ export interface SeenNode {
 /** All nodes of a run together, as no node sees them. */
 export interface ClusterView {
   readonly nodes: Map<string, SeenNode>;
-  /** By machine: when its last incarnation ended, in microseconds of the run. */
-  readonly endedUs: Map<string, number>;
   /** By key: the newest record that enough replicas have confirmed, when, in microseconds of the run, and in which epoch. */
   readonly confirmed: Map<
     string,
@@ -43,41 +41,19 @@ export interface ClusterView {
   flushedIn: number;
   /** What has been confirmed, by version and key. */
   readonly written: Map<string, CacheRecord>;
-  /** By operation and key: the value that a client wanted to write. */
-  readonly values: Map<string, string>;
-  /** Values that were loaded, or touched, by version and key. Any node has held them. */
-  readonly revised: Map<string, string>;
   /** By version and key: how many other records had been held by any node before it was. */
   readonly firstHeld: Map<string, number>;
-  /** By sender and receiver: the latest request of a barrier that has arrived, in any incarnation of the receiver. */
-  readonly barriers: Map<
-    string,
-    { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
-  >;
-  /** By sender, its incarnation and receiver: the highest epoch of any request that has arrived. Empty unless nodes evict. */
-  readonly contactEpochs: Map<string, number>;
-  /** By token, holder and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
-  readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
-  /** Each text of a lock that any replica has held, with its holder and key. */
-  readonly heldLocks: Set<string>;
 }
 
 /** The view before any node has begun. */
 export const createView = (): ClusterView => ({
   nodes: new Map(),
-  endedUs: new Map(),
   confirmed: new Map(),
   acknowledged: new Map(),
   acknowledgedSince: new Map(),
   flushedIn: 0,
   written: new Map(),
-  values: new Map(),
-  revised: new Map(),
   firstHeld: new Map(),
-  barriers: new Map(),
-  contactEpochs: new Map(),
-  locks: new Map(),
-  heldLocks: new Set(),
 });
 
 /** The view of the run in which the machine begins an incarnation. */
@@ -109,7 +85,6 @@ export function enterView(
       self.isUp = false;
       const present = standingOf(self);
       if (present !== null) lastIncarnations.set(id, { epoch: present.epoch, disk: machine.disk.number });
-      view.endedUs.set(id, machine.trueUs());
       if (!isKept) view.nodes.delete(id);
     },
   };

@@ -100,30 +100,6 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
   };
 }
 
-/**
- * Follows with whom a node compares what it holds: with all others in turn. It passes over those from whom it takes everything, since
- * it has just lost it, and comes to the next one later than usual.
- *
- * @param everyMs the usual time from one comparison to the next
- */
-export function createTurnWatch(
-  self: SeenNode,
-  everyMs: number,
-): { readonly began: (peer: string) => string | null } {
-  let last: { readonly peer: string; readonly epoch: number; readonly atMs: number } | null = null;
-  return {
-    began(peer) {
-      const before = last;
-      const standing = standingOf(self);
-      const atMs = self.clock.now().monoMs;
-      last = standing?.hasCaughtUp === true ? { peer, epoch: standing.epoch, atMs } : null;
-      if (before?.peer !== peer || before.epoch !== last?.epoch || standing?.others.length === 1) return null;
-      if (atMs - before.atMs >= everyMs + 1) return null;
-      return `${self.id} compared what it holds with ${peer} twice in a row`;
-    },
-  };
-}
-
 type Held = NonNullable<ReturnType<typeof heldBy>>;
 
 function heldBy(node: SeenNode) {

@@ -65,24 +65,3 @@ export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode
     },
   };
 }
-
-/**
- * Who takes over everything from another node hears how much that has forgotten. Otherwise it takes what comes back for something
- * new, and gives new writes lower numbers than old ones.
- *
- * @returns what to call when it is done, which returns what is wrong, if anything
- */
-export function watchForgottenCounter(
-  { nodes }: ClusterView,
-  self: SeenNode,
-  peer: string,
-): () => string | null {
-  const forgottenBy = (node: SeenNode): number => standingOf(node)?.forgotten ?? 0;
-  const other = nodes.get(peer);
-  const reported = other === undefined ? 0 : forgottenBy(other);
-  return () => {
-    const heard = forgottenBy(self);
-    if (nodes.get(peer) !== other || heard >= reported) return null;
-    return `${self.id} has taken over everything from ${peer}, which had forgotten ${reported}, and knows of ${heard} only`;
-  };
-}

@@ -2,8 +2,6 @@
 import { tapped } from "../../../src/base/iterables.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
-import { errorCode } from "../../../src/storage/wal/error-code.ts";
-import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import { onEnd } from "./watching.ts";
 
 /** The journal is rewritten when it is longer than this many times what it was after it was rewritten last, and the slack. */
@@ -70,36 +68,5 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   return {
     disk: watched,
     gauges: () => [{ name: "syncs of a journal that is too long", level: lateSyncsMax, max: LATE_SYNCS_MAX }],
-  };
-}
-
-export interface FullStarts {
-  /** Called with what the node has found in its journal. */
-  found(log: Pick<FoundLog, "status" | "droppedBytes">): void;
-  /** Rejects as `start` does, or with a RangeError if the node could have started. */
-  tried<Started>(start: () => Promise<Started>): Promise<Started>;
-}
-
-/**
- * A node starts although its disk is full, if a crash has left nothing at the end of its journal: it has kept room for the few
- * bytes that it needs.
- * @param hasRoom whether the disk has a file that can make way
- */
-export function watchFullStarts(hasRoom: () => Promise<boolean>): FullStarts {
-  let isWhole = false;
-  return {
-    found({ status, droppedBytes }) {
-      isWhole = status === "whole" && droppedBytes === 0;
-    },
-    async tried(start) {
-      isWhole = false;
-      const hadRoom = await hasRoom();
-      try {
-        return await start();
-      } catch (error) {
-        if (!hadRoom || !isWhole || errorCode(error) !== "disk-full") throw error;
-        throw new RangeError("a node did not start on a full disk, though it had kept room for that");
-      }
-    },
   };
 }

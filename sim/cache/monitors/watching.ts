@@ -1,6 +1,5 @@
 /** What all monitors use to follow a node and to report. */
 import type { Policy } from "../../../src/policies/policy.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { contradictionNote } from "../../engine/contract/system-note.ts";
 
@@ -38,22 +37,4 @@ export function onEnd(work: Promise<void>, listen: (isDone: boolean) => void): P
     () => listen(true),
     () => listen(false),
   );
-}
-
-/** These stop no machine, so its timers are on time. */
-const PROMPT: ReadonlySet<string> = new Set([
-  "clock-offset",
-  "crash",
-  "duplicate",
-  "jitter",
-  "loss",
-  "partition",
-  "reorder",
-  "rolling-partition",
-  "slow-link",
-]);
-
-/** Whether the timers of all machines are on time. */
-export function isPrompt({ faults }: Pick<Plan, "faults">): boolean {
-  return faults.every(({ kind }) => PROMPT.has(kind));
 }

@@ -64,11 +64,6 @@ export class HeldLock implements Lock {
     return !this.signal.aborted;
   }
 
-  /** Unless it is renewed, by the monotonic clock. */
-  get heldUntilMs(): number {
-    return this.untilMs;
-  }
-
   async release(): Promise<void> {
     if (!this.signal.aborted) this.isToBeReleased = true;
     this.lose();

@@ -56,9 +56,6 @@ export function createLocks(
   const seen = createSeenLocks(clock, sizeOf(node.hooks, "locksSeen"));
   const held = new Set<HeldLock>();
   node.hooks.holds?.("locks", () => held.size);
-  node.hooks.witness?.meet({
-    heldLockOf: (key) => [...held].find((lock) => lockKeyOf(lock.key) === key) ?? null,
-  });
   let hasEnded = false;
   operations.onEnd(() => {
     hasEnded = true;

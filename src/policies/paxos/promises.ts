@@ -18,11 +18,12 @@
  * voted for does no harm. But the ballot that it has promised may have been prepared without that record, and may still win. So
  * it must not count as a vote, and a promise remembers what was voted for when it was made.
  */
+import { keyText } from "../../base/key-names.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Store } from "../../storage/store/store.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { compareMaybeVersions, compareVersions, type Version } from "../../base/version.ts";
+import { compareMaybeVersions, compareVersions, formatVersion, type Version } from "../../base/version.ts";
 
 export interface Promises {
   /**
@@ -59,6 +60,7 @@ export function createPromises(
   store: Pick<Store, "get" | "forgotten" | "promisedUpTo" | "notePromised">,
   promisesMax: number = SIZES.promisedKeys,
   votes: PolicyKit["votes"] = null,
+  failStop?: PolicyKit["failStop"],
 ): Promises {
   const promises = new Map<string, Promised>();
 
@@ -105,6 +107,13 @@ export function createPromises(
     },
     make(key, ballot) {
       const held = store.get(key);
+      const isHighest =
+        compareMaybeVersions(held?.version ?? null, ballot) < 0 &&
+        compareMaybeVersions(promises.get(key)?.ballot ?? null, ballot) <= 0;
+      failStop?.holds(
+        isHighest,
+        () => `the ballot ${formatVersion(ballot)} of ${keyText(key)} was promised after a higher one`,
+      );
       const voted = held !== undefined && hasVotedFor(held) ? held.version : null;
       promises.delete(key);
       if (promises.size >= promisesMax) drop(Math.ceil(promisesMax / 2));

@@ -226,17 +226,6 @@ class IncarnationTable implements Incarnations {
   }
 }
 
-/** How many of the incarnations that the node knows it does not report to others, or does not go by. */
-export function countUnreported(
-  { incarnations }: CacheState,
-  known: Pick<Incarnations, "restarted" | "latestOf">,
-): number {
-  const reported = new Map(known.restarted.map(({ node, incarnation }) => [node, incarnation]));
-  return [...incarnations].filter(
-    ([node, incarnation]) => reported.get(node) !== incarnation || known.latestOf(node) !== incarnation,
-  ).length;
-}
-
 function list({ incarnations }: CacheState): readonly KnownIncarnation[] {
   if (incarnations.size === 0) return NO_INCARNATIONS;
   const known: KnownIncarnation[] = [];

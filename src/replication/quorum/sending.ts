@@ -47,10 +47,8 @@ export class Sending {
 
   /** This node is no target. */
   to(target: string): void {
-    const { self, hedging, hooks, rpc } = this.host;
+    const { self, hedging, rpc } = this.host;
     if (target === self) return;
-    const { request, type } = this.request;
-    if (hooks.witness !== undefined && !rpc.awaits(request)) hooks.witness.asksInVain?.(target, type);
     if (this.askedMs !== null && hedging !== null) {
       const place = this.targets.indexOf(target);
       this.askedMs[place] ??= hedging.nowMs();
@@ -61,15 +59,12 @@ export class Sending {
 
   /** Asks so many of the silent ones, and the others if these do not answer soon. */
   toNearest(count: number, isSilent: (place: number) => boolean, hedging: Hedging): void {
-    const { self, hooks } = this.host;
+    const { self } = this.host;
     this.askedMs = this.targets.map(() => null);
     const order = hedging
       .order(this.targets)
       .filter((place) => isSilent(place) && this.targets[place] !== self);
-    const nodes = order.map((place) => this.targets[place] as string);
-    const asked = nodes.slice(0, count);
-    hooks.witness?.spared(asked, nodes.slice(count));
-    for (const target of asked) this.to(target);
+    for (const place of order.slice(0, count)) this.to(this.targets[place] as string);
     this.hedge = hedging.later(() => this.toSpared(isSilent));
   }
 

@@ -17,7 +17,7 @@ import type { Change, NoteChanges } from "./record-index.ts";
 import type { Room, RoomOptions } from "./room.ts";
 
 export interface StoreOptions extends RoomOptions {
-  readonly hooks?: Pick<Hooks, "holds" | "onKey" | "witness"> | undefined;
+  readonly hooks?: Pick<Hooks, "holds" | "onKey"> | undefined;
   /** How long expired and deleted records are kept. With null, they stay until `Store.drop` removes them. */
   readonly graceMs: number | null;
   /** How long after its expiry a value is freed, unless the heap is nearly full. `Infinity` by default. */

@@ -177,7 +177,6 @@ export function createStore(
       const record = peek(key);
       if (record === undefined) return undefined;
       writer.evictor?.noteUsed(writer.latest(), key);
-      hooks?.witness?.used?.(key);
       return record;
     },
     peek,
@@ -201,7 +200,6 @@ export function createStore(
         const held = draft.records.get(key);
         if (held === undefined || held.value === null || compareMaybeVersions(held.version, version) !== 0)
           continue;
-        hooks?.witness?.followsEviction?.(key);
         writer.freeValue(draft, key);
       }
       writer.commit(draft, countEvictions(state.deref(), draft.changes.length));

@@ -14,7 +14,6 @@ import type { Transport } from "./transport.ts";
 import type { Codec } from "../codec.ts";
 import { WireError } from "../wire-error.ts";
 import type { Hooks } from "../../base/hooks.ts";
-import type { Witness } from "../../base/witness.ts";
 import type { Configuration } from "../../base/configuration.ts";
 
 /** Somebody who waits for replies to one request, from one peer or from several. */
@@ -121,12 +120,10 @@ export interface RpcOptions {
   readonly longValues?: LongValueOptions | undefined;
   /** See `createPendingCalls`. */
   readonly slotsMax?: number | undefined;
-  readonly witness?: Pick<Witness, "ignored" | "heard" | "answers"> | undefined;
 }
 
 export function createRpc(options: RpcOptions): Rpc {
-  const { transport, codec, incarnations, membership, answer, onBehind, onRejected, onWork, witness } =
-    options;
+  const { transport, codec, incarnations, membership, answer, onBehind, onRejected, onWork } = options;
   const { fence } = options;
   let peers = new Set(transport.peers);
   const pending = createPendingCalls<PendingCall>(options.slotsMax);
@@ -173,7 +170,6 @@ export function createRpc(options: RpcOptions): Rpc {
       if (!isAnswer) return probe(from, message);
       fence.lift();
     }
-    if (!isAnswer) witness?.heard?.(from, message, epoch);
     // Before anything else: an answer must not be given, nor counted, in ignorance of an incarnation it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
       refuseFormerIncarnation(from, message);
@@ -195,8 +191,7 @@ export function createRpc(options: RpcOptions): Rpc {
 
   function handle(from: string, message: Message, epoch: number): void {
     if (isReply(message)) settle(from, message);
-    else if (isIgnored(from, message)) witness?.ignored(from, message);
-    else {
+    else if (!isIgnored(from, message)) {
       const reply = epoch === membership.epoch ? answer(from, message) : answerAcross(from, message, epoch);
       if (reply !== null) send(from, encode(reply));
     }
@@ -261,7 +256,6 @@ export function createRpc(options: RpcOptions): Rpc {
 
   function send(to: string, message: Outgoing): void {
     if (isStopped) return;
-    if (witness?.answers !== undefined && isReply(message.message)) witness.answers(to, message.message);
     transmit(to, longValuesFor(message.message)?.shorten(to, message) ?? message);
   }
 

@@ -2,22 +2,21 @@ import { type Clock, createSystemClock } from "@phyxius/clock";
 import { beforeEach, expect, test } from "vitest";
 import { createBacking } from "../../../sim/cache/monitors/backing.ts";
 import type { ClusterView, SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { forgottenWatch } from "../../../sim/cache/monitors/leases.ts";
-import type { MachineEnv, NetworkPort } from "../../../sim/engine/world/machines/machine-env.ts";
+import { forgottenWatch } from "../../../sim/cache/monitors/forgotten-watch.ts";
+import type { NetworkPort } from "../../../sim/engine/world/machines/machine-env.ts";
 import { createCodec, type Message } from "../../../src/index.ts";
 
 const codec = createCodec({ frameBytesMax: 10_000 });
 const VERSION = { counter: 1, node: "n1", incarnation: 1 };
 
-let monoMs = 0;
+const monoMs = 1000;
 let clock: Clock;
 let hear: (from: string, frame: Uint8Array) => void = () => {};
 let network: NetworkPort;
 let backing: ReturnType<typeof createBacking>;
 beforeEach(() => {
-  monoMs = 1000;
   clock = { ...createSystemClock(), now: () => ({ monoMs, wallMs: monoMs }) as never };
-  backing = createBacking({ clock } as MachineEnv, { replication: 3, holders: 2, staleMsMax: 200 }, () => {});
+  backing = createBacking();
   network = backing.listenTo({
     self: "n9",
     peers: [],
@@ -43,29 +42,14 @@ function agree(from: string, sequence = 0): void {
   arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
 }
 
-test("a copy may be served while enough replicas back it, from when they were asked", () => {
-  monoMs = 1050;
-  agree("n1");
-  expect(backing.untilMs("k")).toBe(0);
-  agree("n2");
-  expect(backing.untilMs("k")).toBe(1200);
-  monoMs = 1100;
-  for (const replica of ["n1", "n2"]) send(replica, { type: "renew", request: 2 });
-  monoMs = 1150;
-  arrives("n1", { type: "renew-reply", request: 2, sequence: 0 });
-  expect(backing.untilMs("k")).toBe(1200);
-  arrives("n2", { type: "renew-reply", request: 2, sequence: 0 });
-  expect(backing.untilMs("k")).toBe(1300);
-});
-
 test("a replica that has told something that never came backs nothing from before", () => {
   agree("n1");
   agree("n2");
   send("n1", { type: "renew", request: 2 });
   arrives("n1", { type: "renew-reply", request: 2, sequence: 1 });
-  expect(backing.untilMs("k")).toBe(0);
+  expect([...backing.reliedOn("k").keys()]).toEqual(["n2"]);
   arrives("n1", { type: "invalidate", request: 3, key: "other", holder: 5, sequence: 1 });
-  expect(backing.untilMs("k")).toBe(1200);
+  expect([...backing.reliedOn("k").keys()]).toEqual(["n1", "n2"]);
 });
 
 test("a replica may forget who has a copy only if that one notices", () => {
@@ -74,10 +58,6 @@ test("a replica may forget who has a copy only if that one notices", () => {
     incarnation: 1,
     epoch: 1,
     isChanging: false,
-    hasCaughtUp: true,
-    others: [],
-    forgotten: 0,
-    promisedUpTo: 0,
   });
   const nearCopyOf = () => ({ version: VERSION, untilMs: 1200 });
   const problem = (isWatched: boolean, sequence: number) => {

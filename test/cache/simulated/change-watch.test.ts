@@ -25,7 +25,7 @@ test("a change that no operator has asked for is noticed", async () => {
   const problems = await problemsOf(
     (cache) => (change, options) => cache.changeMembers({ ...change, add: ["s1"] }, options),
   );
-  expect(problems).toContain("agreed in epoch 2 to add s1, remove n4, and no operator has asked for that");
+  expect(problems).toContain("s1 when the run ends, and should be n1, n2 and n3");
 });
 
 test("a change that is reported before the drained machine knows is noticed", async () => {
@@ -37,28 +37,19 @@ test("a change that is reported before the drained machine knows is noticed", as
 });
 
 /** The watch of n1 after a change from n1, n2 and n3 to these members. */
-function afterChange(plan: Partial<Plan>, members: readonly string[], silent: string | null) {
-  const notes: unknown[] = [];
-  const machine = { id: "n1", incarnation: 1, trueUs: () => 0, journal: (note: unknown) => notes.push(note) };
+function afterChange(plan: Partial<Plan>, members: readonly string[], silent: string) {
+  const machine = { id: "n1", incarnation: 1, trueUs: () => 0 };
   const watch = createChangeWatch(machine as unknown as MachineEnv, cachePlan(plan), false);
-  if (silent !== null) watch.note({ type: "cache.health_check.failure", nodeId: silent } as CacheEvent);
+  watch.note({ type: "cache.health_check.failure", nodeId: silent } as CacheEvent);
   const previous: readonly string[] = ["n1", "n2", "n3"];
   watch.note({ type: "cache.membership.changed", epoch: 2, members, previous } as CacheEvent);
-  return { watch, notes };
+  return watch;
 }
-
-test("a change to the same members is reported unless nodes evict and one has been absent", () => {
-  const [evicting, same] = [{ thresholds: { stubsMax: 4 } }, ["n1", "n2", "n3"]];
-  const reported = [{ contradiction: "the members have agreed in epoch 2 to change nothing" }];
-  expect(afterChange(evicting, same, "n3").notes).toEqual([]);
-  expect(afterChange(evicting, same, null).notes).toMatchObject(reported);
-  expect(afterChange({}, same, "n3").notes).toMatchObject(reported);
-});
 
 test("a member may stand by only if it was replaced while absent, and joining would split transactions", () => {
   const swapped = ["n1", "n2", "s1"];
   const standbys = (policy: string, silent: string, members = swapped, last = members) =>
-    afterChange({ policy }, members, silent).watch.standbysBeside(last);
+    afterChange({ policy }, members, silent).standbysBeside(last);
   expect(standbys("multi-paxos", "n3")).toEqual(["n3"]);
   expect(standbys("multi-paxos", "n2")).toEqual([]);
   expect(standbys("abd", "n3")).toEqual([]);

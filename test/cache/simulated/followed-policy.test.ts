@@ -21,8 +21,12 @@ const operations: Plan["operations"] = ["c1", "c2", "c3"].map((client, index) =>
 }));
 
 /** What the nodes contradict each other in. */
-async function contradictions(policy: Policy, faults: Plan["faults"] = []): Promise<readonly string[]> {
-  const plan = cachePlan({ policy: policy.name, invariants: [invariant.name], operations, faults });
+async function contradictions(
+  policy: Policy,
+  faults: Plan["faults"] = [],
+  monitors: Plan["monitors"] = "all",
+): Promise<readonly string[]> {
+  const plan = cachePlan({ policy: policy.name, invariants: [invariant.name], operations, faults, monitors });
   const { violations } = await run(plan, { system: createCacheSystem([policy]), invariants: [invariant] });
   return violations.map(({ summary }) => summary);
 }
@@ -30,7 +34,7 @@ async function contradictions(policy: Policy, faults: Plan["faults"] = []): Prom
 test("so many replicas store a confirmed write as the policy says", async () => {
   const asyncPrimary = named("async-primary");
   expect(await contradictions(asyncPrimary)).toEqual([]);
-  expect(await contradictions({ ...asyncPrimary, acknowledgedBy: majorityOf })).toEqual([
+  expect(await contradictions({ ...asyncPrimary, acknowledgedBy: majorityOf }, [], "basic")).toEqual([
     expect.stringMatching(/^n\d confirmed a write of "k1" that 1 of 2 owners store/i),
   ]);
 });

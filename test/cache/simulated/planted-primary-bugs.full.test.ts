@@ -49,6 +49,12 @@ const carriesOutTwice = withKit((kit) => ({
   },
 }));
 
+/** A takeover never ends if the disk rejects the record that it found. */
+const ignoresFullDisk = withKit((kit) => ({
+  ...kit,
+  keep: (record, done) => kit.keep(record, (end) => end === "kept" && done(end)),
+}));
+
 const names = invariants.map(({ name }) => name);
 const promised = invariants.filter(({ name }) =>
   ["linearizable", "acknowledged-writes-survive"].includes(name),
@@ -56,13 +62,13 @@ const promised = invariants.filter(({ name }) =>
 const SEEDS_MAX = 60;
 
 /** What the first run breaks in which nothing has ended its promises. */
-async function firstFinding(file: string, policy: Policy): Promise<readonly string[]> {
+async function firstFinding(file: string, policy: Policy, checked = promised): Promise<readonly string[]> {
   const loaded = readScenario(`scenarios/${file}.yaml`, { policies: [policy.name], invariants: names });
   if (!loaded.ok) throw new Error(`${file} does not load`);
   const system = createCacheSystem([policy]);
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
     const plan = drawPlan(loaded.value, { seed, system: plainCache, policy: policy.name, invariants: names });
-    const { violations } = await run(plan, { system, invariants: promised });
+    const { violations } = await run(plan, { system, invariants: checked });
     const broken = violations.filter(({ endedBy }) => endedBy === undefined);
     if (broken.length > 0) return broken.map(({ invariant }) => invariant);
   }
@@ -75,5 +81,10 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a primary that`, () => {
     ["carries out a request twice that came twice", "lossy-network", carriesOutTwice],
   ])("%s, in %s", async (_, file, policy) => {
     expect(await firstFinding(file, policy)).toContain("linearizable");
+  });
+
+  test("never ends a takeover on a full disk", async () => {
+    const leaks = invariants.filter(({ name }) => name === "no-leftovers");
+    expect(await firstFinding("full-disk", ignoresFullDisk, leaks)).toContain("no-leftovers");
   });
 });

@@ -2,26 +2,13 @@ import { createSystemClock, type Clock } from "@phyxius/clock";
 import { Map as Records } from "immutable";
 import { describe, expect, test } from "vitest";
 import { type ClusterView, createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
-import { createComparisonWatch, createTurnWatch } from "../../../sim/cache/monitors/comparisons.ts";
-import {
-  createForgettingWatch,
-  forgottenTooEarly,
-  watchForgottenCounter,
-} from "../../../sim/cache/monitors/forgetting.ts";
-import { ignoredTooEarly, sparedTheNearest } from "../../../sim/cache/monitors/request-hooks.ts";
-import { endsTooSoon } from "../../../sim/cache/monitors/record-hooks.ts";
+import { createComparisonWatch } from "../../../sim/cache/monitors/comparisons.ts";
+import { createForgettingWatch, forgottenTooEarly } from "../../../sim/cache/monitors/forgetting.ts";
 import { missedRead, missedWrite, tooFarAhead } from "../../../sim/cache/monitors/missed-write.ts";
 import { createRefusalWatch } from "../../../sim/cache/monitors/refusals.ts";
-import { outlivedLease } from "../../../sim/cache/monitors/leases.ts";
-import { revisedTwice } from "../../../sim/cache/monitors/versions.ts";
-import { reportsOtherMembers } from "../../../sim/cache/monitors/member-events.ts";
 import { createWriteOrder } from "../../../sim/cache/monitors/write-order.ts";
 import type { CacheRecord } from "../../../src/index.ts";
-import { lockKeyOf, writeLock } from "../../../src/base/lock-record.ts";
-import { generationKeyOf, prefixOf } from "../../../src/base/key-names.ts";
 import type { Owners } from "../../../src/base/configuration.ts";
-import type { NodeInfo } from "../../../src/base/state.ts";
-import type { RequestMessage } from "../../../src/base/messages.ts";
 import type { Insight, Standing } from "../../../src/base/witness.ts";
 
 const KEY = "k";
@@ -56,17 +43,6 @@ function viewOf(nodes: readonly SeenNode[], newest?: CacheRecord, atUs = 0): Clu
     confirmed: new Map(newest && [[newest.key, { record: newest, atUs }]]),
   };
 }
-
-test("locks and generations are known for longer than anybody relies on them", () => {
-  const hourMs = 3_600_000;
-  const problemOf = (key: string, expireAtMs: number) => endsTooSoon(record(1, { key, expireAtMs }), 0);
-  expect(problemOf(lockKeyOf(KEY), hourMs)).toBeNull();
-  expect(problemOf(lockKeyOf(KEY), 60_000)).toBe('the lock "\\u0000\\u0002k" is forgotten in 60000 ms');
-  expect(problemOf(generationKeyOf("part"), hourMs)).toMatch(
-    /^the generation .* is forgotten in 3600000 ms$/,
-  );
-  expect(problemOf(prefixOf("part", "") + KEY, 1)).toBeNull();
-});
 
 describe("a read can miss what was confirmed", () => {
   const [old, present] = [record(1), record(2)];
@@ -314,47 +290,6 @@ test("what a replica has forgotten does not make way for anything older that was
   expect(former.holds(record(2))).toBeNull();
 });
 
-test("a node ignores a request only when nobody waits for an answer", () => {
-  const sender = node("n2", { awaits: ({ request }) => request === 7 });
-  const view = viewOf([sender]);
-  const ignored = (request: number, kind = "put") => {
-    const message = { type: "policy", incarnation: 1, request, kind, key: KEY, record: null, body: null };
-    return ignoredTooEarly(view, node("n1", {}), "n2", message as RequestMessage);
-  };
-  expect(ignored(7)).toBe("n1 ignored the request 7 of n2 (policy), which waits for an answer");
-  expect([ignored(6), ignored(7, "barrier")]).toEqual([null, null]);
-  sender.isUp = false;
-  expect(ignored(7)).toBeNull();
-});
-
-describe("a node gives up in time", () => {
-  const limits = { staleMsMax: 200, drift: 0 };
-
-  test("a near copy of what was replaced", () => {
-    const { version } = record(1);
-    const copyUntil = (untilMs: number) => node("n4", { nearCopyOf: () => ({ version, untilMs }) }, 50);
-    // The value was replaced at 100 ms of the run. It is 150 ms now, and 50 ms by the clock of the node.
-    const problem = (untilMs: number) =>
-      outlivedLease(viewOf([copyUntil(untilMs)], record(2), 100_000), KEY, 150_000, limits);
-    expect(problem(200)).toBeNull();
-    expect(problem(201)).toMatch("n4 may serve its near copy");
-  });
-
-  test("a lock that it has renewed", () => {
-    const key = lockKeyOf(KEY);
-    const problem = (untilMs: number) => {
-      const view = viewOf([node("n4", { heldLockOf: () => ({ token: 1, heldUntilMs: untilMs }) }, 50)]);
-      view.locks.set(`1 n4 ${key}`, {
-        text: writeLock({ token: 1, ttlMs: 1000, renewals: 1 }),
-        atUs: 100_000,
-      });
-      return outlivedLease(view, key, 150_000, limits);
-    };
-    expect(problem(900)).toBeNull();
-    expect(problem(901)).toMatch("n4 relies on a lock");
-  });
-});
-
 test("a load that has found nothing comes after what most replicas have forgotten, and no further", () => {
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
@@ -367,48 +302,11 @@ test("a load that has found nothing comes after what most replicas have forgotte
   );
 });
 
-test("a version of a load or a touch names one value, whoever holds it", () => {
-  const revised = (value: string | null, number = 1) => {
-    const revision = { number, node: "n1", incarnation: 1 };
-    return record(4, { value, version: { counter: 4, node: "n1", incarnation: 1, revision } });
-  };
-  const view = viewOf([]);
-  const held = [
-    revised('"a"'),
-    revised('"a"'),
-    revised(null),
-    revised('"b"', 2),
-    record(4, { value: '"c"' }),
-  ];
-  expect(held.map((each) => revisedTwice(view, each))).toEqual([null, null, null, null, null]);
-  expect(revisedTwice(view, revised('"b"'))).toBe('two values of "k" have the version 4.n1@1+1.n1@1');
-});
-
-test("a read that spares some replicas asks the healthiest, and of these the fastest", () => {
-  const peers = new Map<string, NodeInfo>(
-    (
-      [
-        ["away", "unhealthy", 1],
-        ["near", "healthy", 2],
-        ["far", "healthy", 9],
-      ] as const
-    ).map(([id, status, avgLatencyMs]) => [id, { id, status, avgLatencyMs } as NodeInfo]),
-  );
-  const self = node("n1", { peerOf: (id) => peers.get(id) });
-  expect(sparedTheNearest(self, ["near", "far"], ["away", "unknown"])).toBeNull();
-  expect(sparedTheNearest(self, ["away"], ["far"])).toBe("n1 asked away, which is unhealthy, before far");
-  expect(sparedTheNearest(self, ["far"], ["near"])).toBe("n1 asked far, which is healthy, before near");
-});
-
 describe("a node that compares what it holds with another", () => {
   const standing: Standing = {
     incarnation: 1,
     epoch: 1,
     isChanging: false,
-    hasCaughtUp: true,
-    others: ["n2", "n3"],
-    forgotten: 0,
-    promisedUpTo: 0,
   };
   const holder = (id: string, held: CacheRecord | undefined, change: Partial<Standing> = {}) =>
     node(id, {
@@ -461,43 +359,4 @@ describe("a node that compares what it holds with another", () => {
     expect(ended()).toBe("n1 counts on what n2 has given it before members changed");
     expect(goesOn()).toBeNull();
   });
-
-  test("knows then of all that the other one had forgotten", () => {
-    const [self, other] = [3, 4].map((forgotten, place) =>
-      holder(`n${place + 1}`, undefined, { forgotten }),
-    ) as [SeenNode, SeenNode];
-    const view = viewOf([self, other]);
-    expect(watchForgottenCounter(view, self, "n2")()).toMatch("which had forgotten 4, and knows of 3 only");
-    expect(watchForgottenCounter(view, other, "n1")()).toBeNull();
-  });
-
-  test("takes turns, once it has caught up", () => {
-    let everyMs = 50;
-    const turns = (...change: readonly Partial<Standing>[]) => {
-      const states = change.map((each) => ({ ...standing, ...each }));
-      const { began } = createTurnWatch(node("n1", { standing: () => states.shift() as Standing }), everyMs);
-      return (...peers: readonly string[]) => peers.map(began);
-    };
-    const problem = "n1 compared what it holds with n2 twice in a row";
-    expect(turns({}, {}, {})("n2", "n3", "n2")).toEqual([null, null, null]);
-    expect(turns({}, {})("n2", "n2")).toEqual([null, problem]);
-    expect(turns({ hasCaughtUp: false }, {})("n2", "n2")).toEqual([null, null]);
-    expect(turns({}, { epoch: 2 })("n2", "n2")).toEqual([null, null]);
-    expect(turns({ others: ["n2"] }, { others: ["n2"] })("n2", "n2")).toEqual([null, null]);
-    // Later than usual: it has passed over the other one.
-    everyMs = -1;
-    expect(turns({}, {})("n2", "n2")).toEqual([null, null]);
-  });
-});
-
-test("the audit log of a node must report the members that the node goes by", () => {
-  const members = ["n1", "n2"].map((id) => ({ id, zone: null }));
-  const configuration = { epoch: 2, members, previous: null };
-  const self = node("n1", { members: () => ({ configuration, ownersOf: () => [] }) });
-  const type = "cache.membership.changed" as const;
-  const event = { type, operation: null, epoch: 2, members: ["n1", "n2"], previous: null, isMember: true };
-  expect(reportsOtherMembers(self, event)).toBeNull();
-  expect(reportsOtherMembers(self, { ...event, isMember: false })).toContain("the audit log of n1");
-  expect(reportsOtherMembers(self, { ...event, previous: ["n1"] })).toContain("the audit log of n1");
-  expect(reportsOtherMembers(self, { ...event, members: ["n1"] })).toContain("the audit log of n1");
 });

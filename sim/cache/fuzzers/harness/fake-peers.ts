@@ -5,7 +5,7 @@ import type { Policy } from "../../../../src/policies/policy.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";
 import type { Message } from "../../../../src/base/messages.ts";
-import { failedByItself } from "../../monitors/event-watches.ts";
+import { failedByItself } from "../../monitors/failure-events.ts";
 import { problemOf } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";

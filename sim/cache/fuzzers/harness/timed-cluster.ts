@@ -4,7 +4,7 @@ import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
-import { failedByItself } from "../../monitors/event-watches.ts";
+import { failedByItself } from "../../monitors/failure-events.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";
 import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
