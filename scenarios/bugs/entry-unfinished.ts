@@ -4,6 +4,6 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A new leader does not finish the last transaction of its predecessor. */
 export const entryUnfinished = plantInMultiPaxos({
   Leader: class extends Leader {
-    override repeat(): void {}
+    override repeatEntry(): void {}
   },
 });

@@ -5,8 +5,11 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A follower acknowledges an append before it is on its disk. */
 export const followerAcksBeforeDisk = plantInMultiPaxos({
   Replica: class extends Replica {
-    protected override keepRecords(records: readonly CacheRecord[], done: (isWhole: boolean) => void): void {
-      super.keepRecords(records, () => {});
+    protected override persistRecords(
+      records: readonly CacheRecord[],
+      done: (storedAll: boolean) => void,
+    ): void {
+      super.persistRecords(records, () => {});
       done(true);
     }
   },

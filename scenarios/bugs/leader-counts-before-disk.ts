@@ -5,8 +5,8 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A leader counts itself towards the quorum before the append is on its disk. */
 export const leaderCountsBeforeDisk = plantInMultiPaxos({
   Log: class extends Log {
-    protected override keep(records: readonly CacheRecord[], done: () => void): void {
-      super.keep(records, () => {});
+    protected override persist(records: readonly CacheRecord[], done: () => void): void {
+      super.persist(records, () => {});
       done();
     }
   },

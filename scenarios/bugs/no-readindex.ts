@@ -4,7 +4,7 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A leader serves reads without confirming that it still leads. */
 export const noReadindex = plantInMultiPaxos({
   Log: class extends Log {
-    override confirm(done: () => void): void {
+    override confirmLeadership(done: () => void): void {
       done();
     }
   },

@@ -6,9 +6,9 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A follower accepts appends of an earlier term. */
 export const staleAppend = plantInMultiPaxos({
   Replica: class extends Replica {
-    override answer(from: string, request: PolicyRequest, term: number, body: Body): void {
+    override receive(from: string, request: PolicyRequest, term: number, body: Body): void {
       const isFromLeader = request.kind === "append" || request.kind === "recover";
-      super.answer(from, request, isFromLeader ? Math.max(term, this.term) : term, body);
+      super.receive(from, request, isFromLeader ? Math.max(term, this.term) : term, body);
     }
   },
 });

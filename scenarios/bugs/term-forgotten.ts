@@ -5,7 +5,7 @@ import { plantInMultiPaxos } from "./plant.ts";
 export const termForgotten = plantInMultiPaxos({
   Replica: class extends Replica {
     override term = 0;
-    protected override readonly floor = 0;
-    protected override votedIn = 0;
+    protected override readonly initialTerm = 0;
+    protected override votedInTerm = 0;
   },
 });

@@ -4,7 +4,7 @@ import { plantInMultiPaxos } from "./plant.ts";
 /** A replica votes without writing the term to its disk. */
 export const voteNotDurable = plantInMultiPaxos({
   Replica: class extends Replica {
-    protected override keepVote(_term: number, done: () => void): void {
+    protected override persistVote(_term: number, done: () => void): void {
       done();
     }
   },

@@ -13,7 +13,7 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { requireFit } from "./capacity.ts";
 import type { Policy, PolicyNode } from "./policy.ts";
-import { createClient } from "./multi-paxos/client.ts";
+import { Client } from "./multi-paxos/client.ts";
 import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
 import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
@@ -23,7 +23,7 @@ import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
 
 const READS = ["index", "lease"];
-/** These belong to `QuorumCall`. */
+/** These coverage points belong to `QuorumCall`, which this policy does not use. */
 const UNREACHED: ReadonlySet<Reach> = new Set([
   "outdated-answer",
   "outdated-quorum",
@@ -100,18 +100,18 @@ export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_
   const { hooks, parameters, store, ttl } = kit;
   const leaseMs = leaseMsOf(parameters);
   const groups = new Groups(kit, leaseMs, parts);
-  const { read, put, change, transactions } = createClient(kit, groups);
+  const client = new Client(kit, groups);
   const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);
 
-  /** The live value, if this node may serve it without asking. */
-  function leased(key: string): CacheRecord | null {
-    const record = groups.of(key).replica?.leader?.peek(key) ?? null;
+  /** The live value, if this node may serve it without sending a message. */
+  function leasedRecord(key: string): CacheRecord | null {
+    const record = groups.of(key).replica?.leader?.readUnderLease(key) ?? null;
     return isLive(record) ? record : null;
   }
 
   return {
     get: (operation) =>
-      read(operation, (record) => {
+      client.read(operation, (record) => {
         operation.seen = record === null ? null : ballotOf(record);
         if (record?.value === null) hooks.sometimes("deleted-read");
         if (record === null || record.value === null) return null;
@@ -120,29 +120,29 @@ export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_
       }),
     set(operation, value, ttlMs) {
       requireFit(store, operation, value);
-      return put(operation, () => ending(operation, value, ttlMs));
+      return client.put(operation, () => ending(operation, value, ttlMs));
     },
-    delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
+    delete: (operation) => client.put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     async fill(operation, value, ttlMs, seen) {
       // The leader may have forgotten higher counters in another group. A record below them may still be a later write.
       operation.forgotten = 0;
-      return (await change(operation, filled(operation, value, ttlMs, seen))).result;
+      return (await client.change(operation, filled(operation, value, ttlMs, seen))).result;
     },
-    touch: async (operation, ttlMs) => (await change(operation, touched(operation, ttlMs))).result,
-    update: async (operation, decide) => (await change(operation, updated(operation, decide))).result,
+    touch: async (operation, ttlMs) => (await client.change(operation, touched(operation, ttlMs))).result,
+    update: async (operation, decide) => (await client.change(operation, updated(operation, decide))).result,
     async compareAndSet(operation, expected, value, ttlMs) {
-      const { result, version } = await change(operation, swapped(operation, expected, value, ttlMs));
+      const { result, version } = await client.change(operation, swapped(operation, expected, value, ttlMs));
       return version === null ? result : { ...result, version: formatVersion(version) };
     },
-    bury: async (operation, lost) => (await change(operation, buried(operation, lost))).result,
-    transactions,
+    bury: async (operation, lost) => (await client.change(operation, buried(operation, lost))).result,
+    transactions: client.transactions,
     alone: {
       peek(key) {
-        const record = !kit.isDurable && kit.membership.others.length === 0 ? leased(key) : null;
+        const record = !kit.isDurable && kit.membership.others.length === 0 ? leasedRecord(key) : null;
         return record && foundIn(record, "local");
       },
       get(operation) {
-        const record = leased(operation.key);
+        const record = leasedRecord(operation.key);
         if (record === null) return undefined;
         operation.seen = ballotOf(record);
         return foundIn(record, "local");

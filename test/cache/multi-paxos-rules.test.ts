@@ -265,7 +265,7 @@ leaseRule("a leader serves no local read after its lease has expired", {
 
 leaseRule("a follower elects no other leader while the lease lasts", {
   Replica: class extends Replica {
-    protected override isBound = () => false;
+    protected override isBoundByLease = () => false;
   },
 });
 

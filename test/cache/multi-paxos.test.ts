@@ -7,11 +7,13 @@ import {
   type PolicyNode,
   type PolicyRequest,
 } from "../../src/index.ts";
+import type { CacheRecord } from "../../src/base/record.ts";
 import { multiPaxos } from "../../src/policies/multi-paxos.ts";
+import { Leader } from "../../src/policies/multi-paxos/leader.ts";
 import { Log } from "../../src/policies/multi-paxos/log.ts";
 import { startOf } from "../../src/policies/multi-paxos/terms.ts";
 import { LOG_KEY } from "../../src/base/key-names.ts";
-import { plantInMultiPaxos } from "../../scenarios/bugs/plant.ts";
+import { plantInMultiPaxos, withKit } from "../../scenarios/bugs/plant.ts";
 import { defined } from "../support/defined.ts";
 import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
@@ -166,20 +168,73 @@ describe("bad input from a peer", () => {
   );
 });
 
-test("a leader that breaks an invariant stops and says why, and the others go on", async () => {
-  class SkippingLog extends Log {
+/** Moves the record of the key "broken" to another position. */
+function shifted(record: CacheRecord, offset: number): CacheRecord {
+  const counter = record.version.counter + (record.key === "broken" ? offset : 0);
+  return { ...record, version: { ...record.version, counter } };
+}
+
+const shiftingAppends = (offset: number): typeof Log =>
+  class extends Log {
     override append(...[record, done]: Parameters<Log["append"]>): void {
-      const counter = record.version.counter + Number(record.key === "skips");
-      super.append({ ...record, version: { ...record.version, counter } }, done);
+      super.append(shifted(record, offset), done);
     }
+  };
+
+const shiftingCommits = (offset: number): typeof Log =>
+  class extends Log {
+    protected override commit(...[records, round]: Parameters<Log["commit"]>): void {
+      const moved = records.map((record) => shifted(record, offset));
+      super.commit(moved, round);
+    }
+  };
+
+class DeletesEntryEarly extends Leader {
+  override append(record: CacheRecord, done: () => void): void {
+    if (record.key !== "broken") return super.append(record, done);
+    this.appendEntry([record], 0, done);
+    this.deleteEntry();
   }
-  const { n1, n2 } = await start({ policy: plantInMultiPaxos({ Log: SkippingLog }).policy });
+}
+
+test.each([
+  ["skips a position", { Log: shiftingAppends(1) }, "it appends position"],
+  ["reuses a position", { Log: shiftingAppends(-1) }, "it appends position"],
+  ["lowers its commit index", { Log: shiftingCommits(-2) }, "its commit index falls"],
+  ["commits beyond its log", { Log: shiftingCommits(1) }, "it commits position"],
+  ["deletes an unfinished entry", { Leader: DeletesEntryEarly }, "it deletes a transaction entry"],
+])("a leader that %s stops and says why, and the others go on", async (_name, parts, problem) => {
+  const { n1, n2 } = await start({ policy: plantInMultiPaxos(parts).policy });
   const errors: string[] = [];
   n1.subscribe((event) => void (event.type === "cache.node.failed" && errors.push(event.error)));
-  await expect(cluster.await(n1.set("skips", 1))).rejects.toBeInstanceOf(Error);
-  expect(errors).toEqual([expect.stringContaining("multi-paxos broke an invariant: it appends position")]);
+  await expect(cluster.await(n1.set("broken", 1))).rejects.toBeInstanceOf(Error);
+  expect(errors).toEqual([expect.stringContaining(`multi-paxos broke an invariant: ${problem}`)]);
   expect(await cluster.await(n2.increment("k"))).toBe(1);
 });
+
+test.each(["isFull", "apply"] as const)(
+  "a listener may write while the leader calls store.%s",
+  async (method) => {
+    const listeners: (() => void)[] = [];
+    const policy = withKit(multiPaxos, ({ store }) => ({
+      store: {
+        ...store,
+        freeShare: () => 0,
+        [method](record: CacheRecord) {
+          listeners.pop()?.();
+          return store[method](record);
+        },
+      },
+    }));
+    const { n1, n2 } = await start({ policy });
+    // This value fills a batch, so the two writes could commit in the wrong order.
+    const long = "x".repeat(70_000);
+    listeners.push(() => void n1.set("inner", long));
+    await cluster.await(n1.set("outer", 1));
+    for (const node of [n1, n2])
+      expect(await cluster.await(Promise.all([node.get("outer"), node.get("inner")]))).toEqual([1, long]);
+  },
+);
 
 test("followers get their turn at a key that the leader changes all the time", async () => {
   const { n1, n2, n3 } = await start();

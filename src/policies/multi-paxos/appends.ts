@@ -1,5 +1,5 @@
 /**
- * A leader's appends: what arrives in one turn of the event loop is one batch, several batches are in flight, and they commit in order.
+ * A leader's appends: the records of one turn of the event loop form a batch, several batches are in flight, and they commit in order.
  * An empty batch is the heartbeat that confirms the leadership for reads.
  *
  * A batch with a transaction is in flight alone, and takes two rounds: first as one entry of the log, then as records. See `entries.ts`.
@@ -12,9 +12,9 @@ import { type RoundReply, type Body, failInvariant, type GroupKit, Round } from 
 
 export interface AppendsOwner {
   readonly header: () => Body;
-  /** Calls back if this node has stored them. */
-  readonly keep: (records: readonly CacheRecord[], done: () => void) => void;
-  readonly onAnswer: (from: string, answer: RoundReply) => void;
+  /** Calls back if this node has stored the records. */
+  readonly persist: (records: readonly CacheRecord[], done: () => void) => void;
+  readonly onResponse: (from: string, response: RoundReply) => void;
   readonly onCommit: (records: readonly CacheRecord[], round: Round) => void;
 }
 
@@ -23,7 +23,7 @@ interface Batch {
   readonly waiting: (() => void)[];
   readonly beganMs: number;
   characters: number;
-  /** Whether it is an entry of the log, and how far that has come. */
+  /** Whether the batch is a transaction entry. `committed` means that the entry has committed, and its records are next. */
   entry: "none" | "new" | "repeated" | "committed";
 }
 
@@ -32,13 +32,13 @@ export class Appends {
   private readonly owner: AppendsOwner;
   private readonly unsent: Batch[] = [];
   private readonly sent: { readonly batch: Batch; readonly round: Round }[] = [];
-  /** Stays open until the next commit or tick, so that slower followers are heard too. */
-  private committed: Round | null = null;
+  /** This round stays open until the next commit or tick, to receive the status of slower followers. */
+  private lastCommitted: Round | null = null;
   private isScheduled = false;
-  private isKeepingTogether = false;
+  private isFillingEntry = false;
   private isClosed = false;
   /** How many of the uncommitted batches are entries. */
-  entries = 0;
+  openEntries = 0;
 
   constructor(group: GroupKit, owner: AppendsOwner) {
     this.group = group;
@@ -48,49 +48,49 @@ export class Appends {
   /** Calls back when a batch that is sent after this call has committed, and all before it. */
   add(record: CacheRecord | null, done: (() => void) | null): void {
     const characters = record === null ? 0 : charactersOf(record);
-    // An entry may take twice the bytes of its records, so none may overfill it.
+    // An entry may take twice the bytes of its records, so only an ordinary batch may exceed the limit with its last record.
     const needed = this.unsent.at(-1)?.entry === "none" ? 1 : characters;
-    const batch = this.withRoom(this.isKeepingTogether ? -Infinity : needed);
+    const batch = this.batchWithSpaceFor(this.isFillingEntry ? -Infinity : needed);
     if (done !== null) batch.waiting.push(done);
     if (record === null) return;
     batch.records.push(record);
     batch.characters += characters;
   }
 
-  /** Puts all that `add` is given meanwhile into one entry, which takes effect whole or not at all. */
-  keepTogether(characters: number, entry: "new" | "repeated", add: () => void): void {
-    const batch = this.withRoom(characters);
+  /** Puts the records that the callback adds into one entry, which takes effect whole or not at all. */
+  inOneEntry(characters: number, entry: "new" | "repeated", add: () => void): void {
+    const batch = this.batchWithSpaceFor(characters);
     if (batch.entry === "none") {
       batch.entry = entry;
-      this.entries++;
+      this.openEntries++;
     }
-    this.isKeepingTogether = true;
+    this.isFillingEntry = true;
     try {
       add();
     } finally {
-      this.isKeepingTogether = false;
+      this.isFillingEntry = false;
     }
   }
 
-  /** When the oldest uncommitted batch began; Infinity for none. */
+  /** When the oldest uncommitted batch began, or Infinity if there is none. */
   oldestMs(): number {
     return (this.sent[0]?.batch ?? this.unsent[0])?.beganMs ?? Infinity;
   }
 
   tick(nowMs: number): void {
-    this.committed?.close();
-    this.committed = null;
+    this.lastCommitted?.close();
+    this.lastCommitted = null;
     for (const { round } of this.sent) round.tick(nowMs);
   }
 
   close(): void {
     this.isClosed = true;
-    this.committed?.close();
+    this.lastCommitted?.close();
     this.unsent.length = 0;
     for (const { round } of this.sent.splice(0)) round.close();
   }
 
-  private withRoom(characters: number): Batch {
+  private batchWithSpaceFor(characters: number): Batch {
     const last = this.unsent.at(-1);
     if (last !== undefined && last.characters + characters <= BATCH_CHARACTERS) return last;
     const beganMs = this.group.kit.clock.now().monoMs;
@@ -123,38 +123,38 @@ export class Appends {
     const ahead = this.sent[0]?.batch;
     if (ahead !== undefined && (entry !== "none" || ahead.entry !== "none"))
       return failInvariant(group, "a transaction is in flight together with another batch");
-    const records = isUnlogged(entry) ? [entryOf(group.kit, batch.records, entry)] : batch.records;
+    const records = isUncommittedEntry(entry) ? [entryOf(group.kit, batch.records, entry)] : batch.records;
     const keys = batch.records.length;
     const body = isLarge(keys) ? { ...owner.header(), keys } : owner.header();
     group.pace.begin("entry", keys);
     const round: Round = new Round(
       group,
       { kind: "append", key: group.key, body, records },
-      (from, answer) => {
+      (from, response) => {
         if (this.isClosed) return;
-        owner.onAnswer(from, answer);
+        owner.onResponse(from, response);
         this.commit();
       },
     );
     this.sent.push({ batch, round });
     round.send();
-    if (records.length === 0) round.agree();
-    else owner.keep(records, () => round.agree());
+    if (records.length === 0) round.addOwnAck();
+    else owner.persist(records, () => round.addOwnAck());
   }
 
   private commit(): void {
-    for (let first = this.sent[0]; first?.round.isAgreed === true; first = this.sent[0]) {
+    for (let first = this.sent[0]; first?.round.hasQuorum === true; first = this.sent[0]) {
       if (this.isClosed)
         return failInvariant(this.group, "it commits a batch after it has stopped writing in that term");
       this.sent.shift();
-      this.committed?.close();
-      this.committed = first.round;
-      if (isUnlogged(first.batch.entry)) {
+      this.lastCommitted?.close();
+      this.lastCommitted = first.round;
+      if (isUncommittedEntry(first.batch.entry)) {
         first.batch.entry = "committed";
         return this.send(first.batch);
       }
       if (first.batch.entry === "committed") {
-        this.entries--;
+        this.openEntries--;
         this.group.pace.end("entry");
       }
       this.owner.onCommit(first.batch.records, first.round);
@@ -165,6 +165,6 @@ export class Appends {
   }
 }
 
-function isUnlogged(entry: Batch["entry"]): entry is "new" | "repeated" {
+function isUncommittedEntry(entry: Batch["entry"]): entry is "new" | "repeated" {
   return entry === "new" || entry === "repeated";
 }

@@ -1,6 +1,8 @@
 /**
- * Turns operations into commands. A function cannot travel, so a change that depends on the value is computed here, and the leader
- * appends it only if the key is still as it was. A replica first tries that with its own record.
+ * Turns this node's operations into commands for the leader.
+ *
+ * A function cannot be sent, so a change that depends on the value is computed here, and the leader appends it only if the key is
+ * unchanged (optimistic concurrency control). A replica bases its first attempt on its own record.
  */
 import { IndeterminateError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -11,7 +13,7 @@ import { lostSight } from "../register/lost-sight.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { createPuts, type Put } from "../register/puts.ts";
-import { createTurns } from "../register/turns.ts";
+import { createTurns, type Turns } from "../register/turns.ts";
 import { baseOf, type Command, type Result } from "./commands.ts";
 import { diskFullError } from "./full-disks.ts";
 import type { Request } from "./group.ts";
@@ -20,45 +22,198 @@ import { sequenceAfter } from "./sessions.ts";
 import { runTransactions, type TransactionHost } from "./transactions.ts";
 import type { PolicyTransactions } from "../transaction.ts";
 
-export interface Changed<Outcome> {
+interface Changed<Outcome> {
   readonly result: Outcome;
   /** Null if nothing was written. */
   readonly version: Version | null;
 }
 
-export interface Client {
-  /** @param see gets the committed record, and must not wait. Its value, if it has one, is live. */
-  readonly read: <Outcome>(
-    operation: Operation,
-    see: (record: CacheRecord | null) => Outcome,
-  ) => Promise<Outcome>;
-  readonly put: Put;
-  /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
-  readonly change: <Outcome>(operation: Operation, decide: Decide<Outcome>) => Promise<Changed<Outcome>>;
+export class Client implements TransactionHost {
+  readonly kit: PolicyKit;
+  readonly groups: Groups;
+  /** A queue for each key. Sessions require that a node makes one write of a key at a time. */
+  readonly turns: Turns;
   readonly transactions: PolicyTransactions;
-}
+  /** Queues a write of a busy key. Writes that wait together are combined. */
+  private readonly queuePut: Put;
+  private lastId = 0;
+  private lastSequence = 0;
 
-export function createClient(kit: PolicyKit, groups: Groups): Client {
-  const { self: node, incarnation, hooks, store, ttl, membership } = kit;
-  const turns = createTurns(hooks);
-  const versionAt = (counter: number): Version => ({ counter, node, incarnation });
-  let lastId = 0;
-  let lastSequence = 0;
-  const nextId = (): number => ++lastId;
-  const nextSequence = (operation: number): number => (lastSequence = sequenceAfter(lastSequence, operation));
-  const host: TransactionHost = { kit, groups, turns, nextId, nextSequence, held, release };
+  constructor(kit: PolicyKit, groups: Groups) {
+    this.kit = kit;
+    this.groups = groups;
+    this.turns = createTurns(kit.hooks);
+    this.queuePut = createPuts({ change: this.putInTurn.bind(this) }, kit.hooks);
+    this.transactions = {
+      areAtomic: () => groups.supportTransactions(),
+      run: (operation, transactions) => runTransactions(this, operation, transactions),
+    };
+  }
 
-  /** Whether the value has expired or was evicted here, while other nodes may still serve it. */
-  function isOver(record: CacheRecord | null): boolean {
+  /** An unconditional write, for `set` and `delete`. Resolves when it has committed. */
+  put(operation: Operation, next: Parameters<Put>[1]): Promise<void> {
+    if (!this.turns.isFree(operation.key)) return this.queuePut(operation, next);
+    void this.turns.take(operation);
+    return this.write(operation, { next: next(), result: undefined }, null).then(this.beforeAcknowledge);
+  }
+
+  /** @param toOutcome gets the committed record, and must be synchronous. If the record has a value, that value is live. */
+  async read<Outcome>(
+    operation: Operation,
+    toOutcome: (record: CacheRecord | null) => Outcome,
+  ): Promise<Outcome> {
+    const result = await this.submit(operation, this.commandOf("read", operation));
+    operation.forgotten = result.forgotten ?? 0;
+    let { record } = result;
+    while (record !== null && this.isExpiredOrEvicted(record)) {
+      const expiry = await this.expire(operation, record);
+      if (expiry.outcome === "written") return toOutcome({ ...record, value: null });
+      this.release(operation.key, operation);
+      ({ record } = expiry);
+    }
+    return toOutcome(record);
+  }
+
+  /**
+   * A read-modify-write, retried until the key is unchanged. The version that `decide` gets is not the version of the write, but for an
+   * `update` it is above the versions of all earlier writes.
+   */
+  async change<Outcome>(operation: Operation, decide: Decide<Outcome>): Promise<Changed<Outcome>> {
+    const { store } = this.kit;
+    const turn = this.turns.take(operation);
+    if (turn !== null) await turn;
+    const guess = this.guessFromLocalRecord(operation);
+    let latest = guess ?? (await this.submit(operation, this.commandOf("reserve", operation)));
+    for (;;) {
+      const { record, counter } = latest;
+      const change = decide(record, this.versionAt(counter + 1));
+      const { next, result } = change;
+      if (latest === guess && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
+        // Only a write would verify the guess, so read the leader's record.
+        latest = await this.submit(operation, this.commandOf("reserve", operation));
+      } else if (next !== null) {
+        requireFit(store, operation, next.value);
+        latest = await this.write(operation, change, baseOf(record));
+      } else if (this.isExpiredOrEvicted(record)) latest = await this.expire(operation, record);
+      else {
+        this.release(operation.key, operation);
+        return { result, version: null };
+      }
+      if (latest.outcome !== "written") continue;
+      this.beforeAcknowledge();
+      return { result, version: next === null ? null : this.versionAt(latest.counter) };
+    }
+  }
+
+  /** Ends this node's reservation of the key. See `reservations.ts`. */
+  release(key: string, { startedMs }: Operation): void {
+    this.groups.of(key).notify(this.nextId(), this.commandOf("release", { key, startedMs }));
+  }
+
+  localRecord(key: string): CacheRecord | null {
+    const log = this.groups.of(key).replica?.leader?.log;
+    return log === undefined ? (this.kit.store.get(key) ?? null) : log.latest(key);
+  }
+
+  nextId(): number {
+    return ++this.lastId;
+  }
+
+  nextSequence(operation: number): number {
+    return (this.lastSequence = sequenceAfter(this.lastSequence, operation));
+  }
+
+  private async putInTurn(operation: Operation, decide: Decide<void>): Promise<void> {
+    const turn = this.turns.take(operation);
+    if (turn !== null) await turn;
+    await this.write(operation, decide(null, this.versionAt(0)), null);
+    this.beforeAcknowledge();
+  }
+
+  /** The sequence number lets a leader recognize a retry of this write. See `sessions.ts`. */
+  private write(operation: Operation, change: Change<unknown>, base: string | null): Promise<Result> {
+    const { self: node, incarnation, hooks } = this.kit;
+    const { next, isTouch, keepsEnd = false } = change;
+    const { value, expireAtMs, operation: number = operation.number } = next as NonNullable<typeof next>;
+    const kind = isTouch === true ? "touch" : "write";
+    const sequence = this.nextSequence(number);
+    hooks.crashpoint("before-store");
+    return this.submit(operation, {
+      kind,
+      key: operation.key,
+      value,
+      expireAtMs,
+      operation: number,
+      node,
+      incarnation,
+      sequence,
+      base,
+      keepsEnd,
+    });
+  }
+
+  private submit(operation: Operation, command: Command): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const id = this.nextId();
+      const { key, loadedIn: epoch } = operation;
+      let isPending = true;
+      function done(result: Result, { termCount }: Request): void {
+        isPending = false;
+        if (result.outcome === "disk-full") return reject(diskFullError(command));
+        if (result.outcome === "unknown") return reject(lostSight(operation));
+        if (result.outcome === "full" && termCount > 1) {
+          const message = `${noRoomError(operation).message}. An earlier leader may have kept the write`;
+          return reject(new IndeterminateError(message, null));
+        }
+        if (result.outcome !== "written") operation.mayHaveHappened = false;
+        if (result.outcome === "full") reject(noRoomError(operation));
+        else resolve(result);
+      }
+      const setBackMs = command.value === null ? 0 : this.kit.ttl.setBackMs();
+      this.groups.of(key).submit({
+        id,
+        operation,
+        command,
+        done,
+        setBackMs,
+        epoch,
+        termCount: 0,
+        lastTerm: 0,
+        beganMs: 0,
+        sentMs: 0,
+      });
+      operation.context.defer(() => void (isPending && this.groups.of(key).requests.delete(id)));
+    });
+  }
+
+  /** Other nodes may still serve such a value, if their clock is behind or they have not evicted it. */
+  private isExpiredOrEvicted(record: CacheRecord | null): boolean {
+    const { store, ttl } = this.kit;
     if (record === null) return false;
     return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
 
-  function plain(
+  /** Commits the deletion of an expired or evicted value, so that no node uses the value after this one has reported a miss. */
+  private expire(operation: Operation, record: CacheRecord | null): Promise<Result> {
+    this.kit.hooks.sometimes("expired-read");
+    return this.submit(operation, this.commandOf("expire", operation, baseOf(record)));
+  }
+
+  private guessFromLocalRecord({ key, kind }: Operation): Result | null {
+    if (!this.kit.membership.mayHold(key)) return null;
+    const record = this.localRecord(key);
+    // Locks need a counter above those of forgotten records, and only a confirmed leader knows one.
+    if (record === null && kind === "update") return null;
+    return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
+  }
+
+  /** Builds a command that has no value and no session. */
+  private commandOf(
     kind: Command["kind"],
     { key, startedMs }: Pick<Operation, "key" | "startedMs">,
     base: string | null = null,
   ): Command {
+    const { self: node, incarnation } = this.kit;
     return {
       kind,
       key,
@@ -73,151 +228,9 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     };
   }
 
-  function submit(operation: Operation, command: Command): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      const id = nextId();
-      const { key, loadedIn: epoch } = operation;
-      let isOpen = true;
-      function done(result: Result, { terms }: Request): void {
-        isOpen = false;
-        if (result.outcome === "disk-full") return reject(diskFullError(command));
-        if (result.outcome === "unknown") return reject(lostSight(operation));
-        if (result.outcome === "full" && terms > 1) {
-          return reject(
-            new IndeterminateError(
-              `${noRoomError(operation).message}. An earlier leader may have kept the write`,
-              null,
-            ),
-          );
-        }
-        if (result.outcome !== "written") operation.mayHaveHappened = false;
-        if (result.outcome === "full") reject(noRoomError(operation));
-        else resolve(result);
-      }
-      const setBackMs = command.value === null ? 0 : ttl.setBackMs();
-      groups.of(key).submit({
-        id,
-        operation,
-        command,
-        done,
-        setBackMs,
-        epoch,
-        terms: 0,
-        term: 0,
-        beganMs: 0,
-        sentMs: 0,
-      });
-      operation.context.defer(() => void (isOpen && groups.of(key).requests.delete(id)));
-    });
+  private versionAt(counter: number): Version {
+    return { counter, node: this.kit.self, incarnation: this.kit.incarnation };
   }
 
-  function write(
-    operation: Operation,
-    { next, isTouch, keepsEnd = false }: Change<unknown>,
-    base: string | null,
-  ): Promise<Result> {
-    const { value, expireAtMs, operation: number = operation.number } = next as NonNullable<typeof next>;
-    const kind = isTouch === true ? "touch" : "write";
-    const sequence = nextSequence(number);
-    hooks.crashpoint("before-store");
-    return submit(operation, {
-      kind,
-      key: operation.key,
-      value,
-      expireAtMs,
-      operation: number,
-      node,
-      incarnation,
-      sequence,
-      base,
-      keepsEnd,
-    });
-  }
-
-  /** Otherwise a node whose clock is behind, or that has not evicted the value, could still build on a value after this one has found nothing. */
-  function expire(operation: Operation, record: CacheRecord | null): Promise<Result> {
-    hooks.sometimes("expired-read");
-    return submit(operation, plain("expire", operation, baseOf(record)));
-  }
-
-  function release(key: string, { startedMs }: Operation): void {
-    groups.of(key).notify(nextId(), plain("release", { key, startedMs }));
-  }
-
-  function held(key: string): CacheRecord | null {
-    const log = groups.of(key).replica?.leader?.log;
-    return log === undefined ? (store.get(key) ?? null) : log.latest(key);
-  }
-
-  function guess({ key, kind }: Operation): Result | null {
-    if (!membership.mayHold(key)) return null;
-    const record = held(key);
-    // Only a confirmed leader knows a counter above that of a forgotten record. Locks need that.
-    if (record === null && kind === "update") return null;
-    return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
-  }
-
-  function acknowledge(): void {
-    hooks.crashpoint("before-acknowledge");
-  }
-
-  async function overwrite(operation: Operation, decide: Decide<void>): Promise<void> {
-    const turn = turns.take(operation);
-    if (turn !== null) await turn;
-    await write(operation, decide(null, versionAt(0)), null);
-    acknowledge();
-  }
-
-  const putTogether = createPuts({ change: overwrite }, hooks);
-
-  return {
-    transactions: {
-      areAtomic: () => groups.takeTransactions(),
-      run: (operation, transactions) => runTransactions(host, operation, transactions),
-    },
-
-    async read(operation, see) {
-      const result = await submit(operation, plain("read", operation));
-      operation.forgotten = result.forgotten ?? 0;
-      let { record } = result;
-      while (record !== null && isOver(record)) {
-        const found = await expire(operation, record);
-        if (found.outcome === "written") return see({ ...record, value: null });
-        release(operation.key, operation);
-        ({ record } = found);
-      }
-      return see(record);
-    },
-
-    put(operation, next) {
-      if (!turns.isFree(operation.key)) return putTogether(operation, next);
-      void turns.take(operation);
-      return write(operation, { next: next(), result: undefined }, null).then(acknowledge);
-    },
-
-    async change(operation, decide) {
-      const turn = turns.take(operation);
-      if (turn !== null) await turn;
-      const guessed = guess(operation);
-      let found = guessed ?? (await submit(operation, plain("reserve", operation)));
-      for (;;) {
-        const { record, counter } = found;
-        const change = decide(record, versionAt(counter + 1));
-        const { next, result } = change;
-        if (found === guessed && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
-          found = await submit(operation, plain("reserve", operation));
-        } else if (next !== null) {
-          requireFit(store, operation, next.value);
-          found = await write(operation, change, baseOf(record));
-        } else if (isOver(record)) found = await expire(operation, record);
-        else {
-          release(operation.key, operation);
-          return { result, version: null };
-        }
-        if (found.outcome !== "written") continue;
-        acknowledge();
-        return { result, version: next === null ? null : versionAt(found.counter) };
-      }
-    },
-  };
+  private readonly beforeAcknowledge = (): void => this.kit.hooks.crashpoint("before-acknowledge");
 }

@@ -1,8 +1,9 @@
-/** What a node asks of a leader for its clients, what the leader answers, and both as rows of a message. */
+/** The commands that a node sends to a leader, their results, and the encoding of both as rows of a message. */
 import type { Json } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { formatVersion } from "../../base/version.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
+import { isLarge, KEY_BYTES } from "../transaction.ts";
 
 /**
  * - `reserve` reads, and makes other nodes' writes wait until this node writes or sends `release`.
@@ -25,7 +26,7 @@ export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs
   readonly keepsEnd: boolean;
   /** The term in which the write was sent first, if that was an earlier one. Earlier releases neither send nor read it. */
   readonly firstTerm?: number | undefined;
-  /** Of a transaction: a command for each key, all or none of which happen. Reads have a `base` too. The other fields are those of its first write. */
+  /** A transaction has a command for each key, all or none of which happen. Reads have a `base` too. The other fields are those of its first write. */
   readonly parts?: readonly Command[] | undefined;
 }
 
@@ -35,13 +36,30 @@ export interface Result {
   readonly record: CacheRecord | null;
   /** With `written`, the position of the write. Otherwise a position that no earlier write of the key is beyond. */
   readonly counter: number;
-  /** Of a read without a record: the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
+  /** For a read that finds no record, the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
   readonly forgotten?: number | undefined;
   /** With `holds` for a transaction: the committed records that differ from its bases, by the place of their part. */
   readonly differing?: readonly (readonly [place: number, record: CacheRecord | null])[];
   /** False if more differ than fit into a message. */
   readonly isWhole?: boolean;
 }
+
+/** A command at the leader. */
+export interface Job {
+  readonly command: Command;
+  /** Increases with each command of a node. */
+  readonly id: number;
+  readonly done: (result: Result) => void;
+  /** The sender was still a follower in this term, and forms a quorum with the leader. So a read needs no heartbeat. */
+  readonly confirmsLeader?: boolean | undefined;
+  /** The leader has already asked its followers for their capacity on behalf of this job. */
+  readonly hasFreshStatus?: boolean;
+  /** The part whose key was last found reserved. The next search starts there, or releasing n keys would take O(n²). */
+  blockedAt?: number;
+}
+
+/** For each part of a command, the newest record of its key. */
+export type CurrentRecords = readonly (CacheRecord | null)[];
 
 /** A part of a batch. Its record travels apart. */
 export interface Row {
@@ -61,7 +79,7 @@ export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "change
 }
 
 /** The same estimate, with the key and the value as UTF-8. */
-export function wireBytesOf(record: CacheRecord | null): number {
+function wireBytesOf(record: CacheRecord | null): number {
   const { key = "", value = null, changes } = record ?? {};
   return 128 * (changes?.length ?? 1) + Buffer.byteLength(key) + Buffer.byteLength(value ?? "");
 }
@@ -75,9 +93,34 @@ export function hasSession({ kind }: Command): boolean {
   return kind === "write" || kind === "touch";
 }
 
-/** Eviction takes the value and leaves the version. */
+/** Identifies a key's state for conditional writes. The version is not enough, because eviction removes the value and keeps the version. */
 export function baseOf(record: CacheRecord | null): string {
   return record === null ? "" : (record.value === null ? "-" : "") + formatVersion(record.version);
+}
+
+export function matchesBase({ base }: Command, record: CacheRecord | null): boolean {
+  return base === null || base === baseOf(record);
+}
+
+/** The records that do not match the bases of a transaction. A remote node gets only as many as fit into a message. */
+export function differingRecords(
+  parts: readonly Command[],
+  records: CurrentRecords,
+  isLocal: boolean,
+): Required<Pick<Result, "differing" | "isWhole">> {
+  const differing: [number, CacheRecord | null][] = [];
+  let charactersLeft = isLocal ? Infinity : BATCH_CHARACTERS;
+  // The sender has checked that a frame holds this much. Small responses would take many rounds, each of which sends all keys.
+  let bytesLeft = isLarge(parts.length) ? KEY_BYTES * parts.length : 0;
+  for (const [index, part] of parts.entries()) {
+    const record = records[index] ?? null;
+    if (matchesBase(part, record)) continue;
+    if (bytesLeft > 0) bytesLeft -= wireBytesOf(record);
+    if (charactersLeft <= 0 && bytesLeft <= 0) return { differing, isWhole: false };
+    differing.push([index, record]);
+    charactersLeft -= charactersOf(record);
+  }
+  return { differing, isWhole: true };
 }
 
 /** To a leader of an earlier release, a transaction looks like a read. */

@@ -11,8 +11,11 @@ import { countDisk } from "../../base/observe/counting.ts";
 import { isDeletion } from "../../base/records/record-bytes.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { type Command, hasSession, isWrite, type Result } from "./commands.ts";
-import { type GroupKit, isQuorum, isThere, Round, type RoundReply } from "./round.ts";
+import { type GroupKit, isQuorum, isReachable, Round, type RoundReply } from "./round.ts";
 import { startOf } from "./terms.ts";
+
+/** The least duration of a term that began on full disks, unless a deletion needs the next term. In units of `deadlineMs`. */
+const FULL_TERM_MIN = 10;
 
 export function isDiskFull({ state }: PolicyKit): boolean {
   return state.deref().stats.disk?.problem === "full";
@@ -22,8 +25,13 @@ export function isDiskFull({ state }: PolicyKit): boolean {
 export function lacksDiskSpace({ kit, fullDisks, replicas }: GroupKit): boolean {
   if (!kit.isDurable || (fullDisks.size === 0 && !isDiskFull(kit))) return false;
   return !isQuorum(replicas, (node) =>
-    node === kit.self ? !isDiskFull(kit) : !fullDisks.has(node) && isThere(kit, node),
+    node === kit.self ? !isDiskFull(kit) : !fullDisks.has(node) && isReachable(kit, node),
   );
+}
+
+/** If a term begins on full disks, another election right away would fare no better. */
+export function electionHelpsAfterMs(group: GroupKit, electedMs: number): number {
+  return lacksDiskSpace(group) ? electedMs + FULL_TERM_MIN * group.kit.timing.deadlineMs : -Infinity;
 }
 
 export function storesValue(command: Command): boolean {
@@ -48,7 +56,7 @@ interface ReadOnlyLeader {
   readonly term: number;
   /** False if this term has just begun on full disks, so that the next one would fare no better. */
   readonly mayElectionHelp: () => boolean;
-  readonly hear: (from: string, answer: RoundReply) => void;
+  readonly onResponse: (from: string, response: RoundReply) => void;
   /** @param successor a replica that has stored the next term, possibly this one */
   readonly handOver: (successor: string) => void;
 }
@@ -75,10 +83,10 @@ export class ReadOnlyTerm {
     this.close();
     this.usesReserve = usesReserve;
     const body = { term: leader.term, next: usesReserve ? "always" : "with-space" };
-    const round: Round = new Round(group, { kind: "recover", key: group.key, body }, (from, answer) => {
-      leader.hear(from, answer);
-      if (round === this.round && round.isAgreed)
-        leader.handOver(this.successorAmong([...round.answers.keys()]));
+    const round: Round = new Round(group, { kind: "recover", key: group.key, body }, (from, response) => {
+      leader.onResponse(from, response);
+      if (round === this.round && round.hasQuorum)
+        leader.handOver(this.successorAmong([...round.acks.keys()]));
     });
     this.round = round;
     round.send();
@@ -111,7 +119,7 @@ export class ReadOnlyTerm {
     const { kit } = this.group;
     this.triedMs = kit.clock.now().monoMs;
     if (this.usesReserve || !isDiskFull(kit))
-      kit.keepPromise(startOf(this.leader.term + 1), () => round.agree());
+      kit.keepPromise(startOf(this.leader.term + 1), () => round.addOwnAck());
   }
 
   /** Prefers a replica with space, and then this one, which knows whose disks are full. */

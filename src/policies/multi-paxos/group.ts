@@ -1,6 +1,6 @@
 /**
- * One group as one node sees it: finds the leader, and gets commands to it and results back. Replicas relay both for a node that
- * cannot reach the leader.
+ * A group is all keys that have the same replicas. At each node, this class finds the group's leader, sends it commands and receives
+ * their results. Replicas relay both for a node that cannot reach the leader.
  *
  * An idle group sends nothing and has no timer. The election timeout runs only while a command waits.
  */
@@ -14,6 +14,7 @@ import {
   type Command,
   inBatches,
   isWrite,
+  type Job,
   readCommands,
   readResults,
   type Result,
@@ -22,10 +23,11 @@ import {
   writeResult,
 } from "./commands.ts";
 import { hasLog } from "./entries.ts";
-import type { Job, Leader } from "./leader.ts";
+import { Executor } from "./executor.ts";
+import type { Leader, StateMachine } from "./leader.ts";
 import type { MultiPaxosParts } from "./parts.ts";
 import type { Replica, ReplicaOwner, View } from "./replica.ts";
-import { type Body, type GroupKit, isDue, isQuorum, isThere } from "./round.ts";
+import { type Body, type GroupKit, isDue, isQuorum, isReachable } from "./round.ts";
 import { Stalls } from "./stalls.ts";
 import { isTerm } from "./terms.ts";
 
@@ -37,25 +39,27 @@ export interface Request {
   command: Command;
   /** See `TtlClock.setBackMs`, as of the command's expiry. */
   readonly setBackMs: number;
-  /** The epoch in which it was sent first. */
+  /** The epoch in which the write was first sent. */
   epoch: number | undefined;
-  /** In how many terms it was sent, and the last of them. */
-  terms: number;
-  term: number;
+  /** The number of terms in which the write was sent. With more than one, an earlier leader may have executed it. */
+  termCount: number;
+  lastTerm: number;
+  /** When the request was first and last sent to the current leader. */
   beganMs: number;
   sentMs: number;
 }
 
-/** What the groups of a node share. */
-export interface Standing {
+/** The part of `Groups` that a group uses. */
+export interface GroupOwner {
   readonly parts: MultiPaxosParts;
   readonly isRetired: boolean;
-  readonly quietUntilMs: () => number;
+  readonly earlierLeaseEndMs: () => number;
 }
 
-/** In units of `retryMs`. */
+/** This and the next two durations are in units of `retryMs`. */
 export const ELECTION_TIMEOUT = 3;
-const DEMAND = 2.5;
+/** How long a group needs a leader after another node's request. */
+const LEADER_DEMAND = 2.5;
 /** Sending a large transaction again is costly, so it waits until shortly before the election timeout. */
 const LARGE_RETRY = 2.5;
 
@@ -65,51 +69,105 @@ export class Group implements ReplicaOwner {
   readonly requests = new BriefMap<number, Request>();
   readonly stalls: Stalls;
   private readonly shared: GroupKit;
-  private readonly standing: Standing;
-  /** Who has brought the last results: the leader, or a relay. */
-  private via: string | null = null;
+  private readonly owner: GroupOwner;
+  /** The node that delivered the last results: the leader, or a relay. */
+  private nextHop: string | null = null;
   private relayedMs = -Infinity;
   private outbox: Row[] = [];
-  /** Nodes that wait to hear of the next leader. */
-  private readonly askers = new Set<string>();
-  private askedUntilMs = -Infinity;
-  private soughtMs = -Infinity;
+  /** Nodes that wait to be told of the next leader. */
+  private readonly waitingNodes = new Set<string>();
+  private leaderNeededUntilMs = -Infinity;
+  private lastLeaderQueryMs = -Infinity;
   private silentSinceMs: number | null = null;
-  /** A term whose leader has said last that it takes no transactions. */
-  private splitTerm = -1;
-  /** The same for large transactions. */
-  private unpacedTerm = -1;
+  /** A term whose leader last reported that it declines transactions. */
+  private termWithoutTransactions = -1;
+  private termWithoutLargeTransactions = -1;
   private isClosed = false;
 
-  constructor(shared: GroupKit, standing: Standing) {
+  constructor(shared: GroupKit, owner: GroupOwner) {
     this.shared = shared;
-    this.standing = standing;
+    this.owner = owner;
     this.stalls = new Stalls(shared);
   }
 
+  // Sending this node's commands
+
+  /** Sends the command to the leader, and again to each new leader, until it has a result or its operation ends. */
   submit(request: Request): void {
     if (request.command.parts !== undefined && !hasLog(this.shared.kit)) {
-      // It may have been sent before the members changed.
-      request.terms++;
+      // The transaction may have been sent before the members changed.
+      request.termCount++;
       return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     }
-    if (request.terms === 0 && isLarge(request.command.parts?.length ?? 1) && !this.isPaced())
+    const keys = request.command.parts?.length ?? 1;
+    if (request.termCount === 0 && isLarge(keys) && !this.supportsLargeTransactions())
       return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     this.requests.set(request.id, request);
     this.shared.wake();
     this.dispatch(request);
-    if (!this.replica?.leader) this.review();
+    if (!this.replica?.leader) this.seekLeaderIfNeeded();
   }
 
-  takesTransactions(): boolean {
-    return this.replica?.leader?.log.takesEntries() ?? this.splitTerm !== this.view.term;
+  private dispatch(request: Request): void {
+    const { id, operation } = request;
+    const nowMs = this.shared.kit.clock.now().monoMs;
+    request.beganMs = request.sentMs = nowMs;
+    if (nowMs > this.sendDeadlineMs(operation) && nowMs < operation.untilMonoMs) return endTooOld(operation);
+    if (!this.mayStillSend(request, nowMs) || !this.hasRoute()) return;
+    this.send({ id, command: this.prepareToSend(request), done: (result) => this.finish(id, result) });
   }
 
-  /** As if a command was waiting. */
-  demandLeader(): void {
-    const { clock, timing } = this.shared.kit;
-    this.askedUntilMs = clock.now().monoMs + DEMAND * timing.retryMs;
-    this.review();
+  /** Records that the request is sent in this term. Returns its command, with the expiry corrected if the clock was set back. */
+  private prepareToSend(request: Request): Command {
+    const { membership, ttl } = this.shared.kit;
+    this.shared.pace.begin(request.id, request.command.parts?.length ?? 1);
+    if (!isWrite(request.command)) return request.command;
+    if (request.termCount === 1 && request.lastTerm !== this.view.term)
+      request.command = { ...request.command, firstTerm: request.lastTerm };
+    const { command } = request;
+    if (command.kind !== "expire") request.operation.mayHaveHappened = true;
+    request.epoch ??= membership.epoch;
+    if (request.lastTerm !== this.view.term) request.termCount++;
+    request.lastTerm = this.view.term;
+    const backMs =
+      command.value === null && command.parts === undefined ? 0 : ttl.setBackMs() - request.setBackMs;
+    return backMs === 0 ? command : withEarlierExpiry(command, backMs);
+  }
+
+  /** Executes the job if this node leads. Otherwise the commands of one turn of the event loop travel together. */
+  private send(job: Job): void {
+    const leader = this.replica?.leader;
+    if (leader) return leader.stateMachine.execute(job);
+    if (!this.hasRoute() || this.outbox.push(writeCommand(job.id, job.command)) > 1) return;
+    this.shared.kit.timers.soon(() => {
+      if (!this.isClosed && this.nextHop !== null && this.outbox.length > 0)
+        this.forward([this.nextHop], this.outbox.splice(0));
+    });
+  }
+
+  /** Commands are valid in one term only. A message without commands asks who leads. */
+  private forward(nodes: readonly string[], all: readonly Row[], flags: Body = {}): void {
+    const { kit, key } = this.shared;
+    const header = {
+      term: this.view.term,
+      node: kit.self,
+      life: kit.rpc.incarnation,
+      ...(this.voter()?.isFollowerIn(this.view.term) === true && { follows: true }),
+      ...flags,
+    };
+    const post = (rows: Json, records: PolicyRequest["records"]): void => {
+      for (const node of nodes)
+        kit.messages.send(node, { kind: "commands", key, body: { ...header, rows }, records });
+    };
+    if (all.length === 0) post([], undefined);
+    else inBatches(all, post);
+  }
+
+  private finish(id: number, result: Result): void {
+    const request = this.requests.get(id);
+    this.requests.delete(id);
+    this.shared.pace.end(id);
+    request?.done(result, request);
   }
 
   /** Sends a command that has no result, once. */
@@ -117,104 +175,253 @@ export class Group implements ReplicaOwner {
     this.send({ id, command, done() {} });
   }
 
-  receive(from: string, request: PolicyRequest): void {
-    const { kit, commits, pace } = this.shared;
-    const { kind, body, records } = request;
-    if (!isObject(body) || !isTerm(body["term"])) return;
-    const { term } = body;
-    if (kind === "commands") return this.takeCommands(from, request, body);
-    if (kind === "results") return this.takeResults(from, request, body);
-    if (kind === "leader") return this.learn(body["leader"], term);
-    if (isCount(body["keys"])) pace.begin("leader", body["keys"]);
-    else if (records !== undefined) pace.end("leader");
-    const replica = this.voter();
-    if (replica === null) kit.hooks.sometimes("no-vote");
-    else replica.answer(from, request, term, body);
-    if (kind !== "append") return;
-    if (replica === null && records !== undefined) kit.keepAll(records, () => {});
-    commits.note(body["commit"]);
-    this.learn(from, term);
-    if (term !== this.view.term) return;
-    this.splitTerm = body["log"] === true ? -1 : term;
-    this.unpacedTerm = body["pace"] === true ? -1 : term;
-  }
-
-  learn(leader: Json | undefined, term: Json | undefined): void {
-    if (typeof leader !== "string" || !isTerm(term) || term <= this.view.term) return;
-    this.view = { leader, term };
-    this.via = leader;
-    this.outbox = [];
-    this.voter()?.defer(leader, term);
-    for (const node of this.askers) this.announceLeader(node);
-    this.hear();
-    for (const request of this.requests.values()) this.dispatch(request);
-  }
-
-  hear(): void {
-    this.silentSinceMs = null;
-  }
-
-  /** Looks for a leader if one is needed and may be gone. */
-  review(): void {
+  /** Retries go to all replicas, since any of them may be able to relay to the leader. */
+  private retryRequests(nowMs: number): void {
     const { kit, replicas } = this.shared;
-    const nowMs = kit.clock.now().monoMs;
-    const replica = this.voter();
-    if (this.isClosed || replica?.leader || !this.isNeeded(nowMs)) return;
-    this.shared.wake();
-    this.silentSinceMs ??= nowMs;
-    const followed = replica === null ? this.view.leader : replica.followed;
-    const isGone = followed === null || kit.incarnations.isDown(followed);
-    if (replica !== null) {
-      if (
-        isGone ||
-        this.stalls.has(replica.term) ||
-        nowMs - this.silentSinceMs >= ELECTION_TIMEOUT * kit.timing.retryMs * this.shared.pace.slowdown()
-      )
-        replica.run();
-    } else if (isGone && this.requests.size > 0 && nowMs - this.soughtMs >= kit.timing.retryMs) {
-      this.soughtMs = nowMs;
-      this.forward(replicas.nodes, []);
-    }
-  }
-
-  /** Returns whether the group is still busy. */
-  tick(nowMs: number): boolean {
-    const { kit, replicas } = this.shared;
-    this.replica?.tick(nowMs);
     const rows: Row[] = [];
     let waitedMs = 0;
     for (const request of this.requests.values()) {
-      if (
-        !this.mayGoOn(request, nowMs) ||
-        this.replica?.leader ||
-        !isDue(this.shared, request.beganMs, request.sentMs, nowMs)
-      )
-        continue;
+      if (!this.mayStillSend(request, nowMs) || this.replica?.leader) continue;
+      if (!isDue(this.shared, request.beganMs, request.sentMs, nowMs)) continue;
       const keys = request.command.parts?.length ?? 1;
       if (isLarge(keys) && nowMs - request.sentMs < LARGE_RETRY * kit.timing.retryMs * slowdownOf(keys))
         continue;
       waitedMs = Math.max(waitedMs, nowMs - request.beganMs);
       request.sentMs = nowMs;
-      if (this.hasRoute()) rows.push(writeCommand(request.id, this.marked(request)));
+      if (this.hasRoute()) rows.push(writeCommand(request.id, this.prepareToSend(request)));
     }
-    // The direct way may work again.
-    if (nowMs - this.relayedMs > kit.timing.repairMs) this.via = this.view.leader;
-    if (waitedMs > 0) {
-      const isOverdue = this.stalls.isOverdue(waitedMs, this.view.leader);
-      if (isOverdue) this.stalls.note(this.view.term);
-      this.relayedMs = nowMs;
-      this.forward(
-        replicas.nodes.filter((node) => node !== kit.self),
-        rows,
-        isOverdue ? { isOverdue } : {},
-      );
+    // The direct route to the leader may work again.
+    if (nowMs - this.relayedMs > kit.timing.repairMs) this.nextHop = this.view.leader;
+    if (waitedMs === 0) return;
+    const isOverdue = this.stalls.isOverdue(waitedMs, this.view.leader);
+    if (isOverdue) this.stalls.note(this.view.term);
+    this.relayedMs = nowMs;
+    const peers = replicas.nodes.filter((node) => node !== kit.self);
+    this.forward(peers, rows, isOverdue ? { isOverdue } : {});
+  }
+
+  /** False for a request that must not be sent any more. Ends the operation early if its key was flushed or no quorum is reachable. */
+  private mayStillSend({ operation, epoch, command }: Request, nowMs: number): boolean {
+    const { kit, replicas } = this.shared;
+    const isFlushed = epoch !== undefined && isWrite(command) && kit.membership.isFlushed(command.key, epoch);
+    if (isFlushed || (!operation.waitsForGone && !isQuorum(replicas, (node) => isReachable(kit, node)))) {
+      operation.context.timeout(0);
+      return false;
     }
-    this.review();
-    if (this.isNeeded(nowMs) || this.replica?.leader?.isReadOnly === true) return true;
-    // Somebody who retries slowly must still reach the election timeout.
-    if (nowMs < this.askedUntilMs + kit.timing.retryMsMax) return true;
-    this.hear();
-    this.askers.clear();
+    return nowMs <= Math.min(operation.untilMonoMs, this.sendDeadlineMs(operation));
+  }
+
+  private sendDeadlineMs({ startedMonoMs }: Operation): number {
+    return startedMonoMs + this.shared.kit.timing.graceMs * IN_FLIGHT.operation;
+  }
+
+  supportsTransactions(): boolean {
+    return (
+      this.replica?.leader?.log.followers.supportTransactions() ??
+      this.termWithoutTransactions !== this.view.term
+    );
+  }
+
+  private supportsLargeTransactions(): boolean {
+    return (
+      this.replica?.leader?.log.followers.supportLargeTransactions() ??
+      this.termWithoutLargeTransactions !== this.view.term
+    );
+  }
+
+  // Receiving messages
+
+  receive(from: string, request: PolicyRequest): void {
+    const { kit, commits, pace } = this.shared;
+    const { kind, body, records } = request;
+    if (!isObject(body) || !isTerm(body["term"])) return;
+    const { term } = body;
+    if (kind === "commands") return this.handleCommands(from, request, body);
+    if (kind === "results") return this.handleResults(from, request, body);
+    if (kind === "leader") return this.learnLeader(body["leader"], term);
+    if (isCount(body["keys"])) pace.begin("leader", body["keys"]);
+    else if (records !== undefined) pace.end("leader");
+    const replica = this.voter();
+    if (replica === null) kit.hooks.sometimes("no-vote");
+    else replica.receive(from, request, term, body);
+    if (kind !== "append") return;
+    // A node that may not vote stores the records without acknowledging them.
+    if (replica === null && records !== undefined) kit.keepAll(records, () => {});
+    commits.note(body["commit"]);
+    this.learnLeader(from, term);
+    if (term !== this.view.term) return;
+    this.termWithoutTransactions = body["log"] === true ? -1 : term;
+    this.termWithoutLargeTransactions = body["pace"] === true ? -1 : term;
+  }
+
+  private handleCommands(from: string, message: PolicyRequest, body: Body): void {
+    const { kit, key } = this.shared;
+    const { node, life: incarnation, term, request = message.request } = body;
+    if (typeof node !== "string" || !isCount(incarnation) || !isCount(term) || !isCount(request)) return;
+    // The RPC layer drops a sender's outdated messages. Apply the same checks to the origin of a relayed message.
+    kit.incarnations.learn(node, incarnation);
+    const ignored = kit.rpc.ignoredOf(node);
+    if (incarnation < kit.incarnations.latestOf(node)) return;
+    if (ignored?.incarnation === incarnation && request <= ignored.request) return;
+    // A leader notes the sender too, because it may step down before it responds.
+    this.waitingNodes.add(from);
+    this.leaderNeededUntilMs = kit.clock.now().monoMs + LEADER_DEMAND * kit.timing.retryMs;
+    const { view } = this;
+    const leader = this.replica?.leader;
+    const mayRelay = from === node && from !== kit.self && view.leader !== node;
+    if (term < view.term && this.hasRoute()) this.announceLeader(from);
+    else if (leader?.log.term === term)
+      this.serve(leader, from, { term, node, life: incarnation }, body, message);
+    else if (term === view.term && mayRelay && view.leader !== null && this.hasRoute())
+      kit.messages.send(view.leader, {
+        kind: "commands",
+        key,
+        body: { ...body, request },
+        records: message.records,
+      });
+    if (term > view.term) this.replica?.observeTerm(term);
+    if (this.replica?.leader) return;
+    // The sender may not know of a large transaction that keeps the leader busy.
+    if (body["isOverdue"] === true && term === view.term && this.shared.pace.slowdown() === 1)
+      this.stalls.note(term);
+    this.seekLeaderIfNeeded();
+  }
+
+  private serve(
+    leader: Leader,
+    from: string,
+    header: Body & { node: string },
+    { rows: commands, follows }: Body,
+    { records = [] }: PolicyRequest,
+  ): void {
+    const { kit, key, replicas, pace } = this.shared;
+    const confirmsLeader =
+      follows === true && isQuorum(replicas, (node) => node === kit.self || node === header.node);
+    const post = (rows: Json, found: PolicyRequest["records"]): void => {
+      const body = { ...header, rows };
+      if (!this.isClosed) kit.messages.send(from, { kind: "results", key, body, records: found });
+    };
+    const results: Row[] = [];
+    const flush = (): void => inBatches(results.splice(0), post);
+    readCommands(header.node, commands, records, (id, command) => {
+      const keys = command.parts?.length ?? 1;
+      const work = isLarge(keys) ? `${leader.log.term} ${id} ${command.incarnation} ${header.node}` : null;
+      // A duplicate would cost as much as the original. If the result gets lost, a later duplicate is executed.
+      if (work !== null && pace.isOpen(work)) return;
+      if (work !== null) pace.begin(work, keys);
+      const done = (result: Result): void => {
+        if (work !== null) pace.end(work);
+        if (results.push(writeResult(id, result)) === 1) kit.timers.soon(flush);
+      };
+      leader.stateMachine.execute({ id, command, done, confirmsLeader });
+    });
+  }
+
+  private handleResults(from: string, { key, records = [] }: PolicyRequest, body: Body): void {
+    const { self, messages, rpc } = this.shared.kit;
+    const { node, life: incarnation, term, rows } = body;
+    if (term === this.view.term) this.resetElectionTimer();
+    if (typeof node === "string" && node !== self)
+      return messages.send(node, { kind: "results", key, body, records });
+    if (incarnation !== rpc.incarnation) return;
+    if (from === this.view.leader) this.nextHop = from;
+    readResults(rows, records, (id, result) => {
+      const request = this.requests.get(id);
+      // A write that an earlier leader has rejected may have succeeded at a later one.
+      if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
+      // A leader of a release without transactions responds to one as if it were a read.
+      const isDeclined = result.outcome === "holds" && result.differing === undefined;
+      if (isDeclined && request.command.parts !== undefined) this.termWithoutTransactions = this.view.term;
+      if (term === this.view.term && request.sentMs > request.beganMs) this.nextHop = from;
+      this.finish(id, result);
+    });
+  }
+
+  // Finding the leader
+
+  /** If commands wait and the leader may be gone, a voter starts an election, and any other node asks the replicas who leads. */
+  seekLeaderIfNeeded(): void {
+    const { kit, replicas } = this.shared;
+    const nowMs = kit.clock.now().monoMs;
+    const replica = this.voter();
+    if (this.isClosed || replica?.leader || !this.needsLeader(nowMs)) return;
+    this.shared.wake();
+    this.silentSinceMs ??= nowMs;
+    const followed = replica === null ? this.view.leader : replica.votedFor;
+    const isGone = followed === null || kit.incarnations.isDown(followed);
+    if (replica !== null) {
+      const timeoutMs = ELECTION_TIMEOUT * kit.timing.retryMs * this.shared.pace.slowdown();
+      const hasTimedOut = nowMs - this.silentSinceMs >= timeoutMs;
+      if (isGone || hasTimedOut || this.stalls.has(replica.term)) replica.startPreVote();
+    } else if (isGone && this.requests.size > 0 && nowMs - this.lastLeaderQueryMs >= kit.timing.retryMs) {
+      this.lastLeaderQueryMs = nowMs;
+      this.forward(replicas.nodes, []);
+    }
+  }
+
+  /** Looks for a leader as if a command were waiting. */
+  demandLeader(): void {
+    const { clock, timing } = this.shared.kit;
+    this.leaderNeededUntilMs = clock.now().monoMs + LEADER_DEMAND * timing.retryMs;
+    this.seekLeaderIfNeeded();
+  }
+
+  private needsLeader(nowMs: number): boolean {
+    return this.requests.size > 0 || nowMs < this.leaderNeededUntilMs;
+  }
+
+  learnLeader(leader: Json | undefined, term: Json | undefined): void {
+    if (typeof leader !== "string" || !isTerm(term) || term <= this.view.term) return;
+    this.view = { leader, term };
+    this.nextHop = leader;
+    this.outbox = [];
+    this.voter()?.follow(leader, term);
+    for (const node of this.waitingNodes) this.announceLeader(node);
+    this.resetElectionTimer();
+    for (const request of this.requests.values()) this.dispatch(request);
+  }
+
+  private announceLeader(node: string): void {
+    const { kit, key } = this.shared;
+    kit.messages.send(node, { kind: "leader", key, body: { ...this.view } });
+  }
+
+  resetElectionTimer(): void {
+    this.silentSinceMs = null;
+  }
+
+  private hasRoute(): boolean {
+    const { leader } = this.view;
+    return leader === this.shared.kit.self ? Boolean(this.replica?.leader) : leader !== null;
+  }
+
+  // Lifecycle
+
+  /** This node's replica, created on first use. Null while the node may not vote in this group. */
+  private voter(): Replica | null {
+    const { kit, key, replicas } = this.shared;
+    if (this.owner.isRetired || this.isClosed) return null;
+    if (!replicas.nodes.includes(kit.self) || !kit.catchUp.mayVote(key)) return null;
+    const { parts } = this.owner;
+    return (this.replica ??= new parts.Replica(this.shared, this, this.owner.earlierLeaseEndMs(), parts));
+  }
+
+  createStateMachine(leader: Leader): StateMachine {
+    const { self, state } = this.shared.kit;
+    const sessions = new this.owner.parts.Sessions((node) => node === self || state.deref().nodes.has(node));
+    return new Executor(this.shared, leader, sessions);
+  }
+
+  /** Returns whether the group is still busy. */
+  tick(nowMs: number): boolean {
+    this.replica?.tick(nowMs);
+    this.retryRequests(nowMs);
+    this.seekLeaderIfNeeded();
+    if (this.needsLeader(nowMs) || this.replica?.leader?.readOnly) return true;
+    // The election timer must keep running between the requests of a node that retries slowly.
+    if (nowMs < this.leaderNeededUntilMs + this.shared.kit.timing.retryMsMax) return true;
+    this.resetElectionTimer();
+    this.waitingNodes.clear();
     return this.oldestMs() !== Infinity;
   }
 
@@ -227,204 +434,10 @@ export class Group implements ReplicaOwner {
     this.isClosed = true;
     this.replica?.close();
   }
-
-  private isPaced(): boolean {
-    return this.replica?.leader?.log.isPaced() ?? this.unpacedTerm !== this.view.term;
-  }
-
-  private isNeeded(nowMs: number): boolean {
-    return this.requests.size > 0 || nowMs < this.askedUntilMs;
-  }
-
-  private voter(): Replica | null {
-    const { kit, key, replicas } = this.shared;
-    if (this.standing.isRetired || this.isClosed) return null;
-    if (!replicas.nodes.includes(kit.self) || !kit.catchUp.mayVote(key)) return null;
-    const { parts } = this.standing;
-    return (this.replica ??= new parts.Replica(this.shared, this, this.standing.quietUntilMs(), parts));
-  }
-
-  private hasRoute(): boolean {
-    const { leader } = this.view;
-    return leader === this.shared.kit.self ? Boolean(this.replica?.leader) : leader !== null;
-  }
-
-  /** False for a request that must not be sent any more. Ends its operation, unless the deadline is about to. */
-  private mayGoOn({ operation, epoch, command }: Request, nowMs: number): boolean {
-    const { kit, replicas } = this.shared;
-    const isFlushed = epoch !== undefined && isWrite(command) && kit.membership.isFlushed(command.key, epoch);
-    if (isFlushed || (!operation.waitsForGone && !isQuorum(replicas, (node) => isThere(kit, node)))) {
-      operation.context.timeout(0);
-      return false;
-    }
-    return nowMs <= Math.min(operation.untilMonoMs, this.lastSendMs(operation));
-  }
-
-  private lastSendMs({ startedMonoMs }: Operation): number {
-    return startedMonoMs + this.shared.kit.timing.graceMs * IN_FLIGHT.operation;
-  }
-
-  private dispatch(request: Request): void {
-    const { id } = request;
-    request.beganMs = request.sentMs = this.shared.kit.clock.now().monoMs;
-    if (request.sentMs > this.lastSendMs(request.operation) && request.sentMs < request.operation.untilMonoMs)
-      return endTooOld(request.operation);
-    if (!this.mayGoOn(request, request.sentMs) || !this.hasRoute()) return;
-    const isNew = request.terms === 0;
-    const job: Job = { id, command: this.marked(request), done: (result) => this.finish(id, result) };
-    if (!isNew || this.replica?.leader?.appendDirectly(job) !== true) this.send(job);
-  }
-
-  /** The command of a request that is about to be sent. */
-  private marked(request: Request): Command {
-    const { membership, ttl } = this.shared.kit;
-    this.shared.pace.begin(request.id, request.command.parts?.length ?? 1);
-    if (!isWrite(request.command)) return request.command;
-    if (request.terms === 1 && request.term !== this.view.term)
-      request.command = { ...request.command, firstTerm: request.term };
-    const { command } = request;
-    if (command.kind !== "expire") request.operation.mayHaveHappened = true;
-    request.epoch ??= membership.epoch;
-    if (request.term !== this.view.term) request.terms++;
-    request.term = this.view.term;
-    const backMs =
-      command.value === null && command.parts === undefined ? 0 : ttl.setBackMs() - request.setBackMs;
-    return backMs === 0 ? command : endingEarlier(command, backMs);
-  }
-
-  private send(job: Job): void {
-    const leader = this.replica?.leader;
-    if (leader) return leader.execute(job);
-    if (!this.hasRoute() || this.outbox.push(writeCommand(job.id, job.command)) > 1) return;
-    this.shared.kit.timers.soon(() => {
-      if (!this.isClosed && this.via !== null && this.outbox.length > 0)
-        this.forward([this.via], this.outbox.splice(0));
-    });
-  }
-
-  private finish(id: number, result: Result): void {
-    const request = this.requests.get(id);
-    this.requests.delete(id);
-    this.shared.pace.end(id);
-    request?.done(result, request);
-  }
-
-  /** Commands are valid in one term only. Without any, the message asks who leads. */
-  private forward(nodes: readonly string[], all: readonly Row[], flags: Body = {}): void {
-    const { kit, key } = this.shared;
-    const head = {
-      term: this.view.term,
-      node: kit.self,
-      life: kit.rpc.incarnation,
-      ...(this.voter()?.follows(this.view.term) === true && { follows: true }),
-      ...flags,
-    };
-    const post = (rows: Json, records: PolicyRequest["records"]): void => {
-      for (const node of nodes)
-        kit.messages.send(node, { kind: "commands", key, body: { ...head, rows }, records });
-    };
-    if (all.length === 0) post([], undefined);
-    else inBatches(all, post);
-  }
-
-  private announceLeader(node: string): void {
-    const { kit, key } = this.shared;
-    kit.messages.send(node, { kind: "leader", key, body: { ...this.view } });
-  }
-
-  private takeCommands(from: string, message: PolicyRequest, body: Body): void {
-    const { kit, key } = this.shared;
-    const { node, life, term, request = message.request } = body;
-    if (typeof node !== "string" || !isCount(life) || !isCount(term) || !isCount(request)) return;
-    // What RPC checks of the sender must hold for the origin of a relayed message too.
-    kit.incarnations.learn(node, life);
-    const ignored = kit.rpc.ignoredOf(node);
-    if (
-      life < kit.incarnations.latestOf(node) ||
-      (ignored?.incarnation === life && request <= ignored.request)
-    )
-      return;
-    // At a leader too: it may step down before it has answered.
-    this.askers.add(from);
-    this.askedUntilMs = kit.clock.now().monoMs + DEMAND * kit.timing.retryMs;
-    const { view } = this;
-    const leader = this.replica?.leader;
-    if (term < view.term && this.hasRoute()) this.announceLeader(from);
-    else if (leader?.log.term === term) this.serve(leader, from, { term, node, life }, body, message);
-    else if (
-      term === view.term &&
-      from === node &&
-      from !== kit.self &&
-      view.leader !== null &&
-      view.leader !== node &&
-      this.hasRoute()
-    )
-      kit.messages.send(view.leader, {
-        kind: "commands",
-        key,
-        body: { ...body, request },
-        records: message.records,
-      });
-    if (term > view.term) this.replica?.supersede(term);
-    if (this.replica?.leader) return;
-    // The sender may not know of a large transaction that keeps the leader busy.
-    if (body["isOverdue"] === true && term === view.term && this.shared.pace.slowdown() === 1)
-      this.stalls.note(term);
-    this.review();
-  }
-
-  private serve(
-    leader: Leader,
-    from: string,
-    head: Body & { node: string },
-    { rows: commands, follows }: Body,
-    { records = [] }: PolicyRequest,
-  ): void {
-    const { kit, key, replicas, pace } = this.shared;
-    const isConfirmed =
-      follows === true && isQuorum(replicas, (node) => node === kit.self || node === head.node);
-    const post = (rows: Json, found: PolicyRequest["records"]): void => {
-      const body = { ...head, rows };
-      if (!this.isClosed) kit.messages.send(from, { kind: "results", key, body, records: found });
-    };
-    const results: Row[] = [];
-    const flush = (): void => inBatches(results.splice(0), post);
-    readCommands(head.node, commands, records, (id, command) => {
-      const keys = command.parts?.length ?? 1;
-      const work = isLarge(keys) ? `${leader.log.term} ${id} ${command.incarnation} ${head.node}` : null;
-      // A duplicate would cost as much as the original. If the result gets lost, a later duplicate is executed.
-      if (work !== null && pace.isOpen(work)) return;
-      if (work !== null) pace.begin(work, keys);
-      const done = (result: Result): void => {
-        if (work !== null) pace.end(work);
-        if (results.push(writeResult(id, result)) === 1) kit.timers.soon(flush);
-      };
-      leader.execute({ id, command, done, isConfirmed });
-    });
-  }
-
-  private takeResults(from: string, { key, records = [] }: PolicyRequest, body: Body): void {
-    const { self, messages, rpc } = this.shared.kit;
-    const { node, life, term, rows } = body;
-    if (term === this.view.term) this.hear();
-    if (typeof node === "string" && node !== self)
-      return messages.send(node, { kind: "results", key, body, records });
-    if (life !== rpc.incarnation) return;
-    if (from === this.view.leader) this.via = from;
-    readResults(rows, records, (id, result) => {
-      const request = this.requests.get(id);
-      // A write that an earlier leader has refused may have succeeded at a later one.
-      if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
-      const isDeclined = result.outcome === "holds" && result.differing === undefined;
-      if (isDeclined && request.command.parts !== undefined) this.splitTerm = this.view.term;
-      if (term === this.view.term && request.sentMs > request.beganMs) this.via = from;
-      this.finish(id, result);
-    });
-  }
 }
 
-function endingEarlier(command: Command, backMs: number): Command {
+function withEarlierExpiry(command: Command, backMs: number): Command {
   const { value, expireAtMs, parts } = command;
-  if (parts !== undefined) return { ...command, parts: parts.map((part) => endingEarlier(part, backMs)) };
+  if (parts !== undefined) return { ...command, parts: parts.map((part) => withEarlierExpiry(part, backMs)) };
   return value === null ? command : { ...command, expireAtMs: expireAtMs - backMs };
 }

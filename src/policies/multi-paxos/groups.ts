@@ -5,14 +5,14 @@ import { LOG_KEY } from "../../base/key-names.ts";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { hasLog } from "./entries.ts";
-import { ELECTION_TIMEOUT, Group, type Standing } from "./group.ts";
+import { ELECTION_TIMEOUT, Group, type GroupOwner } from "./group.ts";
 import { Growth } from "./growth.ts";
 import { Pace } from "./pace.ts";
 import type { MultiPaxosParts } from "./parts.ts";
 import { TICKS_PER_RETRY } from "./round.ts";
 import { Commits, startOf } from "./terms.ts";
 
-export class Groups implements Standing {
+export class Groups implements GroupOwner {
   isRetired = false;
   readonly parts: MultiPaxosParts;
   private readonly kit: PolicyKit;
@@ -38,7 +38,7 @@ export class Groups implements Standing {
     this.sinceMs = kit.clock.now().monoMs;
     kit.membership.onMove(() => this.move());
     kit.catchUp.onProgress(() => {
-      for (const group of this.busy) kit.timers.soon(() => group.review());
+      for (const group of this.busy) kit.timers.soon(() => group.seekLeaderIfNeeded());
     });
     kit.underWay.include(() => oldestOf(this.byName.values(), (group) => group.oldestMs()));
     kit.hooks.holds?.("commands that wait for a leader", () =>
@@ -86,12 +86,12 @@ export class Groups implements Standing {
     return false;
   }
 
-  takeTransactions(): boolean {
-    return hasLog(this.kit) && (this.only?.takesTransactions() ?? true);
+  supportTransactions(): boolean {
+    return hasLog(this.kit) && (this.only?.supportsTransactions() ?? true);
   }
 
   /** A lease of an earlier incarnation or epoch may last until then. */
-  quietUntilMs(): number {
+  earlierLeaseEndMs(): number {
     const { catchUp, membership } = this.kit;
     return catchUp.isFirst() && !this.hasMoved && membership.epoch === 1
       ? -Infinity
@@ -102,7 +102,7 @@ export class Groups implements Standing {
   promised(): number {
     let term = 0;
     for (const { replica } of this.byName.values())
-      term = Math.max(term, replica?.term ?? 0, replica?.sought ?? 0);
+      term = Math.max(term, replica?.term ?? 0, replica?.campaignTermMax ?? 0);
     return startOf(term);
   }
 
@@ -113,7 +113,7 @@ export class Groups implements Standing {
   retire(): void {
     this.isRetired = true;
     for (const { replica } of this.byName.values()) {
-      replica?.transfer();
+      replica?.transferLeadership();
       replica?.close();
     }
   }

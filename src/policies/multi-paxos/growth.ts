@@ -41,7 +41,7 @@ export class Growth {
   }
 
   /** Whether this node must not acknowledge the append. An entry that is repeated may have been committed before. */
-  refuses([first]: readonly CacheRecord[]): boolean {
+  rejects([first]: readonly CacheRecord[]): boolean {
     return first?.key === LOG_KEY && first.operation === ENTRY.new && this.hasAccepted();
   }
 

@@ -6,6 +6,7 @@ import { Sessions } from "./sessions.ts";
 
 export interface MultiPaxosParts extends ReplicaParts {
   readonly Replica: typeof Replica;
+  readonly Sessions: typeof Sessions;
 }
 
 export const MULTI_PAXOS_PARTS: MultiPaxosParts = { Replica, Leader, Log, Sessions };

@@ -1,14 +1,14 @@
 /**
- * Leader completeness. A new leader copies what a quorum of its followers holds, which includes every committed entry of earlier terms.
- * It serves meanwhile, and asks a quorum for each key that it needs.
+ * Leader completeness. A new leader copies what a quorum of its followers holds, which includes every committed record of earlier terms.
+ * It serves meanwhile, and reads each key that it needs from a quorum (`quorum-reads.ts`).
  */
-import { type RoundReply, type GroupKit, hasAnswered, isQuorum } from "./round.ts";
+import { type RoundReply, type GroupKit, hasAcknowledged, isQuorum } from "./round.ts";
 
 export class Recovery {
   isComplete = false;
   private readonly group: GroupKit;
   private readonly copied = new Map<string, RoundReply>();
-  /** By peer: what cancels the copy from it. */
+  /** By peer, the function that cancels the running copy. */
   private readonly copying = new Map<string, () => void>();
   private pauseMs = 0;
   private notBeforeMs = -Infinity;
@@ -23,9 +23,9 @@ export class Recovery {
     // While members change, the handover copies records, and the group ends when that is done.
     if (this.isComplete || this.copying.size > 0 || replicas.groups.length > 1) return;
     if (kit.clock.now().monoMs < this.notBeforeMs) return;
-    for (const [node, answer] of followers) {
-      if (node === kit.self || answer.body["isEmpty"] === true) this.note(node, answer);
-      else if (!hasAnswered(kit, this.copied, node)) this.copy(node, answer);
+    for (const [node, response] of followers) {
+      if (node === kit.self || response.body["isEmpty"] === true) this.markCopied(node, response);
+      else if (!hasAcknowledged(kit, this.copied, node)) this.copy(node, response);
     }
   }
 
@@ -34,20 +34,20 @@ export class Recovery {
     for (const cancel of this.copying.values()) cancel();
   }
 
-  private copy(node: string, answer: RoundReply): void {
+  private copy(node: string, response: RoundReply): void {
     const { clock, copyFrom, timing } = this.group.kit;
     const cancel = copyFrom(node, (isWhole) => {
       this.copying.delete(node);
-      if (isWhole) return this.note(node, answer);
+      if (isWhole) return this.markCopied(node, response);
       this.pauseMs = 2 * this.pauseMs + timing.repairMs;
       this.notBeforeMs = clock.now().monoMs + this.pauseMs;
     });
     this.copying.set(node, cancel);
   }
 
-  private note(node: string, answer: RoundReply): void {
+  private markCopied(node: string, response: RoundReply): void {
     const { kit, replicas } = this.group;
-    this.copied.set(node, answer);
-    this.isComplete ||= isQuorum(replicas, (each) => hasAnswered(kit, this.copied, each));
+    this.copied.set(node, response);
+    this.isComplete ||= isQuorum(replicas, (each) => hasAcknowledged(kit, this.copied, each));
   }
 }

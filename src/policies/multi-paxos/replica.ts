@@ -1,8 +1,10 @@
 /**
- * One voting member of a group: follower, candidate or leader. It exists only once its node has caught up, and until it retires.
+ * One voting member of a group: follower, candidate or leader. A node has replicas from the end of its catch-up until it retires.
+ * Section numbers refer to the Raft dissertation.
  *
- * Only the highest term of all groups is durable, as the node's promise (`promise-log.ts`). Peers hand that number on with their
- * records. A new replica takes part only in later terms, so it needs no memory of whom it has voted for.
+ * Raft persists the term and the vote (§3.8). Here a node persists one number, the highest term of all its groups, as its Paxos promise
+ * (`promise-log.ts`). Peers pass that number on with their records. A new replica takes part only in later terms, so it need not remember
+ * its votes.
  */
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -10,9 +12,10 @@ import { recordsOf } from "../../base/state.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import { listOf } from "./commands.ts";
 import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./entries.ts";
+import { responseWithStatus } from "./followers.ts";
 import { isDiskFull } from "./full-disks.ts";
-import type { Leader, LeaderParts } from "./leader.ts";
-import type { Resignation } from "./log.ts";
+import type { Leader, StateMachine } from "./leader.ts";
+import type { Log, StepDownReason } from "./log.ts";
 import { type Body, failInvariant, type GroupKit, Round } from "./round.ts";
 import type { Stalls } from "./stalls.ts";
 import { isTerm, startOf, termAt, termOf } from "./terms.ts";
@@ -23,121 +26,80 @@ export interface View {
   readonly term: number;
 }
 
+/** The part of `Group` that a replica uses. */
 export interface ReplicaOwner {
   readonly view: View;
   readonly stalls: Stalls;
-  learn(leader: Json | undefined, term: Json | undefined): void;
-  /** A leader, or a candidate that has just got this node's vote, is alive. */
-  hear(): void;
-  /** There may be no leader any more. */
-  review(): void;
+  learnLeader(leader: Json | undefined, term: Json | undefined): void;
+  resetElectionTimer(): void;
+  seekLeaderIfNeeded(): void;
+  createStateMachine(leader: Leader): StateMachine;
 }
 
 /** See `parts.ts`. */
-export interface ReplicaParts extends LeaderParts {
+export interface ReplicaParts {
   readonly Leader: typeof Leader;
+  readonly Log: typeof Log;
 }
 
 type Reply = (body: Json, record?: CacheRecord | null) => void;
 
 interface Campaign {
   readonly beganMs: number;
-  /** Null while the term goes to the disk. */
+  /** The round of pre-votes or votes. Null while the term is being persisted. */
   round: Round | null;
   untilMs: number;
-  /** Writes the term. A disk that refuses it never answers. */
-  keepTerm?: () => void;
+  /** Each tick retries this, because a failed disk write never calls back. */
+  persistTerm?: () => void;
 }
 
-/** In units of `retryMs`: for how long after an append a follower refuses pre-votes. */
-const LOYALTY = 2;
-/** Stands for any value that is held. */
-const HELD: CacheRecord = {
-  key: "",
-  version: { counter: 0, node: "", incarnation: 1 },
-  value: "",
-  expireAtMs: 0,
-  operation: 0,
-};
+/** Describes an election that a leader has started by stepping down. */
+interface Handover {
+  readonly endedTerm: number;
+  /** The candidate is that leader itself, and its store has every committed record. */
+  readonly isRecovered?: boolean;
+}
+
+/** How long after an append a follower rejects pre-votes (§4.2.3), in units of `retryMs`. */
+const LEADER_STICKINESS = 2;
 
 export class Replica {
   term: number;
-  /** The highest term for which it has begun to run. The disk may have it. */
-  sought = 0;
+  /** The highest term for which this replica has begun a campaign. That term may be on disk already. */
+  campaignTermMax = 0;
+  /** Set while this replica leads. */
   leader: Leader | null = null;
-  /** The leader of this term, or the candidate that has this node's vote. */
-  followed: string | null = null;
+  /** The candidate that has this replica's vote. Following a leader counts as a vote for it. */
+  votedFor: string | null = null;
+  protected votedInTerm: number;
+  /** This node may have voted in terms up to this one, in another incarnation or epoch. */
+  protected readonly initialTerm: number;
   private readonly group: GroupKit;
   private readonly owner: ReplicaOwner;
   private readonly parts: ReplicaParts;
-  /** This node may have voted in terms up to this one, in another incarnation or epoch. */
-  protected readonly floor: number;
-  /** Until then, a lease from that time may last. */
-  private readonly quietUntilMs: number;
-  protected votedIn: number;
+  /** A lease that this node granted in another incarnation or epoch may last until then. */
+  private readonly earlierLeaseEndMs: number;
   private campaign: Campaign | null = null;
   private lastAppend = { from: "", term: 0, atMs: -Infinity };
-  private abstainsUntilMs = -Infinity;
+  private noCampaignUntilMs = -Infinity;
   private isClosed = false;
 
-  constructor(group: GroupKit, owner: ReplicaOwner, quietUntilMs: number, parts: ReplicaParts) {
+  constructor(group: GroupKit, owner: ReplicaOwner, earlierLeaseEndMs: number, parts: ReplicaParts) {
     this.group = group;
     this.owner = owner;
     this.parts = parts;
-    this.quietUntilMs = quietUntilMs;
-    this.term = this.floor = this.votedIn = termOf(group.kit.store.promisedUpTo());
+    this.earlierLeaseEndMs = earlierLeaseEndMs;
+    this.term = this.initialTerm = this.votedInTerm = termOf(group.kit.store.promisedUpTo());
   }
 
-  answer(from: string, request: PolicyRequest, term: number, body: Body): void {
+  receive(from: string, request: PolicyRequest, term: number, body: Body): void {
     const reply = this.group.kit.messages.answerLater(from, request);
     const { kind } = request;
-    if (kind === "pre-vote") reply(this.preVote(from, term));
-    else if (kind === "vote") this.vote(from, term, body["after"], reply);
-    else if (kind === "append" || kind === "recover") this.follow(from, term, request, reply);
-    else if (kind === "timeout-now" && term === this.term && this.isFit()) this.stand(term + 1, term);
-  }
-
-  /** Asks whether it could win, which changes no term and so disturbs no leader (pre-vote). */
-  run(): void {
-    const { group, owner } = this;
-    if (this.leader !== null || this.campaign !== null || !this.isFit() || this.isBound(group.kit.self))
-      return;
-    const campaign = this.begin();
-    let highest = this.highest();
-    const round: Round = new Round(
-      group,
-      { kind: "pre-vote", key: group.key, body: { term: owner.view.term } },
-      (_from, { body }) => {
-        if (isTerm(body["highest"])) highest = Math.max(highest, body["highest"]);
-        owner.learn(body["leader"], body["term"]);
-        if (this.campaign === campaign && round.isAgreed) this.stand(Math.max(highest, this.term) + 1, null);
-      },
-    );
-    campaign.round = round;
-    round.send();
-    round.agree();
-  }
-
-  /** Gives up a campaign that a leader of this term makes needless. */
-  defer(leader: string, term: number): void {
-    if (term < this.term || leader === this.group.kit.self) return;
-    this.enter(term);
-    this.followed = leader;
-    this.votedIn = term;
-  }
-
-  /** Whether it has taken an append of that term, and no part in a later one. */
-  follows(term: number): boolean {
-    return this.term === term && this.lastAppend.term === term;
-  }
-
-  /** Somebody knows a leader of that term. */
-  supersede(term: number): void {
-    if (term > this.term) this.enter(term);
-  }
-
-  oldestMs(): number {
-    return this.leader?.oldestMs() ?? this.campaign?.beganMs ?? Infinity;
+    if (kind === "append" || kind === "recover") this.handleAppend(from, term, request, reply);
+    else if (kind === "pre-vote") reply(this.handlePreVote(from, term));
+    else if (kind === "vote") this.handleVote(from, term, body["after"], reply);
+    else if (kind === "timeout-now" && term === this.term && this.mayCampaign())
+      this.becomeCandidate(term + 1, { endedTerm: term });
   }
 
   tick(nowMs: number): void {
@@ -145,111 +107,52 @@ export class Replica {
       return failInvariant(this.group, `it still leads term ${this.leader.log.term} in term ${this.term}`);
     this.leader?.tick(nowMs);
     if (this.campaign === null) return;
-    const { untilMs, round, keepTerm } = this.campaign;
-    if (nowMs >= untilMs) this.enter(this.term);
-    else if (round === null) keepTerm?.();
+    const { untilMs, round, persistTerm } = this.campaign;
+    if (nowMs >= untilMs) this.becomeFollower(this.term);
+    else if (round === null) persistTerm?.();
     else round.tick(nowMs);
   }
 
-  /** Steps down, and tells a follower to take over at once (leadership transfer). */
-  transfer(): void {
-    const { kit, key } = this.group;
-    const successor = this.leader?.log.successor ?? null;
-    this.enter(this.term);
-    if (successor !== null)
-      kit.messages.send(successor, { kind: "timeout-now", key, body: { term: this.term } });
+  oldestMs(): number {
+    return this.leader?.oldestMs() ?? this.campaign?.beganMs ?? Infinity;
   }
 
   close(): void {
     this.isClosed = true;
-    this.enter(this.term);
+    this.becomeFollower(this.term);
   }
 
-  /** Becomes a follower. */
-  private enter(term: number): void {
-    if (term > this.term || this.followed === this.group.kit.self) this.followed = null;
-    this.term = Math.max(this.term, term);
-    this.leader?.close();
-    this.leader = null;
-    this.campaign?.round?.close();
-    this.campaign = null;
-  }
+  // Follower
 
-  private nowMs(): number {
-    return this.group.kit.clock.now().monoMs;
-  }
-
-  private isFit(): boolean {
-    return this.nowMs() >= this.abstainsUntilMs;
-  }
-
-  /** The next term must be above this, also above records that another policy has written. */
-  private highest(): number {
-    const { store, state, clock } = this.group.kit;
-    const counter = Math.max(store.promisedUpTo(), store.forgotten(), recordsOf(state).counterMax);
-    return Math.max(this.term, termOf(counter), termAt(clock.now().wallMs));
-  }
-
-  /** Whether another node may hold a lease from this one. @param after a term whose leader has stepped down */
-  protected isBound(candidate: string, after: Json = null): boolean {
-    const { from, term, atMs } = this.lastAppend;
-    const nowMs = this.nowMs();
-    return (
-      nowMs < this.quietUntilMs || (from !== candidate && term !== after && nowMs < atMs + this.group.leaseMs)
-    );
-  }
-
-  /** @param known the term of the last leader that the candidate knows */
-  private preVote(from: string, known: number): Body {
-    const { incarnations, timing } = this.group.kit;
-    const { leader, term } = this.owner.view;
-    const isThere =
-      leader !== null && leader === this.followed && leader !== from && !incarnations.isDown(leader);
-    const { pace } = this.group;
-    const slowdown = pace.slowdown();
-    // The candidate may not know of the large transaction that keeps the leader busy.
-    const sinceMs = Math.max(this.lastAppend.atMs, slowdown > 1 ? pace.sinceMs : -Infinity);
-    const isRecent =
-      this.nowMs() < sinceMs + LOYALTY * timing.retryMs * slowdown && !this.owner.stalls.has(term);
-    if (this.leader !== null || (isThere && (term > known || isRecent))) return { leader, term };
-    return { ok: !this.isBound(from), highest: this.highest() };
-  }
-
-  private vote(from: string, term: number, after: Json | undefined, reply: Reply): void {
-    const { kit, commits, pace } = this.group;
-    if (term < this.term || this.hasVotedForAnother(from, term) || term <= this.floor)
-      return reply({ term: this.term });
-    if (this.isBound(from, after)) return;
-    // A candidate that cannot hear its votes asks again and again. That must not hold off the next election.
-    const isRepeated = term === this.votedIn && this.followed === from;
-    this.defer(from, term);
-    if (!isRepeated) this.owner.hear();
-    this.keepVote(term, () => {
-      if (this.isClosed) return;
-      const { entry, last } = tailOf(kit);
-      const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
-      // Inspecting the entry for each retry of the candidate would delay the election further.
-      const large = isRepeated ? null : largeEntryOf(kit);
-      // The winner may have to repeat the entry, and is silent while it prepares that.
-      if (large !== null) pace.begin("leader", large.keys);
-      reply(large?.isApplied === true ? { ...body, applied: large.position } : body, entry);
+  /** AppendEntries (§3.5). A `recover` request follows the same rules, and its response carries this node's record of the key. */
+  private handleAppend(from: string, term: number, request: PolicyRequest, reply: Reply): void {
+    const { kind, key, records } = request;
+    const { growth, kit } = this.group;
+    if (this.isStale(term)) return reply({ term: this.term });
+    if (this.owner.stalls.has(term)) return;
+    this.follow(from, term);
+    this.lastAppend = { from, term, atMs: this.nowMs() };
+    this.owner.resetElectionTimer();
+    // A read-only leader asks its followers to persist the next term: see `full-disks.ts`.
+    const persistNext = isObject(request.body) ? request.body["next"] : undefined;
+    const respond = (ok: boolean): void => {
+      if (this.isClosed || (records !== undefined && growth.rejects(records))) return;
+      if (!this.mayStillAcknowledge(term)) return reply({ term: this.term });
+      if (records !== undefined) kit.hooks.crashpoint("before-confirm");
+      const isQuorumRead = kind === "recover" && persistNext === undefined;
+      reply(responseWithStatus(this.group, ok), isQuorumRead ? kit.store.get(key) : null);
+    };
+    if (persistNext === "with-space" && isDiskFull(kit)) return respond(false);
+    kit.keepPromise(startOf(persistNext === undefined ? term : term + 1), () => {
+      // `respond` checks the last three conditions again, and does not acknowledge then.
+      if (records === undefined || this.isClosed || term < this.term || growth.rejects(records))
+        respond(true);
+      else this.persistRecords(records, respond);
     });
   }
 
-  protected hasVotedForAnother(candidate: string, term: number): boolean {
-    const { self } = this.group.kit;
-    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
-    const withdraws = this.followed === self && this.leader === null && candidate < self;
-    return term <= this.votedIn && this.followed !== candidate && !withdraws;
-  }
-
-  /** Calls back when a restart can no longer make this node take part in that term, or in an earlier one. */
-  protected keepVote(term: number, done: () => void): void {
-    this.group.kit.keepPromise(startOf(term), done);
-  }
-
   /** Calls back when the leader's records are durable, or with false if some were rejected. */
-  protected keepRecords(records: readonly CacheRecord[], done: (isWhole: boolean) => void): void {
+  protected persistRecords(records: readonly CacheRecord[], done: (storedAll: boolean) => void): void {
     this.group.kit.keepAll(records, done);
   }
 
@@ -258,119 +161,233 @@ export class Replica {
     return term >= this.term;
   }
 
-  private follow(from: string, term: number, request: PolicyRequest, reply: Reply): void {
-    const { kind, key, records } = request;
-    const { store, hooks, keepPromise } = this.group.kit;
-    if (term < this.term || term <= this.floor) return reply({ term: this.term });
-    if (this.owner.stalls.has(term)) return;
-    this.defer(from, term);
-    this.lastAppend = { from, term, atMs: this.nowMs() };
-    this.owner.hear();
-    const { growth, kit } = this.group;
-    // A read-only leader asks for the next term to be stored: see `full-disks.ts`.
-    const next = isObject(request.body) ? request.body["next"] : undefined;
-    const acknowledge = (ok: boolean): void => {
-      if (this.isClosed || (records !== undefined && growth.refuses(records))) return;
-      if (!this.mayStillAcknowledge(term)) return reply({ term: this.term });
-      if (records !== undefined) hooks.crashpoint("before-confirm");
-      const log = !growth.isImminent();
-      const body = store.isFull()
-        ? { ok, log, pace: true, isFull: true, isShort: store.isFull(HELD) }
-        : { ok, log, pace: true };
-      reply(
-        isDiskFull(kit) ? { ...body, isDiskFull: true } : body,
-        kind === "recover" && next === undefined ? store.get(key) : null,
-      );
-    };
-    if (next === "with-space" && isDiskFull(kit)) return acknowledge(false);
-    keepPromise(startOf(next === undefined ? term : term + 1), () => {
-      if (records === undefined || this.isClosed || term < this.term || growth.refuses(records))
-        acknowledge(true);
-      else this.keepRecords(records, acknowledge);
+  /** A replica rejects requests with a stale term (§3.3). */
+  private isStale(term: number): boolean {
+    return term < this.term || term <= this.initialTerm;
+  }
+
+  /** Follows the leader or candidate of that term, which ends this replica's own campaign (§3.4). */
+  follow(node: string, term: number): void {
+    if (term < this.term || node === this.group.kit.self) return;
+    this.becomeFollower(term);
+    this.votedFor = node;
+    this.votedInTerm = term;
+  }
+
+  /** Whether this replica has accepted an append of that term, and has not entered a later term. */
+  isFollowerIn(term: number): boolean {
+    return this.term === term && this.lastAppend.term === term;
+  }
+
+  /** A replica that sees a later term becomes a follower in it (§3.3). */
+  observeTerm(term: number): void {
+    if (term > this.term) this.becomeFollower(term);
+  }
+
+  private becomeFollower(term: number): void {
+    if (term > this.term || this.votedFor === this.group.kit.self) this.votedFor = null;
+    this.term = Math.max(this.term, term);
+    this.leader?.close();
+    this.leader = null;
+    this.campaign?.round?.close();
+    this.campaign = null;
+  }
+
+  // Voter
+
+  /** Names the leader if one seems to be alive. Otherwise says whether the candidate would get this replica's vote. */
+  private handlePreVote(candidate: string, candidateViewTerm: number): Body {
+    const { kit, pace } = this.group;
+    const { leader, term } = this.owner.view;
+    const hasOtherLeader =
+      leader !== null && leader === this.votedFor && leader !== candidate && !kit.incarnations.isDown(leader);
+    const slowdown = pace.slowdown();
+    // The candidate may not know of the large transaction that keeps the leader busy.
+    const lastActiveMs = Math.max(this.lastAppend.atMs, slowdown > 1 ? pace.sinceMs : -Infinity);
+    const isActive =
+      this.nowMs() < lastActiveMs + LEADER_STICKINESS * kit.timing.retryMs * slowdown &&
+      !this.owner.stalls.has(term);
+    if (this.leader !== null || (hasOtherLeader && (term > candidateViewTerm || isActive)))
+      return { leader, term };
+    return { ok: !this.isBoundByLease(candidate), highest: this.highestKnownTerm() };
+  }
+
+  /** RequestVote (§3.4). There is no election restriction (§3.6.1), because the winner recovers from a quorum: see `recovery.ts`. */
+  private handleVote(candidate: string, term: number, endedTerm: Json | undefined, reply: Reply): void {
+    const { kit, commits, pace } = this.group;
+    if (this.isStale(term) || this.hasVotedForAnother(candidate, term)) return reply({ term: this.term });
+    if (this.isBoundByLease(candidate, endedTerm)) return;
+    // A candidate that does not receive its votes keeps retrying. That must not delay the next election.
+    const isRetry = term === this.votedInTerm && this.votedFor === candidate;
+    this.follow(candidate, term);
+    if (!isRetry) this.owner.resetElectionTimer();
+    this.persistVote(term, () => {
+      if (this.isClosed) return;
+      const { entry, last } = tailOf(kit);
+      const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
+      // Inspecting the entry for each retry of the candidate would delay the election further.
+      const large = isRetry ? null : largeEntryOf(kit);
+      // The winner may have to repeat the entry, and is silent while it prepares that.
+      if (large !== null) pace.begin("leader", large.keys);
+      reply(large?.isApplied === true ? { ...body, applied: large.position } : body, entry);
     });
   }
 
-  private begin(): Campaign {
+  /** Election Safety (§3.4): a replica has one vote in each term. */
+  protected hasVotedForAnother(candidate: string, term: number): boolean {
+    const { self } = this.group.kit;
+    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
+    const withdraws = this.votedFor === self && this.leader === null && candidate < self;
+    return term <= this.votedInTerm && this.votedFor !== candidate && !withdraws;
+  }
+
+  /** Calls back when a restart can no longer make this node take part in that term, or in an earlier one. */
+  protected persistVote(term: number, done: () => void): void {
+    this.group.kit.keepPromise(startOf(term), done);
+  }
+
+  /**
+   * Whether a node other than the candidate may hold a lease from this replica (§6.4.1).
+   *
+   * @param endedTerm a term whose leader has stepped down, and so has given up its lease
+   */
+  protected isBoundByLease(candidate: string, endedTerm: Json = null): boolean {
+    const { from, term, atMs } = this.lastAppend;
+    const nowMs = this.nowMs();
+    if (nowMs < this.earlierLeaseEndMs) return true;
+    return from !== candidate && term !== endedTerm && nowMs < atMs + this.group.leaseMs;
+  }
+
+  // Candidate
+
+  /** Pre-vote (§9.6): asks whether this replica could win, which changes no term and so disturbs no leader. */
+  startPreVote(): void {
+    const { group, owner } = this;
+    if (this.leader !== null || this.campaign !== null) return;
+    if (!this.mayCampaign() || this.isBoundByLease(group.kit.self)) return;
+    const campaign = this.beginCampaign();
+    let highest = this.highestKnownTerm();
+    const request = { kind: "pre-vote", key: group.key, body: { term: owner.view.term } };
+    const round: Round = new Round(group, request, (_from, { body }) => {
+      if (isTerm(body["highest"])) highest = Math.max(highest, body["highest"]);
+      owner.learnLeader(body["leader"], body["term"]);
+      if (this.campaign === campaign && round.hasQuorum)
+        this.becomeCandidate(Math.max(highest, this.term) + 1);
+    });
+    campaign.round = round;
+    round.send();
+    round.addOwnAck();
+  }
+
+  /** Persists the term before requesting votes, so that a node with a broken disk deposes no leader. */
+  private becomeCandidate(term: number, handover?: Handover): void {
+    const campaign = this.beginCampaign();
+    this.campaignTermMax = Math.max(this.campaignTermMax, term);
+    campaign.persistTerm = () =>
+      this.group.kit.keepPromise(startOf(term), () => this.requestVotes(campaign, term, handover));
+    campaign.persistTerm();
+  }
+
+  private requestVotes(campaign: Campaign, term: number, handover: Handover | undefined): void {
+    const { group } = this;
+    const { self, timing, random, hooks } = group.kit;
+    const { endedTerm = null, isRecovered = false } = handover ?? {};
+    if (this.campaign !== campaign || campaign.round !== null || this.isBoundByLease(self, endedTerm)) return;
+    if (term <= this.term || term <= this.votedInTerm)
+      return failInvariant(
+        group,
+        `it runs for term ${term}, but is in term ${this.term} and has voted in term ${this.votedInTerm}`,
+      );
+    this.term = this.votedInTerm = term;
+    this.votedFor = self;
+    const request = { kind: "vote", key: group.key, body: { term, after: endedTerm } };
+    const round: Round = new Round(group, request, (_from, { body }) => {
+      for (const commitIndex of listOf(body["commits"])) group.commits.note(commitIndex);
+      if (this.campaign !== campaign) return;
+      if (round.hasQuorum) return this.becomeLeader(round, isRecovered);
+      if (!isCount(body["term"])) return;
+      // A voter has rejected the term. Giving up after a random time avoids another split vote (§3.4).
+      hooks.sometimes("outbid");
+      campaign.untilMs = Math.min(campaign.untilMs, this.nowMs() + timing.retryMs * random());
+    });
+    campaign.round = round;
+    round.send();
+    round.addOwnAck();
+  }
+
+  private beginCampaign(): Campaign {
     const { timing, random } = this.group.kit;
     const beganMs = this.nowMs();
-    this.enter(this.term);
+    this.becomeFollower(this.term);
     this.group.wake();
     return (this.campaign = { beganMs, round: null, untilMs: beganMs + timing.deadlineMs * (1 + random()) });
   }
 
-  /** @param isComplete this node has led the term before, and holds all that is committed */
-  private stand(term: number, after: number | null, isComplete = false): void {
-    const { group } = this;
-    const { self, keepPromise, timing, random, hooks } = group.kit;
-    const campaign = this.begin();
-    this.sought = Math.max(this.sought, term);
-    const askForVotes = (): void => {
-      if (this.campaign !== campaign || campaign.round !== null || this.isBound(self, after)) return;
-      if (term <= this.term || term <= this.votedIn)
-        return failInvariant(
-          group,
-          `it runs for term ${term}, but is in term ${this.term} and has voted in term ${this.votedIn}`,
-        );
-      this.term = this.votedIn = term;
-      this.followed = self;
-      const round: Round = new Round(
-        group,
-        { kind: "vote", key: group.key, body: { term, after } },
-        (_from, { body }) => {
-          for (const counter of listOf(body["commits"])) group.commits.note(counter);
-          if (this.campaign !== campaign) return;
-          if (round.isAgreed) return this.lead(round, isComplete);
-          if (!isCount(body["term"])) return;
-          hooks.sometimes("outbid");
-          campaign.untilMs = Math.min(campaign.untilMs, this.nowMs() + timing.retryMs * random());
-        },
-      );
-      campaign.round = round;
-      round.send();
-      round.agree();
-    };
-    // First, so that a node with a broken disk deposes nobody.
-    const keepTerm = (): void => keepPromise(startOf(term), askForVotes);
-    campaign.keepTerm = keepTerm;
-    keepTerm();
+  private mayCampaign(): boolean {
+    return this.nowMs() >= this.noCampaignUntilMs;
   }
 
-  private lead(election: Round, isComplete: boolean): void {
-    const { group, term, parts } = this;
+  /** A new term must be above this one, which also covers the versions that another policy has written. */
+  private highestKnownTerm(): number {
+    const { store, state, clock } = this.group.kit;
+    const counter = Math.max(store.promisedUpTo(), store.forgotten(), recordsOf(state).counterMax);
+    return Math.max(this.term, termOf(counter), termAt(clock.now().wallMs));
+  }
+
+  // Leader
+
+  private becomeLeader(election: Round, isRecovered: boolean): void {
+    const { group, term, parts, owner } = this;
     const { self, hooks, membership } = group.kit;
-    if (this.followed !== self || this.votedIn !== term)
+    if (this.votedFor !== self || this.votedInTerm !== term)
       return failInvariant(
         group,
-        `it has won term ${term}, but voted for ${this.followed} in term ${this.votedIn}`,
+        `it has won term ${term}, but voted for ${this.votedFor} in term ${this.votedInTerm}`,
       );
     hooks.elected?.({ group: `${group.name} in epoch ${membership.epoch}`, term });
     election.close();
     this.campaign = null;
-    const resign = (why: Resignation): void => {
-      if (this.leader === leader) this.resign(leader, why);
-    };
-    const leader: Leader = new parts.Leader(group, term, election, resign, parts);
+    const leader: Leader = new parts.Leader(group, {
+      term,
+      election,
+      Log: parts.Log,
+      stepDown: (reason) => this.stepDown(leader, reason),
+      createStateMachine: (elected) => owner.createStateMachine(elected),
+    });
     this.leader = leader;
-    leader.log.recovery.isComplete ||= isComplete;
-    leader.log.recovery.advance(election.answers);
-    for (const [node, { body }] of election.answers) {
-      if (node === self || isCount(body["last"])) group.withoutLog.delete(node);
-      else group.withoutLog.add(node);
-    }
-    const finished = finishedPosition(group.kit, election.answers);
-    if (finished === null) leader.repeat(unfinishedRecords(group.kit, election.answers));
-    else leader.adopt(finished);
-    leader.log.drain(() => {});
-    this.owner.learn(self, term);
+    leader.log.recovery.isComplete ||= isRecovered;
+    leader.log.recovery.advance(election.acks);
+    leader.log.followers.updateFromVotes(election.acks);
+    const finished = finishedPosition(group.kit, election.acks);
+    if (finished === null) leader.repeatEntry(unfinishedRecords(group.kit, election.acks));
+    else leader.adoptEntry(finished);
+    // The first append announces the new leader, even if it is empty (§3.4).
+    leader.log.afterCommit(() => {});
+    owner.learnLeader(self, term);
   }
 
-  private resign({ log }: Leader, why: Resignation): void {
-    if (why === "used-up")
-      return this.stand(this.term + 1, this.term, log.recovery.isComplete && log.isStored());
-    if (why === "unfit") {
-      this.abstainsUntilMs = this.nowMs() + LOYALTY * this.group.kit.timing.retryMs;
-      this.transfer();
-    } else this.enter(why === "no-quorum" ? this.term : why);
-    this.owner.review();
+  private stepDown(leader: Leader, reason: StepDownReason): void {
+    if (this.leader !== leader) return;
+    const { term } = this;
+    if (reason === "term-exhausted")
+      return this.becomeCandidate(term + 1, { endedTerm: term, isRecovered: leader.log.hasStoredAll() });
+    if (reason === "cannot-store") {
+      this.noCampaignUntilMs = this.nowMs() + LEADER_STICKINESS * this.group.kit.timing.retryMs;
+      this.transferLeadership();
+    } else this.becomeFollower(reason === "no-quorum" ? term : reason);
+    this.owner.seekLeaderIfNeeded();
+  }
+
+  /** Steps down, and tells a follower to start an election at once (§3.10). */
+  transferLeadership(): void {
+    const { kit, key } = this.group;
+    const successor = this.leader?.log.successor ?? null;
+    this.becomeFollower(this.term);
+    if (successor !== null)
+      kit.messages.send(successor, { kind: "timeout-now", key, body: { term: this.term } });
+  }
+
+  private nowMs(): number {
+    return this.group.kit.clock.now().monoMs;
   }
 }

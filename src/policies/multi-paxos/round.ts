@@ -1,4 +1,4 @@
-/** The replicas of one group, and a request to them that is repeated until a quorum has agreed. */
+/** The replicas of one group, and a request to them that is repeated until a quorum has acknowledged it. */
 import type { Instant } from "@phyxius/clock";
 import type { Owners } from "../../base/configuration.ts";
 import type { Json } from "../../base/messages.ts";
@@ -11,12 +11,12 @@ import type { Growth } from "./growth.ts";
 import type { Pace } from "./pace.ts";
 import type { Commits } from "./terms.ts";
 
-/** What the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
+/** The state that the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
 export interface GroupKit {
   readonly kit: PolicyKit;
   /** The same on all nodes, and unique within an epoch. */
   readonly name: string;
-  /** Any of its keys, which names it in messages. */
+  /** Any key of the group. It identifies the group in messages. */
   readonly key: string;
   readonly replicas: Owners;
   readonly commits: Commits;
@@ -40,7 +40,7 @@ export interface RoundReply {
   readonly record: CacheRecord | null;
 }
 
-/** While members change, that takes a majority of the old replicas and one of the new. */
+/** While members change, a quorum needs a majority of the old replicas and a majority of the new (joint consensus). */
 export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => boolean): boolean {
   return groups.every((places) => {
     let count = 0;
@@ -49,16 +49,16 @@ export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => bo
   });
 }
 
-/** An answer stops counting when its replica is known to have restarted: see `docs/decisions/0004-crash-consistent-quorums.md`. */
-export function hasAnswered(
+/** An acknowledgement stops counting when its replica is known to have restarted: see `docs/decisions/0004-crash-consistent-quorums.md`. */
+export function hasAcknowledged(
   { incarnations }: PolicyKit,
-  answers: ReadonlyMap<string, RoundReply>,
+  acks: ReadonlyMap<string, RoundReply>,
   node: string,
 ): boolean {
-  return (answers.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
+  return (acks.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
 }
 
-export function isThere({ incarnations, state }: PolicyKit, node: string): boolean {
+export function isReachable({ incarnations, state }: PolicyKit, node: string): boolean {
   return !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
 }
 
@@ -82,47 +82,46 @@ export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, 
 }
 
 export class Round {
-  /** Of those who have agreed. */
-  readonly answers = new Map<string, RoundReply>();
+  /** By node, the responses that acknowledged the request. */
+  readonly acks = new Map<string, RoundReply>();
   readonly began: Instant;
-  isAgreed = false;
+  hasQuorum = false;
   private sentMs: number;
   private readonly group: GroupKit;
   private readonly call: PolicyCall;
-  private readonly onAnswer: (from: string, answer: RoundReply) => void;
+  private readonly onResponse: (from: string, response: RoundReply) => void;
 
-  /** @param onAnswer notified of refusals too, and after the quorum, until the round is closed */
-  constructor(group: GroupKit, message: PolicyMessage, onAnswer: Round["onAnswer"]) {
+  /** @param onResponse also receives rejections, and responses after the quorum, until the round is closed */
+  constructor(group: GroupKit, message: PolicyMessage, onResponse: Round["onResponse"]) {
     const { clock, messages } = group.kit;
     this.group = group;
-    this.onAnswer = onAnswer;
+    this.onResponse = onResponse;
     this.began = clock.now();
     this.sentMs = this.began.monoMs;
     this.call = messages.open(message, (from, { incarnation, body, record }) => {
-      if (isObject(body)) this.take(from, { incarnation, body, record });
+      if (isObject(body)) this.receive(from, { incarnation, body, record });
     });
     group.wake();
   }
 
-  /** To the peers that have not agreed. */
+  /** Sends the request to the peers that have not acknowledged it. */
   send(): void {
     const { kit, replicas } = this.group;
     for (const node of replicas.nodes) {
-      if (node === kit.self || hasAnswered(kit, this.answers, node)) continue;
+      if (node === kit.self || hasAcknowledged(kit, this.acks, node)) continue;
       this.call.send(node);
       if (kit.hooks.maybe("send-twice")) this.call.send(node);
     }
   }
 
-  /** Adds this node's own vote. */
-  agree(): void {
+  addOwnAck(): void {
     const { self, rpc } = this.group.kit;
-    this.take(self, { incarnation: rpc.incarnation, body: { ok: true }, record: null });
+    this.receive(self, { incarnation: rpc.incarnation, body: { ok: true }, record: null });
   }
 
   tick(nowMs: number): void {
     const { hooks } = this.group.kit;
-    if (this.isAgreed || !isDue(this.group, this.began.monoMs, this.sentMs, nowMs)) return;
+    if (this.hasQuorum || !isDue(this.group, this.began.monoMs, this.sentMs, nowMs)) return;
     hooks.sometimes("asked-again");
     this.sentMs = nowMs;
     this.send();
@@ -132,12 +131,12 @@ export class Round {
     this.call.close();
   }
 
-  private take(from: string, answer: RoundReply): void {
+  private receive(from: string, response: RoundReply): void {
     const { kit, replicas } = this.group;
-    if (answer.body["ok"] === true) {
-      this.answers.set(from, answer);
-      this.isAgreed ||= isQuorum(replicas, (node) => hasAnswered(kit, this.answers, node));
+    if (response.body["ok"] === true) {
+      this.acks.set(from, response);
+      this.hasQuorum ||= isQuorum(replicas, (node) => hasAcknowledged(kit, this.acks, node));
     }
-    this.onAnswer(from, answer);
+    this.onResponse(from, response);
   }
 }

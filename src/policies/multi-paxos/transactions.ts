@@ -23,8 +23,7 @@ export interface TransactionHost {
   readonly turns: Turns;
   readonly nextId: () => number;
   readonly nextSequence: (operation: number) => number;
-  /** This node's record of the key. */
-  readonly held: (key: string) => CacheRecord | null;
+  readonly localRecord: (key: string) => CacheRecord | null;
   readonly release: (key: string, operation: Operation) => void;
 }
 
@@ -100,7 +99,7 @@ class Run {
     this.stopWaiting?.();
     if (request !== null) {
       host.groups.of(request.command.key).requests.delete(request.id);
-      this.transaction.mayHaveHappened ||= request.terms > 0 && hasSession(request.command);
+      this.transaction.mayHaveHappened ||= request.termCount > 0 && hasSession(request.command);
     }
     for (let place = 0; place < this.turnsHeld; place++) host.turns.pass(this.changed[place] as string);
   }
@@ -120,7 +119,7 @@ class Run {
     // The answer to a single read has the record in any case.
     const isGuessed = accesses.length > 1 || changed.length > 0;
     for (const access of accesses)
-      if (isGuessed && access.kind !== "overwrite") access.held = host.held(access.key);
+      if (isGuessed && access.kind !== "overwrite") access.held = host.localRecord(access.key);
     this.attempt(false);
   }
 
@@ -191,8 +190,8 @@ class Run {
       },
       setBackMs: earlier?.setBackMs ?? host.kit.ttl.setBackMs(),
       epoch: earlier?.epoch,
-      terms: earlier?.terms ?? 0,
-      term: earlier?.term ?? 0,
+      termCount: earlier?.termCount ?? 0,
+      lastTerm: earlier?.lastTerm ?? 0,
       beganMs: 0,
       sentMs: 0,
     };
@@ -202,7 +201,7 @@ class Run {
 
   private take(result: Result, request: Request): void {
     const { outcome, record, differing, isWhole } = result;
-    const { command, terms } = request;
+    const { command, termCount } = request;
     const { parts } = command;
     if (outcome === "written") return this.acknowledge();
     if (outcome === "disk-full") {
@@ -212,7 +211,7 @@ class Run {
     if (outcome === "holds" && parts === undefined) (this.transaction.accesses[0] as Access).held = record;
     else if (outcome === "holds" && differing !== undefined)
       for (const [place, held] of differing) (this.transaction.accesses[place] as Access).held = held;
-    else return this.refuse(result, request, outcome === "unknown" || (terms > 1 && hasSession(command)));
+    else return this.refuse(result, request, outcome === "unknown" || (termCount > 1 && hasSession(command)));
     this.isReserved = isWrite(command) || isWhole === false;
     if (this.isDecided && !isWrite(command) && differing?.length === 0) this.end(null);
     else this.attempt(isWhole !== false);
@@ -225,7 +224,7 @@ class Run {
     if (!isInDoubt) return this.end(outcome === "full" ? noRoomError({ key }) : DECLINED);
     if (parts === undefined || outcome === "full" || outcome === "unknown" || !this.transaction.isSerial)
       return this.end(lostSight({ key }));
-    this.left = parts.map((part) => ({ ...part, firstTerm: request.command.firstTerm ?? request.term }));
+    this.left = parts.map((part) => ({ ...part, firstTerm: request.command.firstTerm ?? request.lastTerm }));
     this.submit(this.left.shift() as Command, request);
   }
 
