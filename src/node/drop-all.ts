@@ -15,7 +15,7 @@ import type { OperationHost } from "../operations/host.ts";
 export type DropAll = (namespaces: readonly (string | undefined)[]) => Promise<boolean>;
 
 /** Under this key a cache has it for the server. It is no part of the public interface. */
-export const DROP_ALL = Symbol("drop all");
+export const DROP_ALL = Symbol.for("cache-sim.drop-all");
 
 export function dropAllOf(cache: object): DropAll | undefined {
   return (cache as { readonly [DROP_ALL]?: DropAll })[DROP_ALL];

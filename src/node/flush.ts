@@ -15,8 +15,8 @@ import type { Reconfiguration } from "../replication/membership/reconfiguration.
 import { isCount, isObject } from "../replication/policy-bodies.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 
-/** Under this key a cache has it for the server. It is no part of the public interface. */
-export const FLUSH = Symbol("flush");
+/** The private key under which the server finds a cache's `Flusher`. */
+export const FLUSH = Symbol.for("cache-sim.flush");
 
 /** Null if the policy does not support it. */
 export function flusherOf(cache: object): Flusher | null {

@@ -12,7 +12,8 @@ import type { LossListener } from "./losses.ts";
 import type { NodeParts } from "./parts.ts";
 import { startReadProbe } from "./read-probe.ts";
 
-export const REPLICA = Symbol("replica");
+/** Registered, because `compare` runs one build's server on another build's node. Rename it if `Replica` changes incompatibly. */
+export const REPLICA = Symbol.for("cache-sim.replica");
 
 export interface KeyspaceSize {
   readonly keys: number;

@@ -8,7 +8,7 @@ import type { OperationOptions } from "./operation-options.ts";
  * Wall time in milliseconds. In the options of a write, and in the `next` of an update, the value expires then, unless its time to live
  * ends earlier: the clock may have been set back. With it, a touch also shortens the time to live: see `PolicyNode.expire`.
  */
-export const END = Symbol("end");
+export const END = Symbol.for("cache-sim.end");
 
 /** Wall clocks count whole milliseconds, and a remaining time may have been reduced by a monotonic clock. */
 const ROUNDING_MS = 2;

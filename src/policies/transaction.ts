@@ -3,7 +3,7 @@ import type { CacheRecord } from "../base/record.ts";
 import type { Operation } from "../replication/operation.ts";
 
 /** How a transaction ends that cannot run as one step. Nothing has happened. */
-export const DECLINED = Symbol("declined");
+export const DECLINED = Symbol.for("cache-sim.declined");
 
 /** The usual deadline and timeouts allow for a transaction with so many keys. */
 const USUAL_KEYS = 1024;

@@ -7,10 +7,15 @@ import { isFull, sampled } from "../support/depth.ts";
 
 const compare = (cwd: string, ...words: string[]) => cli(["compare", ...words], { cwd });
 
+function copyOfBuild() {
+  const copy = emptyFolder();
+  cpSync(join(root, "package.json"), join(copy, "package.json"));
+  cpSync(join(root, "dist/bundle"), join(copy, "dist/bundle"), { recursive: true });
+  return copy;
+}
+
 test.runIf(isFull)("a copy of a build behaves as the build does, also in scenarios with faults", async () => {
-  const before = emptyFolder();
-  cpSync(join(root, "package.json"), join(before, "package.json"));
-  cpSync(join(root, "dist/bundle"), join(before, "dist/bundle"), { recursive: true });
+  const before = copyOfBuild();
   const scenarios = sampled(["crash-restart", "add-node", "whole-interface"], 3);
   const seeds = isFull ? 2 : 1;
   const policies = ["abd", "paxos", "naive"].flatMap((name) => ["--policy", name]);
@@ -19,6 +24,20 @@ test.runIf(isFull)("a copy of a build behaves as the build does, also in scenari
     `SAME: both builds did the same in ${3 * scenarios.length * seeds} runs`,
   );
   expect(result.code).toBe(0);
+});
+
+test("a copy of a build also has its flushes, transactions and keyspace notifications", async () => {
+  const scenarios = sampled(["flushes", "pipelines", "protocol-transactions", "announced-expiries"], 2);
+  const result = await compare(
+    emptyFolder(),
+    copyOfBuild(),
+    ...scenarios,
+    "--policy",
+    "multi-paxos",
+    "--seeds",
+    "1",
+  );
+  expect(linesOf(result.stdout).at(-1)).toBe(`SAME: both builds did the same in ${scenarios.length} runs`);
 });
 
 test("a change of a user's system is shown, first as clients see it, and then by its first event", async () => {
