@@ -7,10 +7,12 @@ import type { CacheRecord } from "../base/record.ts";
 import type { CacheState } from "../base/state.ts";
 import type { Policy, PolicyNode } from "../policies/policy.ts";
 import type { Arrival } from "../replication/membership/arrival.ts";
+import type { ChangeLog } from "../replication/near/change-log.ts";
 import type { WriteAhead } from "../replication/write-ahead.ts";
 import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
+import type { Rpc } from "../wire/transport/rpc.ts";
 import type { Audit } from "./audit.ts";
 import type { CacheOptions } from "./cache-options.ts";
 import type { RequestDispatcher } from "./dispatch.ts";
@@ -31,6 +33,8 @@ export interface NodeContext {
   readonly counters: FrequentCounts;
   readonly audit: Audit;
   readonly ttl: TtlClock;
+  /** Recently changed keys, for `followChanges`. */
+  readonly changes: ChangeLog;
   readonly cycles: Cycles;
 }
 
@@ -39,6 +43,8 @@ export type RecordListener = (before: CacheRecord | undefined, after: CacheRecor
 
 /** Each part that is called by a part created before it. `createNode` binds them all. */
 export class Cycles {
+  /** RPC passes requests to handlers, which send delayed responses and invalidations through RPC. */
+  readonly rpc = new Late<Rpc>("RPC endpoint");
   /** If the wall clock is set back, the TTL clock must also correct the records that are waiting for the disk. */
   readonly writeAhead = new Late<WriteAhead | null>("write-ahead log", null);
   /** The store notifies listeners, which read the store. */
@@ -49,6 +55,6 @@ export class Cycles {
   readonly policyNode = new Late<PolicyNode>("policy");
   /** A request that needs this node's vote triggers the join protocol, which sends requests itself. */
   readonly arrival = new Late<Arrival>("join protocol");
-  /** Messaging delivers requests to their handlers, which send messages. */
+  /** Messaging delivers requests to the policy and the other protocols, which are built on messaging. */
   readonly dispatch = new Late<RequestDispatcher>("request dispatcher");
 }

@@ -35,8 +35,8 @@ export interface NodeKit extends BackgroundKit {
 export function createKit(
   { options, resolved, parts, policy, clock, ttl, hooks, audit, counters }: NodeContext,
   knowledge: Knowledge,
-  { rpc, writeAhead, reply }: Messaging,
-  { near, evictions }: StoreListeners,
+  { rpc, writeAhead, evictions, reply }: Messaging,
+  { near }: StoreListeners,
   { pullHost, quorumCallHost: host }: Replication,
   operations: Operations,
   storage: PolicyStorage,

@@ -4,12 +4,13 @@
  */
 import { createFailStop, type FailStop } from "../base/fail-stop.ts";
 import { sizeOf } from "../base/hooks.ts";
-import { Late } from "../base/late.ts";
 import type { ReplyMessage } from "../base/messages.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
 import type { WriteAhead } from "../replication/write-ahead.ts";
 import { LONG_VALUES_CHARACTERS } from "../storage/store/heap-room.ts";
+import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
 import { frameBytesMax } from "../wire/frame-bytes.ts";
+import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import { createConfigurationSync } from "./configuration-sync.ts";
 import type { NodeContext } from "./context.ts";
@@ -22,29 +23,24 @@ export interface Messaging {
   readonly failStop: FailStop;
   /** Null for a node that keeps everything in memory. */
   readonly writeAhead: WriteAhead | null;
+  /** Undefined unless the node has both eviction and a write-ahead log. */
+  readonly evictions: EvictionLog | undefined;
   /** Sends a delayed response, to a peer or to this node itself. */
   readonly reply: (to: string, response: ReplyMessage) => void;
   readonly answerLocally: QuorumCallHost["answerLocally"];
 }
 
 export function createMessaging(context: NodeContext, knowledge: Knowledge): Messaging {
-  const { resolved, parts, clock, hooks, log, audit, cycles } = context;
+  const { resolved, parts, clock, hooks, log, cycles } = context;
   const { self, incarnation, membership, store, incarnations, catchUp } = knowledge;
-  // RPC passes requests to the handlers below, which send their delayed responses through RPC.
-  const lateRpc = new Late<Rpc>("RPC endpoint");
   const answer: RequestDispatcher = (from, request) => cycles.dispatch.get()(from, request);
   const reply: Messaging["reply"] = (to, response) => {
-    const rpc = lateRpc.get();
+    const rpc = cycles.rpc.get();
     if (to === self) rpc.deliver(self, response);
     else rpc.send(to, rpc.encode(response));
   };
 
-  const failStop = createFailStop((error) => {
-    audit.emit({ type: "cache.node.failed", operation: null, error });
-    // Stop sending at once, because the next response could be wrong.
-    lateRpc.get().stop();
-    void cycles.stop.get()();
-  });
+  const failStop = createFailStop((error) => stopOnFailure(context, error));
   const lateVotes = parts.createLateVotes({
     clock,
     membership,
@@ -76,33 +72,42 @@ export function createMessaging(context: NodeContext, knowledge: Knowledge): Mes
     writeAhead === null
       ? lateVotes.answer
       : (from, request) => writeAhead.serve(from, request, (response) => reply(from, response));
-  const rpc = connect(context, knowledge, lateRpc, serve);
-  lateRpc.bind(rpc);
+  const rpc = connect(context, knowledge, serve);
+  const evictions =
+    writeAhead !== null && context.options.eviction === "lru"
+      ? createEvictionLog({ clock, peek: (key) => store.peek(key), write: writeAhead.keepStubs })
+      : undefined;
 
   const answerLocally: Messaging["answerLocally"] = (request) => {
     const response = serve(self, request);
     return response === null ? null : rpc.inThisLife(response);
   };
-  return { rpc, failStop, writeAhead, reply, answerLocally };
+  return { rpc, failStop, writeAhead, evictions, reply, answerLocally };
+}
+
+function stopOnFailure({ audit, cycles }: NodeContext, error: string): void {
+  audit.emit({ type: "cache.node.failed", operation: null, error });
+  // Stop sending at once, because the next response could be wrong.
+  cycles.rpc.get().stop();
+  void cycles.stop.get()();
 }
 
 /** Creates the RPC endpoint on the node's transport. */
 function connect(
-  { options, resolved, parts, clock, hooks, state, audit }: NodeContext,
+  { options, resolved, parts, clock, hooks, state, audit, cycles }: NodeContext,
   { incarnation, incarnations, membership, fence }: Knowledge,
-  lateRpc: Late<Rpc>,
   serve: RequestDispatcher,
 ): Rpc {
   const { transport } = options;
   const { limits, timing, clockDriftPpm } = resolved;
   const noteRejected = createRejectedFrames(state, audit.emit);
   const codec = parts.createCodec({ frameBytesMax: frameBytesMax(limits), formats: hooks.wireFormats });
-  const currentIncarnation = (): number => lateRpc.get().incarnation;
+  const currentIncarnation = (): number => cycles.rpc.get().incarnation;
   const link =
     resolved.ttlMode === "relative"
       ? parts.createRelativeLink({ transport, codec, clock, incarnation: currentIncarnation, clockDriftPpm })
       : { transport, codec };
-  return parts.createRpc({
+  const rpc = parts.createRpc({
     transport: link.transport,
     codec: link.codec,
     incarnation,
@@ -118,14 +123,17 @@ function connect(
     },
     slotsMax: sizeOf(hooks, "callSlots"),
     onWork: hooks.onWork,
-    onBehind: createConfigurationSync(clock, membership, () => lateRpc.get()),
+    onBehind: createConfigurationSync(clock, membership, () => cycles.rpc.get()),
     answer: serve,
     onRejected(from, problem) {
       noteRejected(from, problem);
       if (typeof problem !== "string" && (problem.kind === "clock" || problem.isCurable))
-        ping(lateRpc.get(), incarnation, from);
+        ping(cycles.rpc.get(), incarnation, from);
     },
   });
+  const repairCycleMs = (): number => membership.others.length * timing.repairMs;
+  hooks.holds?.("requests that were long without an answer", createLongUnanswered(clock, rpc, repairCycleMs));
+  return rpc;
 }
 
 /** With relative TTLs, nodes must have seen each other's clocks before they can exchange records. */

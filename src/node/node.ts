@@ -16,6 +16,7 @@ import type { Operations } from "../operations/operations.ts";
 import { abd } from "../policies/abd.ts";
 import type { PolicyNode } from "../policies/policy.ts";
 import type { Arrival } from "../replication/membership/arrival.ts";
+import { createChangeLog } from "../replication/near/change-log.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
 import { type Background, startBackground } from "../replication/repair/start.ts";
 import { takeAll } from "../replication/repair/take-all.ts";
@@ -28,7 +29,6 @@ import type { ClusterStamp } from "../storage/wal/log-format.ts";
 import { createPromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import { createVoteLog } from "../storage/wal/vote-log.ts";
-import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
 import { attachLog } from "./attach-log.ts";
 import { createAudit } from "./audit.ts";
 import type { CacheNode } from "./cache-node.ts";
@@ -46,7 +46,12 @@ import { createDispatcher, createProtocols, type Dispatcher, type Protocols } fr
 import { createReplication, type Replication } from "./replication.ts";
 import { reportMoves } from "./report-moves.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
-import { createStoreListeners, followMembership, type StoreListeners } from "./store-listeners.ts";
+import {
+  createPeerWatches,
+  createStoreListeners,
+  followMembership,
+  type StoreListeners,
+} from "./store-listeners.ts";
 
 /** The state that was read from disk, and the open write-ahead log. */
 export interface RecoveredNode extends Recovered {
@@ -69,18 +74,20 @@ export function createNode(
   recovered: RecoveredNode | null = null,
   parts: NodeParts = PARTS,
 ): CacheNode {
-  // Local state: the atom and the audit log, then the store and the node's view of the cluster.
+  // Local state. `context` has the atom and the audit log, and `knowledge` the store and the view of the cluster.
   const cycles = new Cycles();
   const context = createContext(options, resolved, recovered, parts, cycles);
   const recoveredValueCount = recordsOf(context.state).valueCount;
   const knowledge = openKnowledge(context);
+  const watches = createPeerWatches(context, knowledge);
 
-  // Access to peers and to the disk.
+  // Access to peers and to the disk, and the parts that react to changes in the store.
   const messaging = createMessaging(context, knowledge);
+  cycles.rpc.bind(messaging.rpc);
   cycles.writeAhead.bind(messaging.writeAhead);
-  const listeners = createStoreListeners(context, knowledge, messaging);
+  const replication = createReplication(context, knowledge, messaging);
+  const listeners = createStoreListeners(context, knowledge, watches, messaging);
   cycles.onRecordChange.bind(listeners.notify);
-  const replication = createReplication(context, knowledge, messaging, listeners);
 
   // The root effect, which owns all operations and all cleanup.
   const operations = startOperations(context, knowledge);
@@ -94,7 +101,7 @@ export function createNode(
   cycles.policyNode.bind(policyNode);
 
   // Other protocols between nodes, and the routing of incoming requests.
-  const protocols = createProtocols(context, knowledge, listeners, replication, operations, kit, policyNode);
+  const protocols = createProtocols(context, knowledge, replication, operations, kit, policyNode);
   const dispatcher = createDispatcher(context, knowledge, listeners, replication, kit, policyNode, protocols);
   cycles.dispatch.bind(dispatcher.dispatch);
   const arrival = createJoinProtocol(context, knowledge, messaging, replication);
@@ -105,9 +112,9 @@ export function createNode(
   registerCleanup(knowledge, listeners, operations, kit, arrival, background);
   exchangeClocks(context, knowledge, messaging);
   exposeToSimulator(context, knowledge, messaging, listeners, dispatcher);
-  followMembership(knowledge, listeners, kit.hints);
+  followMembership(context, knowledge, listeners, kit.hints);
   reportMoves(knowledge, context.log, context.audit.emit);
-  logStartupEvictions(knowledge, listeners, recoveredValueCount);
+  logStartupEvictions(knowledge, messaging, recoveredValueCount);
   if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
 
   const running = { operations, kit, policyNode, protocols, dispatcher, background, stop };
@@ -135,20 +142,27 @@ function createContext(
     resolved.ttlMode === "relative"
       ? createRelativeTtlClock(clock, resolved.clockDriftPpm)
       : createAbsoluteTtlClock(clock, resolved.clockSkewMs, expiringRecords);
+  const changes = createChangeLog(clock, resolved.incarnation, resolved.limits.valueBytesMax, hooks);
   const log = recovered?.log ?? null;
-  return { options, resolved, parts, clock, policy, hooks, log, state, counters, audit, ttl, cycles };
+  return {
+    options,
+    resolved,
+    parts,
+    clock,
+    policy,
+    hooks,
+    log,
+    state,
+    counters,
+    audit,
+    ttl,
+    changes,
+    cycles,
+  };
 }
 
-function openKnowledge({
-  options,
-  resolved,
-  parts,
-  policy,
-  log,
-  state,
-  ttl,
-  cycles,
-}: NodeContext): Knowledge {
+function openKnowledge(context: NodeContext): Knowledge {
+  const { options, resolved, parts, policy, log, state, ttl, cycles } = context;
   const onChange: RecordListener = (before, after) => cycles.onRecordChange.get()(before, after);
   const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, onChange);
   const isFirstStart = !resolved.mustCatchUp && (log === null || resolved.incarnation === 1);
@@ -249,9 +263,9 @@ function startProcesses(
 /** When the node stops, these callbacks run from last to first. */
 function registerCleanup(
   { steps }: Knowledge,
-  { evictions, near }: StoreListeners,
+  { near }: StoreListeners,
   operations: Operations,
-  { timers }: NodeKit,
+  { timers, evictions }: NodeKit,
   arrival: Arrival,
   background: Background,
 ): void {
@@ -265,23 +279,21 @@ function registerCleanup(
   operations.onEnd(() => near?.stop());
 }
 
-/** Lets the simulator check the node for leaks and inspect its state. In production, these hooks are undefined. */
+/** Lets the simulator inspect the node's state. In production there is no witness. */
 function exposeToSimulator(
-  { resolved, clock, hooks }: NodeContext,
+  { hooks }: NodeContext,
   knowledge: Knowledge,
   { rpc }: Messaging,
   { near }: StoreListeners,
   { isRetired }: Dispatcher,
 ): void {
-  const repairCycleMs = (): number => knowledge.membership.others.length * resolved.timing.repairMs;
-  hooks.holds?.("requests that were long without an answer", createLongUnanswered(clock, rpc, repairCycleMs));
   hooks.witness?.meet(inspect({ knowledge, rpc, near, isRetired }));
 }
 
 /** The store evicts recovered values that exceed its limits, and does so before the eviction log exists. */
 function logStartupEvictions(
   { state, store }: Knowledge,
-  { evictions }: StoreListeners,
+  { evictions }: Messaging,
   recoveredValueCount: number,
 ): void {
   if (evictions === undefined || recordsOf(state).valueCount >= recoveredValueCount) return;
@@ -334,7 +346,7 @@ function toCacheNode(
     failStop: messaging.failStop,
     unanswered: () => messaging.rpc.unanswered,
     near: listeners.near,
-    evictions: listeners.evictions,
+    evictions: messaging.evictions,
     onReplaced: listeners.onReplaced,
     reconfiguration,
     fetched,
@@ -358,10 +370,10 @@ function toCacheNode(
 }
 
 function createDropAll(
-  { resolved, clock, log }: NodeContext,
+  { resolved, clock, log, changes }: NodeContext,
   knowledge: Knowledge,
   { writeAhead }: Messaging,
-  { changes, near }: StoreListeners,
+  { near }: StoreListeners,
   operations: Operations,
   { underWay }: NodeKit,
 ): DropAll {

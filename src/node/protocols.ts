@@ -22,9 +22,8 @@ export interface Protocols extends Pick<
 }
 
 export function createProtocols(
-  { options, resolved, parts, policy, clock }: NodeContext,
+  { options, resolved, parts, policy, clock, changes }: NodeContext,
   { membership, incarnations, counts, steps, fence }: Knowledge,
-  { changes }: StoreListeners,
   { reconfiguration }: Replication,
   operations: Operations,
   kit: BackgroundKit,

@@ -7,7 +7,6 @@ import type { Pulls } from "../replication/repair/pulls.ts";
 import type { NodeContext } from "./context.ts";
 import type { Knowledge } from "./knowledge.ts";
 import type { Messaging } from "./messaging.ts";
-import type { StoreListeners } from "./store-listeners.ts";
 
 export interface Replication {
   readonly pullHost: PullHost;
@@ -23,12 +22,11 @@ export function createReplication(
   context: NodeContext,
   knowledge: Knowledge,
   messaging: Messaging,
-  { evictions }: StoreListeners,
 ): Replication {
   const { parts, state, clock, hooks, cycles } = context;
   const { timing, random, parameters } = context.resolved;
   const { self, incarnation, incarnations, membership, handover, store } = knowledge;
-  const { rpc, writeAhead, failStop, answerLocally } = messaging;
+  const { rpc, writeAhead, evictions, failStop, answerLocally } = messaging;
   let fetched = 0;
   const pullHost: PullHost = {
     rpc,

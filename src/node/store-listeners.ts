@@ -1,12 +1,10 @@
 /** The parts of a node that must be notified when a record in its store changes. */
 import { isFlushable } from "../base/key-names.ts";
 import { isNewer } from "../base/record.ts";
-import { type ChangeLog, createChangeLog } from "../replication/near/change-log.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
 import type { Watches } from "../replication/near/watches.ts";
 import type { Hints } from "../replication/quorum/hints.ts";
 import { createValues } from "../storage/store/serializer.ts";
-import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { CacheNode, ReplacedListener } from "./cache-node.ts";
 import type { NodeContext, RecordListener } from "./context.ts";
@@ -14,14 +12,10 @@ import type { Knowledge } from "./knowledge.ts";
 import type { Messaging } from "./messaging.ts";
 
 export interface StoreListeners {
-  /** Recently changed keys, for `followChanges`. */
-  readonly changes: ChangeLog;
   /** Tracks the near copies that peers have of this node's records. */
   readonly watches: Watches;
   /** This node's near copies, or null if the option is off. */
   readonly near: NearCopies | null;
-  /** Undefined unless the node has both eviction and a write-ahead log. */
-  readonly evictions: EvictionLog | undefined;
   readonly onReplaced: CacheNode["onReplaced"];
   readonly notify: RecordListener;
 }
@@ -29,27 +23,11 @@ export interface StoreListeners {
 export function createStoreListeners(
   context: NodeContext,
   knowledge: Knowledge,
-  { rpc, writeAhead }: Messaging,
+  watches: Watches,
+  { rpc, evictions }: Messaging,
 ): StoreListeners {
-  const { options, parts, clock, ttl, hooks } = context;
-  const { limits } = context.resolved;
-  const { incarnation, incarnations, catchUp, store } = knowledge;
-  const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
-  const watches = parts.createWatches({
-    clock,
-    ttl,
-    incarnation,
-    incarnations,
-    catchUp,
-    watchesMax: limits.recordsMax,
-    hooks,
-    rpc: () => rpc,
-    store: () => store,
-  });
-  const evictions =
-    writeAhead !== null && options.eviction === "lru"
-      ? createEvictionLog({ clock, peek: (key) => store.peek(key), write: writeAhead.keepStubs })
-      : undefined;
+  const { ttl, hooks, changes } = context;
+  const { store } = knowledge;
   const near = createNearCache(context, knowledge, rpc);
   let onReplaced: ReplacedListener | null = null;
 
@@ -68,7 +46,23 @@ export function createStoreListeners(
     watches.noteHeld(after);
     near?.noteNewer(after.key, after.version);
   };
-  return { changes, watches, near, evictions, notify, onReplaced: (next) => void (onReplaced = next) };
+  return { watches, near, notify, onReplaced: (next) => void (onReplaced = next) };
+}
+
+export function createPeerWatches(context: NodeContext, knowledge: Knowledge): Watches {
+  const { resolved, parts, clock, ttl, hooks, cycles } = context;
+  const { incarnation, incarnations, catchUp, store } = knowledge;
+  return parts.createWatches({
+    clock,
+    ttl,
+    incarnation,
+    incarnations,
+    catchUp,
+    watchesMax: resolved.limits.recordsMax,
+    hooks,
+    rpc: () => cycles.rpc.get(),
+    store: () => store,
+  });
 }
 
 function createNearCache(
@@ -95,8 +89,9 @@ function createNearCache(
 
 /** Membership changes and flushes remove records without a call of `notify`, so they need their own handlers. */
 export function followMembership(
+  { changes }: NodeContext,
   { membership, store, counts }: Knowledge,
-  { changes, watches, near }: StoreListeners,
+  { watches, near }: StoreListeners,
   hints: Hints,
 ): void {
   membership.onMove(() => near?.dropAll());

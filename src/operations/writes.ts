@@ -1,6 +1,8 @@
 /**
- * The public `set`, `compareAndSet`, `delete` and `touch`. Each validates its arguments, begins an operation, and
- * passes a `Write` to `run-write.ts`. A `fullKey` includes the prefix of its namespace.
+ * The public `set`, `compareAndSet`, `delete` and `touch`. Each validates its arguments (`check`), begins an operation
+ * (`client.begin`, from `operations.ts`), and runs it (`write`, from `run-write.ts`).
+ *
+ * A `fullKey` includes the prefix of its namespace.
  */
 import { requireTags, requireTtl, requireVersion } from "../base/arguments.ts";
 import { NotSupportedError } from "../base/errors.ts";

@@ -116,13 +116,13 @@ const NO_SIZE: LiveSize = { size: 0, bytes: 0 };
 const BACKGROUND_BYTES_MIN = 1_048_576;
 const BACKGROUND_RECORDS_MIN = 20_000;
 
-interface Write {
+interface Append {
   readonly bytes: Uint8Array;
   readonly nodeState: IncarnationState | null;
   readonly epoch: number;
   readonly records: readonly CacheRecord[];
   readonly patched: PatchedWrite | null;
-  /** Whether it adds entries to the policy's log, and so must not use the disk's reserve. */
+  /** Whether the write adds entries to the policy's log, and so must not use the disk's reserve. */
   readonly addsEntries: boolean;
   readonly callbacks: ((end: WriteEnd) => void)[];
 }
@@ -174,23 +174,23 @@ class DiskLog implements RecordLog, EntriesWriter {
   private readonly options: RecordLogOptions;
   private owner: LogOwner;
   /** Writes without a result yet, oldest first. */
-  private readonly unsettled = new Set<Write>();
+  private readonly unsettled = new Set<Append>();
   private readonly patches: PatchWriter;
   /** How many writes have had patches, and how many of these a rewrite has replaced. */
   private patchedWrites: number;
   private rewrittenPatchedWrites = 0;
   private durableState: IncarnationState | null = null;
-  private stateWrite: Write | null = null;
+  private stateWrite: Append | null = null;
   private readonly space: LogSpace;
   /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
-  private readonly parked = new Map<Write, unknown>();
+  private readonly parked = new Map<Append, unknown>();
   private rejectedBytes = 0;
   /** Runs while the disk is full. */
   private spaceTimer: TimerHandle | null = null;
   private fileTimer: TimerHandle | null = null;
   private isProbing = false;
   /** Only an append can tell whether a disk without a reserve has space. */
-  private probeWrite: Write | null = null;
+  private probeWrite: Append | null = null;
   private isReserving = false;
   private isBroken = false;
   private isFull = false;
@@ -228,14 +228,14 @@ class DiskLog implements RecordLog, EntriesWriter {
     records: readonly CacheRecord[] = [],
     patched: PatchedWrite | null = null,
     addsEntries = false,
-  ): Write | null {
+  ): Append | null {
     if (this.isClosed) return null;
     if (this.isBroken) {
       if (patched !== null) this.patches.end(patched, false);
       done("failed");
       return null;
     }
-    const write: Write = {
+    const write: Append = {
       bytes,
       nodeState,
       epoch: this.owner.epoch?.() ?? 0,
@@ -251,7 +251,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     return write;
   }
 
-  private async appendAndSync(write: Write): Promise<void> {
+  private async appendAndSync(write: Append): Promise<void> {
     const { disk } = this.options;
     // The disk executes calls in order, so issue both at once. Catch both, to avoid an unhandled rejection.
     const appending = failureOf(disk.append(write.bytes, () => this.purposeOf(write)));
@@ -268,6 +268,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (syncFailure !== null) this.fail(syncFailure.reason);
     else if (appendFailure === null) {
       if (this.isFull && disk.reserve === undefined) this.noteWritable();
+      // A patch cannot be replayed if the write of its base value has failed.
       this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
       this.afterAppend();
     } else if (isDiskFull(appendFailure.reason)) {
@@ -278,10 +279,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     } else this.fail(appendFailure.reason);
   }
 
-  private settle(write: Write, end: WriteEnd): void {
+  private settle(write: Append, end: WriteEnd): void {
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
-    // The rewrite that keeps a parked write has a later state.
+    // A parked write becomes durable through a rewrite, which has already stored a newer node state.
     const wasParked = this.parked.delete(write);
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.stateWrite) this.stateWrite = null;
@@ -490,7 +491,7 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   // Handling a full disk.
 
-  private purposeOf({ records, nodeState, addsEntries }: Write): AppendPurpose | null {
+  private purposeOf({ records, nodeState, addsEntries }: Append): AppendPurpose | null {
     if (addsEntries) return null;
     return nodeState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
   }
