@@ -129,6 +129,18 @@ test("the page on compatibility promises every entry point, and no other", () =>
   );
 });
 
+test("the cache's reading path names only code that its files contain", () => {
+  const text = readFileSync(join(root, "src/README.md"), "utf8");
+  const rows = [...text.matchAll(/^\|[^|]+\| `(\S+\.ts)` +\|(.+)$/gm)];
+  expect(rows.length).toBeGreaterThan(10);
+  const missing = rows.flatMap(([, file = "", description = ""]) => {
+    const words = new Set(readFileSync(join(root, "src", file), "utf8").split(/\W+/));
+    const names = [...description.matchAll(/`(\w+)`/g)].map(([, name = ""]) => name);
+    return names.filter((name) => !words.has(name)).map((name) => `${file}: ${name}`);
+  });
+  expect(missing).toEqual([]);
+});
+
 describe("ARCHITECTURE.md", () => {
   const text = readFileSync(join(root, "ARCHITECTURE.md"), "utf8");
 
