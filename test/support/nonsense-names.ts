@@ -1,4 +1,4 @@
-/** Copies a fixture, and gives its tables, columns, routes, fields and statuses names that mean nothing. */
+/** Copies a fixture, and gives its tables, columns, routes, fields and statuses names that mean nothing or that mislead. */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,20 +20,17 @@ function nonsenseOf(word: string): string {
   return `q${bytes.map((byte) => "bdfgjkmnpvwxz"[byte % 13]).join("")}o${word.slice(stem.length)}`;
 }
 
-interface Words {
+export interface Words {
   /** Names that no pattern finds, such as keys of Redis. */
   readonly also?: readonly string[];
   /** Names that Node.js, a library or the login needs too. `id` always stays. */
   readonly except?: readonly string[];
-  /** Makes a plain copy, as a control. */
-  readonly keepsNames?: boolean;
+  /** The new names of some words, in place of nonsense. */
+  readonly misleading?: Readonly<Record<string, string>>;
 }
 
 /** @returns the copy, which lies beside the fixture so that it finds the same packages, and the names that it has lost */
-export function withNonsenseNames(
-  folder: string,
-  { also = [], except = [], keepsNames = false }: Words = {},
-) {
+export function withNonsenseNames(folder: string, { also = [], except = [], misleading = {} }: Words = {}) {
   const files = readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")] as const);
   const declared = files.flatMap(([, text]) =>
     DECLARATIONS.flatMap((pattern) => [...text.matchAll(pattern)].map(([, name]) => name as string)),
@@ -42,14 +39,13 @@ export function withNonsenseNames(
   const cwd = mkdtempSync(`${folder}-renamed-`);
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   function rename(text: string): string {
-    if (keepsNames) return text;
     return (
       text
         // In `text text`, the second is a type.
         .replaceAll(/(?<=[(,] ?\w+ )text\b/g, "TEXT")
         .replaceAll(
           new RegExp(`(?<![\\w-])(?:${names.join("|")})(?![\\w-])(?!\\.(?:mjs|sim))`, "g"),
-          nonsenseOf,
+          (word) => misleading[word] ?? nonsenseOf(word),
         )
         .replaceAll(/[A-Z][a-z]+(?=Id\b)/g, (noun) =>
           names.includes(`${noun.toLowerCase()}s`) ? `Q${nonsenseOf(noun.toLowerCase()).slice(1)}` : noun,

@@ -7,7 +7,7 @@ import type { AfterEffects } from "./after-effects.ts";
 import { numbersIn } from "./amounts.ts";
 import { answersOf, hasFailed, type Observation, quotaCallsOf } from "./observation.ts";
 import { isTime } from "./outcome.ts";
-import type { Candidate, Surveyed } from "./surveyed.ts";
+import { type Candidate, singleNumberChanges, type Surveyed } from "./surveyed.ts";
 import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
 /** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
@@ -101,6 +101,9 @@ async function findNearLimits(
   // A number may have to differ between requests, as a seat number does.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
     all.push(await repeatUntilRejected(survey, of, {}));
+  // Another number may have to stay, as the id of the seat's event does.
+  for (const change of acceptedCount === 1 ? singleNumberChanges(of) : [])
+    all.push(await repeatUntilRejected(survey, of, change));
   for (const [amountField, value] of of.source.numbersOf?.(of.request.f) ?? [[undefined, 1] as const]) {
     const changeAt = (power: number): Change => ({
       amountField,

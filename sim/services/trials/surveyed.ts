@@ -59,6 +59,15 @@ export function requestIn(
   return made === null ? [] : [plan(made)];
 }
 
+/** The ways to vary one recorded number alone, as far as they differ from the usual variants. Any of the others may be an id or a version. */
+export function singleNumberChanges({ source, request: { f }, choice }: Surveyed): Partial<RequestChoice>[] {
+  const requestOf = (change: Partial<RequestChoice>): string =>
+    JSON.stringify(source.request(f, { ...choice, values: 1, ...change }));
+  return (source.numbersOf?.(f) ?? [])
+    .map(([offsetField]) => ({ offsetField }))
+    .filter((change) => ![requestOf({}), requestOf({ offset: 0 })].includes(requestOf(change)));
+}
+
 /** The id of the resource that `read` refers to, if `write` creates such resources and the read needs nothing else that it lacks. */
 export function createdIdIn(
   read: Candidate,

@@ -20,6 +20,8 @@ export interface RequestChoice {
   readonly amountField?: string | undefined;
   /** Added to recorded numbers. Default: `values` if the request has no text to vary, otherwise 0. */
   readonly offset?: number;
+  /** One of the fields that `numbersOf` lists. Only this number gets the offset, which is then `values` by default. */
+  readonly offsetField?: string;
   /** An update sends only one half of its fields. Two halves of a POST share all but their names. */
   readonly half?: 0 | 1;
   /** Adds an `Idempotency-Key`, which is the same for equal values. */

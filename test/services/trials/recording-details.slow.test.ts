@@ -1,116 +1,141 @@
 /** The order of independent requests, harmless requests, the unit of amounts and the names in a recording change no verdict. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { readDocument } from "../../../sim/campaign/search/document/load-document.ts";
 import { cli, emptyFolder, root } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";
-import { amount, firstSeed, sampled } from "../../support/depth.ts";
+import { amount, firstSeed, isFull } from "../../support/depth.ts";
 import { withNonsenseNames } from "../../support/nonsense-names.ts";
+import { BUGS, type Bugs, type Fixture, type Request } from "./recorded-bugs.ts";
 
-type Request = readonly [route: string, body?: Record<string, number>];
-
-interface Bug {
-  readonly route: string;
-  readonly scenario: string;
-  /** The requests of one sequence depend on each other. Different sequences are independent. */
-  readonly sequences: readonly (readonly Request[])[];
-}
-
-const BUGS: readonly Bug[] = [
-  {
-    route: "POST /withdrawals",
-    scenario: "races",
-    sequences: [
-      [
-        ["POST /deposits", { amount: 2500 }],
-        ["POST /withdrawals", { amount: 20 }],
-      ],
-    ],
-  },
-  {
-    route: "POST /bookings",
-    scenario: "races",
-    sequences: [[["POST /bookings/1", {}]], [["POST /bookings/2", {}]]],
-  },
-  {
-    route: "POST /transfers",
-    scenario: "partial-failures",
-    sequences: [[["POST /transfers", { sender: 1, recipient: 2, amount: 5 }]]],
-  },
-  {
-    route: "POST /purchases",
-    scenario: "partial-failures",
-    sequences: [[["POST /purchases", { amount: 3000 }]]],
-  },
-];
-const HARMLESS: Request[] = [["GET /accounts/1"], ["GET /accounts/2"], ["PUT /preferences", { volume: 7 }]];
-const FIELDS = ["amount", "balance", "ledger", "recipient", "revenue", "sender", "tickets", "volume"];
-
-/** Any four consecutive seeds cover both units with both sets of names. */
-function detailsOf({ sequences }: Bug, seed: number) {
-  const orders = fc.subarray(HARMLESS).chain((added) => {
+/** Each case varies everything at once. Any two consecutive seeds cover both units and both kinds of names. */
+function detailsOf({ fixture, sequences, misleading }: Bugs, seed: number, index: number) {
+  const orders = fc.subarray([...fixture.harmless]).chain((added) => {
     const all = [...sequences, ...added.map((request) => [request])];
     return fc.shuffledSubarray(all, { minLength: all.length });
   });
-  const [order] = fc.sample(orders, { seed, numRuns: 1, unbiased: true });
-  return { requests: defined(order).flat(), unit: seed % 2 === 1 ? 100 : 1, isRenamed: seed % 4 < 2 };
-}
-
-function entryOf([route, body]: Request, unit: number) {
-  const [method, path] = route.split(" ");
-  const mimeType = "application/json";
-  const headers = [{ name: "content-type", value: mimeType }];
-  const text = JSON.stringify(body, (name, value: unknown) =>
-    name === "amount" ? Number(value) * unit : value,
-  );
+  const [order] = fc.sample(orders, { seed: seed * BUGS.length + index, numRuns: 1, unbiased: true });
   return {
-    request: {
-      method,
-      url: `http://localhost${path}`,
-      headers,
-      ...(body && { postData: { mimeType, text } }),
-    },
-    response: { status: 200, headers, content: { mimeType, text: "{}" } },
+    requests: defined(order).flat(),
+    unit: (seed + index) % 2 === 1 ? 100 : 1,
+    misleading: seed % 2 === 1 ? misleading : {},
   };
 }
 
-const CASES = Array.from({ length: amount(1, 12) }, (_, at) => firstSeed + at).flatMap((seed) =>
-  sampled(BUGS, 3).flatMap((bug) => ["buggy", "fixed"].map((variant) => ({ ...bug, variant, seed }))),
-);
-
-test.each(CASES)("$route, $variant, seed $seed", async ({ variant, seed, ...bug }) => {
-  const details = detailsOf(bug, seed);
-  const { requests, unit, isRenamed } = details;
-  const { cwd, rename } = withNonsenseNames(join(root, "test/fixtures/wallet"), {
-    also: FIELDS,
-    keepsNames: !isRenamed,
+function entryOf([route, body, response = {}]: Request, unit: number, rename: (text: string) => string) {
+  const [method, path] = rename(route).split(" ");
+  const mimeType = "application/json";
+  const headers = [{ name: "content-type", value: mimeType }];
+  const contentOf = (data: object) => ({
+    mimeType,
+    text: rename(
+      JSON.stringify(data, (name, value: unknown) => (name === "amount" ? Number(value) * unit : value)),
+    ),
   });
-  const server = join(cwd, "server.mjs");
-  writeFileSync(server, readFileSync(server, "utf8").replace("UNIT = 1;", `UNIT = ${unit};`));
-  const entries = requests.map((request) => entryOf(request, unit));
-  writeFileSync(join(cwd, "session.har"), rename(JSON.stringify({ log: { entries } })));
+  return {
+    request: { method, url: `http://localhost${path}`, headers, ...(body && { postData: contentOf(body) }) },
+    response: { status: 200, headers, content: contentOf(response) },
+  };
+}
 
+function edit(file: string, change: (text: string) => string): void {
+  const text = readFileSync(file, "utf8");
+  writeFileSync(file, change(text));
+}
+
+/** A copy of the fixture whose operations come from a recording with these details. */
+function recordedCopy(fixture: Fixture, { requests, unit, misleading }: ReturnType<typeof detailsOf>) {
+  const { folder, machineFile, amounts } = fixture;
+  const { cwd, rename } = withNonsenseNames(join(root, "test/fixtures", folder), { ...fixture, misleading });
+  if (amounts !== undefined) {
+    const files = readdirSync(cwd).map((name) => join(cwd, name));
+    expect(files.map((file) => readFileSync(file, "utf8")).join()).toMatch(amounts);
+    for (const file of files)
+      edit(file, (text) => text.replaceAll(amounts, (each) => `${Number(each) * unit}`));
+  }
+  edit(join(cwd, machineFile), (text) =>
+    text
+      .replace(/routes( \} from .*)/, 'recorded$1\nconst routes = () => recorded("./session.har");')
+      // No fixture repairs anything later, and waiting for that takes most of the time.
+      .replace("checks:", "partialFailures: { settleMs: 15_000 }, checks:"),
+  );
+  const entries = requests.map((request) => entryOf(request, unit, rename));
+  writeFileSync(join(cwd, "session.har"), JSON.stringify({ log: { entries } }));
+  return { cwd, rename };
+}
+
+async function search(cwd: string, { fixture, scenario }: Bugs, isBuggy: boolean) {
   const reports = emptyFolder();
   const report = join(reports, "report.json");
+  const variant = isBuggy ? (fixture.buggyVariant ?? "buggy") : "fixed";
   const args = [
     "run",
-    bug.scenario,
+    scenario,
     "--system",
-    "./wallet.sim.ts",
+    `./${fixture.machineFile}`,
     "--variant",
     variant,
     "--workers",
     "1",
-    "--fail-fast",
   ];
-  const { code, stdout, stderr } = await cli([...args, "--reports", reports, "--output", `json=${report}`], {
-    cwd,
-  });
-  const context = `${JSON.stringify(details)}\n${stdout}${stderr}`;
-  expect(code, context).toBe(variant === "buggy" ? 1 : 0);
-  if (variant === "buggy")
-    expect(readDocument(report).findings?.[0]?.summary, context).toContain(rename(bug.route));
-  else expect(stdout, context).toMatch(/^(?:Races|Partial failures): tried ([1-9]\d*) of \1 /m);
+  const { code, stdout, stderr } = await cli(
+    [
+      ...args,
+      "--reports",
+      reports,
+      "--shrink-budget",
+      "1ms",
+      "--run-limit",
+      "10m",
+      "--output",
+      `json=${report}`,
+    ],
+    { cwd },
+  );
+  expect(code, stdout + stderr).toBe(isBuggy ? 1 : 0);
+  return { stdout, findings: readDocument(report).findings ?? [] };
+}
+
+const TWINS = BUGS.flatMap((bugs, index) =>
+  [true, false].map((isBuggy) => {
+    const title = `${bugs.fixture.folder}, ${bugs.scenario}, ${bugs.routes[0]}, ${isBuggy ? "buggy" : "fixed"}`;
+    return [title, { bugs, index, isBuggy }] as const;
+  }),
+);
+const USUAL = /^wallet, races, POST \/(?:withdrawals|gifts)|^twins, partial-failures/;
+const SEEDS = Array.from({ length: amount(1, 2) }, (_, at) => firstSeed + at);
+
+test.each(
+  SEEDS.flatMap((seed) =>
+    TWINS.filter(([title]) => isFull || USUAL.test(title)).map((twin) => [seed, ...twin] as const),
+  ),
+)("recording %i: %s", async (seed, _title, { bugs, index, isBuggy }) => {
+  const details = detailsOf(bugs, seed, index);
+  const { cwd, rename } = recordedCopy(bugs.fixture, details);
+  const { stdout, findings } = await search(cwd, bugs, isBuggy);
+  const context = `${JSON.stringify(details)}\n${stdout}`;
+  const found = bugs.routes.filter((route) =>
+    findings.some(({ summary }) => new RegExp(rename(route).replace("{id}", "[^/]+")).test(summary)),
+  );
+  expect(found, context).toEqual(isBuggy ? bugs.routes : []);
+  if (isBuggy) return;
+  // A pass must have searched every recorded write, apart from signing in.
+  const { size } = new Set(
+    details.requests.flatMap(([route]) => (/^GET|signup|login/.test(route) ? [] : route.replace(/\d+$/, ""))),
+  );
+  expect(stdout, context).toMatch(/^(?:Races|Partial failures): tried ([1-9]\d*) of \1 /m);
+  expect(stdout, context).toContain(`Writes searched: ${size} of ${size}`);
 });
+
+test.runIf(isFull).each(TWINS.filter(([, { bugs }]) => bugs.generatedCount !== undefined))(
+  "generated requests with nonsense names: %s",
+  async (_title, { bugs, isBuggy }) => {
+    const { cwd, names } = withNonsenseNames(join(root, "test/fixtures", bugs.fixture.folder), bugs.fixture);
+    const server = readFileSync(join(cwd, "server.mjs"), "utf8");
+    expect(names.filter((name) => server.includes(`/${name}"`) || server.includes(`"${name}"`))).toEqual([]);
+    const { stdout, findings } = await search(cwd, bugs, isBuggy);
+    expect(findings.length, stdout).toBe(isBuggy ? bugs.generatedCount : 0);
+  },
+);

@@ -139,6 +139,23 @@ test.each([
   });
 });
 
+test("two amounts that are both called id keep their own values", async () => {
+  const server = fileOf(
+    "amounts.mjs",
+    `import { createServer } from "node:http";
+    createServer((_, response) => response.end("{}")).listen(3000);`,
+  );
+  fileOf(
+    "amounts.sh",
+    `curl localhost:3000/give --json '{"id":5}'\ncurl localhost:3000/take --json '{"id":9}'`,
+  );
+  const { plan, options } = await drawn(systemOf("amounts.sh", resolve(server)), "calm");
+  const { record } = await run(plan, options);
+  expect(record.history.find(({ f }) => f === "post-take")).toMatchObject({
+    output: { request: { values: { id: "9" } } },
+  });
+});
+
 const BONUS = "POST /onboarding/bonus";
 
 /** A recording of `paths` and then a note. Notes can be written only after the bonus, which is granted once. */
@@ -159,7 +176,9 @@ function onboarding(name: string, paths: readonly string[]) {
     }).listen(3000);`,
   );
   const lines = [...paths, "/notes"].map((path) => {
-    const body = /login|signup/.test(path) ? { email: "a@b.test", password: "Hunter2-Hunter2" } : {};
+    const body = /login|signup/.test(path)
+      ? { email: "a@b.test", password: "Hunter2-Hunter2" }
+      : { password: "Hunter2-Hunter2" };
     return `curl http://localhost:3000${path} --json '${JSON.stringify(body)}'`;
   });
   fileOf(`${name}.sh`, lines.join("\n"));
@@ -167,10 +186,12 @@ function onboarding(name: string, paths: readonly string[]) {
 }
 
 test.each([
-  ["after", ["/login", "/onboarding/bonus"], ["POST /notes", BONUS]],
-  ["before", ["/signup", "/onboarding/bonus", "/login"], ["POST /notes"]],
-])("a write that is named like a setup step is counted %s the login", async (name, paths, searched) => {
+  ["after", ["/login", "/onboarding/bonus"]],
+  ["before", ["/signup", "/onboarding/bonus", "/login"]],
+])("a write with a password and the name of a setup step is searched %s the login", async (name, paths) => {
   const { plan, options } = await onboarding(name, paths);
   const found = await options.system.trials?.findPairs(plan.policy, "races");
-  expect(found).toMatchObject({ requests: { writes: ["POST /notes", BONUS], searchable: searched } });
+  expect(found).toMatchObject({
+    requests: { writes: ["POST /notes", BONUS], searchable: ["POST /notes", BONUS] },
+  });
 });

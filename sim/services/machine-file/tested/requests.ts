@@ -28,6 +28,12 @@ export function clientRequestOf(call: LiveCall): ClientRequest {
   };
 }
 
+const hasPassword = (body: string): boolean => /"password":|(?:^|&)password=/.test(body);
+
+/** Whether only its path says that it signs in or reads. Creating an account stays apart, since it would hide that all other writes fail. */
+export const isJudgedByPath = ({ call: { request }, isGraphql }: ClientRequest): boolean =>
+  request.kind.startsWith("POST ") && !isGraphql && !hasPassword(request.body ?? "");
+
 function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall): Purpose {
   if (access === undefined) return protocol === "tcp" || protocol === "websocket" ? "unknown" : "read";
   const isWrite = access.writes.length > 0;
@@ -35,7 +41,7 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   if (WRITING_GET.test(kind)) return "write";
   if (!isWrite) return HEALTH.test(kind) ? "health" : "read";
   if (!kind.startsWith("POST ")) return "write";
-  if (isSignInKind(kind) || /"password":|(?:^|&)password=/.test(body)) return "sign-in";
+  if (isSignInKind(kind) || hasPassword(body)) return "sign-in";
   return isPostedRead(kind, body) ? "read" : "write";
 }
 

@@ -12,7 +12,7 @@ import { FINAL_ID } from "../../workloads/generated-workload.ts";
 import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
 import { type Attempt, countAttempts } from "./count-attempts.ts";
-import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted } from "./requests.ts";
+import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted, isJudgedByPath } from "./requests.ts";
 import { isTrialCheck, trialChecksOf } from "../../../campaign/trials/trials.ts";
 import { LOG_IN } from "../../workloads/request-source.ts";
 import type { Inventory } from "./writes.ts";
@@ -59,10 +59,12 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
       "unexpected" in Object(output) && seen.labels !== undefined ? id : [],
     ),
   );
-  const ofClients = calls
+  const inventory = intent.inventories?.get(seen.variant);
+  const requests = calls
     .filter(({ from, activity }) => from === CLIENTS && !activity.endsWith(HANDSHAKE))
     .map(clientRequestOf)
     .map((each) => (unexpected.has(each.call.activity) ? { ...each, hasSucceeded: false } : each));
+  const ofClients = withKnownWrites(requests, seen, inventory);
   const ofPrograms = calls.filter(({ from, to }) => programs.has(from) && to !== CLIENTS);
   const succeeded = new Set(ofClients.flatMap(({ purpose, hasSucceeded }) => (hasSucceeded ? purpose : [])));
   const attempts =
@@ -95,7 +97,6 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
     ...(hasAudit ? [AUDIT] : []),
   ];
   const blocked = intent.isReadOnly ? null : blockedIn({ ...seen, ofClients, ofPrograms });
-  const inventory = intent.inventories?.get(seen.variant);
   const { routes, ...counted } = countAttempts(attempts, intent.operations ?? [], { ...seen, inventory });
   return {
     tested: {
@@ -126,6 +127,22 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
     routes,
     ...(blocked !== null && { blocked: { ...blocked, cause: hide(blocked.cause) } }),
   };
+}
+
+/** A write of the inventory is one even if it looks like a login or a search on the wire. It is the last request of its operation. */
+function withKnownWrites(
+  requests: readonly ClientRequest[],
+  { record, labels }: Seen,
+  inventory: Inventory | undefined,
+): ClientRequest[] {
+  const effective = new Set(inventory?.writes.filter((label) => !inventory.withoutEffect.includes(label)));
+  const last = new Map(requests.map((each) => [each.call.activity, each]));
+  const writes = new Set(
+    record.history.flatMap(({ id, f = "" }) => (effective.has(labels?.get(f) ?? "") ? last.get(id) : [])),
+  );
+  return requests.map((each) =>
+    writes.has(each) && isJudgedByPath(each) ? { ...each, purpose: "write" } : each,
+  );
 }
 
 function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide"]): Attempt[] {

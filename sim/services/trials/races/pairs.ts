@@ -11,9 +11,29 @@ import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflict, ordersOf } from "../orders.ts";
 import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
-import { type Candidate, referencesOf, type Surveyed } from "../surveyed.ts";
+import { type Candidate, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
 import { readsOfOwners } from "./owned-data.ts";
 import { findRival } from "./stored-fields.ts";
+
+/** The keys of the existing rows that a request has changed. */
+const updatedRowsOf = ({ seen }: Candidate): string =>
+  seen.effects
+    .filter(({ count }) => count < 0)
+    .map(({ table, row, keyFields }) => JSON.stringify([table, keyFields.map((name) => row[name])]))
+    .sort()
+    .join();
+
+const updatesSameRows = (a: Candidate, b: Candidate | null): boolean =>
+  b !== null && a.request !== b.request && updatedRowsOf(a) === updatedRowsOf(b);
+
+/** Changes the first number that is neither an id, which leads to another row, nor a version, which the service rejects. */
+async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate | null> {
+  for (const change of updatedRowsOf(of) === "" ? [] : singleNumberChanges(of)) {
+    const found = await survey.variant(of, { ...change, values: 1 });
+    if (updatesSameRows(of, found)) return found;
+  }
+  return null;
+}
 
 export async function listPairs(
   survey: Survey,
@@ -106,8 +126,13 @@ export async function listPairs(
   for (const each of writes) {
     const varied = await withOtherValues(each, {});
     add(each, varied);
+    if (!updatesSameRows(each, varied)) add(each, await withOtherNumber(survey, each));
     add(each, await findRival(survey, each, varied));
-    add(await survey.variant(each, { half: 0 }), await survey.variant(each, { half: 1, values: 1 }));
+    const half = await survey.variant(each, { half: 0 });
+    const otherHalf = await survey.variant(each, { half: 1, values: 1 });
+    add(half, otherHalf);
+    if (half !== null && !updatesSameRows(half, otherHalf))
+      add(half, await survey.variant(each, { half: 1, values: 1, offset: 0 }));
     for (const limit of await survey.limitsOf(each, (name) => isIgnored(name) || bookkeeping.includes(name)))
       add(...limit);
   }

@@ -42,7 +42,6 @@ import {
 import type { Origins } from "./replay/find-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
-import { setupWritesOf } from "./replay/setup-writes.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
 import { createTrialClient } from "./replay/trial-client.ts";
@@ -201,7 +200,7 @@ export async function loadRecorded(
   );
   for (const [f, { step }] of templatesOf(operations, first))
     if (step.isSignIn || step.isSignOut === true) operations.delete(f);
-  const templates = templatesOf(operations, first);
+  const templates = withRepeatableSetup(templatesOf(operations, first), first);
   const unset = named.filter((name) => first.service.variable(name) === undefined);
   const weightOf = (template: Template): number =>
     !template.isRead && !isDeletion(template) && linksTo(template, first.service).length > 0
@@ -219,8 +218,8 @@ export async function loadRecorded(
       ...routeOutcomes(new Map([...operations, ...sentOnce]), baseline).map((outcome) =>
         chosenLabels.has(outcome.label) ? outcome : { ...outcome, isSentAtSignIn: true },
       ),
-      ...setupWritesOf(baseline.service).flatMap(({ label }) =>
-        chosenLabels.has(label) ? [] : { label, isWrite: true, isSentAtSignIn: true },
+      ...[...baseline.service.templates.values()].flatMap(({ label, setupWrite }) =>
+        setupWrite === undefined ? [] : { label, isWrite: true, isSentAtSignIn: true },
       ),
       ...[...excluded].map((step) => ({ ...outcomeOf(step, undefined), isExcluded: true })),
       ...uncalled.map((label) => ({ label, hasNoRequest: true })),
@@ -288,7 +287,10 @@ export async function loadRecorded(
     },
     start(client, variant, _plan, memory: { state?: UserState; log?: Log }) {
       const baseline = baselines.get(variant) as Baseline;
-      const own = templatesOf(operations, baseline);
+      const own = new Map([
+        ...templates,
+        ...withRepeatableSetup(templatesOf(operations, baseline), baseline),
+      ]);
       const user = new User(baseline.service, client, 1, (memory.state ??= newUserState()));
       const player = new Player(user, (memory.log ??= { played: [], time: 0 }));
       return async (call) => {
@@ -338,6 +340,18 @@ function templatesOf(operations: Operations, { service, refused }: Baseline): Ma
   const best = (same: readonly [RecordedStep, ...RecordedStep[]]): RecordedStep =>
     same.find((step) => !refused.has(step)) ?? same[0];
   return new Map([...operations].map(([f, same]) => [f, service.templates.get(best(same).name) as Template]));
+}
+
+/** Adds the ordinary writes of the sign-in that can be repeated, so that runs with random faults test them too. */
+function withRepeatableSetup(
+  chosen: ReadonlyMap<string, Template>,
+  { service }: Baseline,
+): Map<string, Template> {
+  const labels = new Set([...chosen.values()].map(({ label }) => label));
+  const added = [...service.templates].filter(
+    ([, { label, setupWrite }]) => setupWrite === "repeatable" && !labels.has(label),
+  );
+  return new Map([...chosen, ...added]);
 }
 
 export function originsOf(env: Readonly<Record<string, string>>, machine: string, port: number): Origins {

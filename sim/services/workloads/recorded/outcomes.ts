@@ -36,10 +36,10 @@ export function failedSignIn(operations: Operations, baseline: Baseline): [Recor
   return hasLogin && !isLockedOut && working.length > all.length / 2 ? [] : refused;
 }
 
-export function outcomeOf(step: RecordedStep, sent: Sent | undefined): Outcome {
+export function outcomeOf(step: RecordedStep, sent: Sent | undefined, hasEffect = false): Outcome {
   const isWrite =
     !isRead(step) &&
-    !onlyAsks(step) &&
+    (hasEffect || !onlyAsks(step)) &&
     !step.isSignIn &&
     step.account !== VISITOR &&
     step.isSubscription !== true;
@@ -57,8 +57,9 @@ export function routeOutcomes(operations: Operations, baseline: Baseline): Outco
     (step) => `${step.account === VISITOR} ${labelOf(step)}`,
   );
   return [...routes.values()].map((same) => {
-    const outcome = outcomeOf(same[0], refusalOf(same, baseline));
-    if (outcome.isWrite !== true || same.some(({ name }) => baseline.effective.has(name))) return outcome;
+    const hasEffect = same.some(({ name }) => baseline.effective.has(name));
+    const outcome = outcomeOf(same[0], refusalOf(same, baseline), hasEffect);
+    if (outcome.isWrite !== true || hasEffect) return outcome;
     if (ASKS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
     return outcome.refusal === undefined ? { ...outcome, isWithoutEffect: true } : outcome;
   });

@@ -15,6 +15,7 @@ import { type Known, type Played, type Player } from "./player.ts";
 import { expectedResource, playAbout, readerOf } from "./resource-reads.ts";
 import { withFewerRecorded } from "./recorded-values.ts";
 import { seeEffects, WatchingPlayer } from "./see-effects.ts";
+import { findSetupWrites } from "./setup-writes.ts";
 import { isDeletion, isReady, linksTo, sourcesOf } from "./sources.ts";
 import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
@@ -77,6 +78,8 @@ export async function measureBaseline(
   const { service, learning, refused, behaviours } = await replayOnce(client, steps, given, origins);
   const { player, numbers, templates, caller } = learning;
   const { user } = player;
+  const setupWrites = findSetupWrites(player);
+  for (const each of setupWrites) templates.set(each.step.name, { ...each, setupWrite: "once" });
   // Repeating a rejected request may lock the account.
   const working = (): Template[] =>
     [...templates.values()].filter(
@@ -152,6 +155,9 @@ export async function measureBaseline(
   );
   // It comes last, so that nothing which is learned above depends on it.
   const effective = new Set([...(await seeEffects(player, working(), caller)), ...usedUp]);
+  for (const each of setupWrites)
+    if ((await player.play(each, new Map(), caller)).refusal === undefined)
+      templates.set(each.step.name, { ...each, setupWrite: "repeatable" });
   for (const step of steps.filter(({ isSignOut }) => isSignOut)) {
     await user.signIn(caller);
     for (const [each, sent] of await learnLinks([step], learning)) refused.set(each, sent);

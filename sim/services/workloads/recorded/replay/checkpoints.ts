@@ -15,6 +15,7 @@ import { onlyAsks } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
+import { isSessionStep } from "./setup-writes.ts";
 import { lineageOf, needsOf, sourcesOf } from "./sources.ts";
 import { hasKeys, linksOf, type Template } from "./template.ts";
 
@@ -72,9 +73,11 @@ export class Checkpoints implements RecordedSession {
       const result = await this.replayOne(send, template, before);
       byName.set(step.name, { before, rowCount, result });
       const stores = (result?.effects.length ?? 0) > 0;
-      const isWrite = !isRead && !onlyAsks(step) && !isMeantToFail(step);
+      const isWrite = !isRead && !onlyAsks(step) && !isMeantToFail(step) && !isSessionStep(template);
       if (isRefused !== true) missCount += Number(result === null) + Number(isWrite && !stores);
-      if (result === null || !(keepsReads || isWrite || stores || linked.has(template))) continue;
+      const isNeeded = isWrite || stores || linked.has(template) || template.leadsToSession === true;
+      if (result === null || !(keepsReads || isNeeded)) continue;
+      builder.effects.set(template, result.effects);
       before = before.concat(result.request);
       rowCount += sumOf(result.effects, ({ count }) => count);
     }
@@ -107,7 +110,7 @@ export class Checkpoints implements RecordedSession {
   /** A list shows the most where the most rows exist, so a read without links is first tried there. */
   statesOf(f: string): (readonly PlanOperation[])[] {
     const own = this.byName.get(f);
-    if (own === undefined) return [[]];
+    if (own === undefined) return [this.signedInState()];
     if (this.isWrite(f) || sourcesOf(this.templateOf(f), this.builder.service).length > 0)
       return [own.before];
     const fullest = [...this.byName.values()].reduce(
@@ -115,6 +118,12 @@ export class Checkpoints implements RecordedSession {
       own,
     );
     return [fullest.before, own.before];
+  }
+
+  /** The first state in which all accounts have their sessions. */
+  private signedInState(): readonly PlanOperation[] {
+    const { replayed } = this.builder;
+    return replayed.slice(0, replayed.findLastIndex(({ f }) => this.templateOf(f).leadsToSession) + 1);
   }
 
   /** Groups the requests by shape: their form, the tables that they change, and whether they insert or update. */
@@ -142,11 +151,14 @@ export class Checkpoints implements RecordedSession {
       for (const template of group) {
         const { step, isRead } = template;
         if (!this.hasWorked(step.name) || isMeantToFail(step) || step.account === VISITOR) continue;
+        if (isSessionStep(template)) continue;
         if (isRead && targets.has(targetOf(step))) continue;
         targets.add(targetOf(step));
         const knownCount = conflicts.size;
         // A trial can aim a link at the resource of the other request, but it cannot aim a constant id.
-        const isFixed = sourcesOf(template, this.builder.service).every((source) => source.isRead);
+        const isFixed = sourcesOf(template, this.builder.service).every(
+          (source) => source.isRead || isSessionStep(source),
+        );
         for (const row of isFixed ? this.changedRowsOf(template) : [])
           for (const [other, rows] of rowsOfGroups.entries()) if (rows.has(row)) conflicts.add(other);
         if (step.name !== first)
@@ -206,6 +218,8 @@ export class Checkpoints implements RecordedSession {
     const repeated = this.withNeeds(
       repeatsWrites ? originals.filter(({ isRead }) => !isRead).slice(-REPEATED_WRITES_MAX) : [],
     );
+    for (const each of choice.user === 2 ? originals : [])
+      if (each.leadsToSession === true) repeated.add(each);
     for (const source of originals.filter(({ step }) => step.account !== VISITOR)) {
       if (!linked.has(source) && !repeated.has(source)) continue;
       const holder = source.isRead ? builder.holderOf(source, choice) : choice;

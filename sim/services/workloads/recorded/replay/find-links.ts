@@ -76,7 +76,16 @@ export class LinkFinder {
   accept(sent: Sent, recorded: readonly Slot[]): void {
     const { step, slots } = sent.template;
     this.accepted.delete(step.name);
-    this.accepted.set(step.name, { sent, offers: offersOf(step, sent.reply.parts) });
+    // A guess is no source for later requests: two amounts that are both called `id` would become equal.
+    const guessed = new Set(
+      slots.flatMap(({ content, place }) =>
+        content.kind === "literal" && content.isGuess === true && place.part === "body" ? place.name : [],
+      ),
+    );
+    const offers = offersOf(step, sent.reply.parts).filter(
+      ({ path, name }) => path[0] !== "sent" || !guessed.has(name),
+    );
+    this.accepted.set(step.name, { sent, offers });
     for (const { key, content } of recorded) {
       const chosen = slots.find((slot) => slot.key === key)?.content as Content;
       if (content.kind === "find" && chosen.kind === "link") this.found.set(content.number, linkText(chosen));

@@ -6,6 +6,7 @@ import type { Parts } from "../response-parts.ts";
 import type { Link, RecordedStep } from "../script/script.ts";
 import {
   type Input,
+  isNamedLikeId,
   isNumeric,
   isToken,
   mayVary,
@@ -21,6 +22,8 @@ export interface Filling {
   readonly seed: string | number;
   /** Added to the recorded numbers. */
   readonly offset?: number;
+  /** The key of the only slot that gets the offset. */
+  readonly offsetField?: string | undefined;
   readonly stepOf: (name: string) => RecordedStep | undefined;
   readonly linked: (link: Link) => Data | undefined;
 }
@@ -28,7 +31,7 @@ export interface Filling {
 /** Without what only the sender knows: its tokens, its account and the variables. */
 export function inputOf(
   { slots, kind, variesKeys, isRead }: Template,
-  { seed, offset = 0, stepOf, linked }: Filling,
+  { seed, offset = 0, offsetField, stepOf, linked }: Filling,
 ): Input {
   function valueOf(slot: Slot): Data | undefined {
     const { content, key, place } = slot;
@@ -39,9 +42,11 @@ export function inputOf(
       return content.form === "password" ? undefined : madeUp(content.form, own);
     if (content.kind !== "literal" && content.kind !== "sample") return undefined;
     const value = content.kind === "sample" ? sampleValue(content) : content.value;
+    if (key === offsetField) return formattedLike(value, Number(value) + offset);
     // A guessed id stays as it is.
     if (content.kind === "sample" ? isRead || !mayVary(value, place) : content.isGuess === true) return value;
-    if (typeof value === "number") return value + offset;
+    if (typeof value === "number")
+      return offsetField !== undefined || isNamedLikeId(place.name) ? value : value + offset;
     return variesKeys === true && !isNumeric(value)
       ? value + madeUp(/[a-z]/.test(value) ? "like.aaaa" : "like.AAAA", own)
       : value;
@@ -55,9 +60,11 @@ export function inputOf(
 export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   const numbers = new Map<string, Id>();
   const paths = new Set<string>();
-  for (const { key, place, content } of slots) {
+  for (const { key, place, content, recorded } of slots) {
+    // An amount may have become a link because it equals an id or a version by chance.
+    const linked = content.kind === "link" && place.part === "body" ? recorded : undefined;
     const value =
-      content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : undefined;
+      content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : linked;
     const path = [place.part, ...place.path.filter((name) => !isNumeric(name))].join();
     if (value === undefined || !isNumeric(value) || place.part === "headers" || paths.has(path)) continue;
     paths.add(path);

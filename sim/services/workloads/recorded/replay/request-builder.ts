@@ -1,7 +1,8 @@
 /** Builds a recorded request for a given state: its links refer to the responses of the requests that lead there. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
-import { fieldsOf, isObject } from "../../openapi/json.ts";
+import type { Effect } from "../../../effects/effect.ts";
+import { fieldsOf } from "../../openapi/json.ts";
 import {
   type Accepted,
   referenceTo,
@@ -11,9 +12,9 @@ import {
 } from "../../request-source.ts";
 import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
-import { ID_NAME, VERSION } from "../script/offers.ts";
 import { linkText } from "../script/script.ts";
 import { formattedLike, inputOf, locate, recordedNumbersOf } from "./inputs.ts";
+import { optionalFields } from "./optional-fields.ts";
 import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
@@ -44,20 +45,13 @@ export const handoversOf = (template: Template, { templates }: Service): Templat
       })
     : [];
 
-/** The fields of a body, without its ids and versions. */
-export const optionalFields = ({ step: { body }, slots }: Template): string[] =>
-  Object.keys(isObject(body) ? body : {}).filter(
-    (name) =>
-      !ID_NAME.test(name) &&
-      !VERSION.test(name) &&
-      !slots.some((slot) => slot.place.name === name && isToken(slot, undefined)),
-  );
-
 export class RequestBuilder {
   logins: readonly Accepted[] = [];
   /** The requests of the replay that lead from one checkpoint to the next. */
   replayed: readonly PlanOperation[] = [];
   adjustments = new Map<Template, Adjustment>();
+  /** What each request has stored in the replay. */
+  readonly effects = new Map<Template, readonly Effect[]>();
   readonly service: Service;
   private readonly created = new Map<string, Created>();
 
@@ -72,6 +66,10 @@ export class RequestBuilder {
     const shift = isOriginal(choice) ? 0 : shiftOf(template, parts, this.createdIn(choice), this.service);
     const sources = this.sourcesFor(template, choice);
     this.created.set(id, { id, template, parts, shift, sources, owner, resource });
+  }
+
+  optionalFieldsOf(template: Template): string[] {
+    return optionalFields(template, this.effects.get(template) ?? []);
   }
 
   createdIn({ before = [] }: RequestChoice): Created[] {
@@ -144,7 +142,7 @@ export class RequestBuilder {
   /** @returns null if the state lacks a resource that it needs */
   build(template: Template, choice: RequestChoice): TrialRequest | null {
     const { service, logins } = this;
-    const { values, style, amount, amountField } = choice;
+    const { values, style, amount, amountField, offsetField } = choice;
     const { variesKeys = false, unlinked = [] } = this.adjustments.get(template) ?? {};
     const stepOf = (name: string) => service.templates.get(name)?.step;
     const sources = this.sourcesFor(template, choice);
@@ -163,7 +161,9 @@ export class RequestBuilder {
     const input: Record<string, Data> = {
       ...inputOf(isAsRecorded || variesKeys ? { ...template, variesKeys } : template, {
         seed: `${template.isRead ? 0 : existing.length} ${values}`,
-        offset: choice.offset ?? (values >= SETUP_VALUES || hasText ? 0 : values),
+        offset:
+          choice.offset ?? (values >= SETUP_VALUES || (hasText && offsetField === undefined) ? 0 : values),
+        offsetField,
         stepOf,
         linked(link) {
           const source = sources.get(link.step);
@@ -183,7 +183,7 @@ export class RequestBuilder {
       if (content.kind === "user" && content.field !== "password")
         input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${values}`);
     if (choice.half !== undefined)
-      input["$omit"] = optionalFields(template).filter((_, at) => at % 2 !== choice.half);
+      input["$omit"] = this.optionalFieldsOf(template).filter((_, at) => at % 2 !== choice.half);
     return { f: template.step.name, key: "k1", input, ...(choice.user === 2 && { user: 2 }) };
   }
 }

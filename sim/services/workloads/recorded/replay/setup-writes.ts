@@ -1,30 +1,107 @@
-/** A write may be in the sign-in only because of its name, such as `POST /onboarding/bonus`. It is still counted and searched. */
-import { SETUP } from "../../request-names.ts";
+/**
+ * The sign-in of a script may hold ordinary writes, such as a welcome bonus between the sign-up and the login. The replay shows which
+ * steps these are, and they are counted and searched like all other writes.
+ */
+import { CSRF } from "../../login-visit.ts";
+import { suggestsSignOut } from "../../request-names.ts";
+import { valuesOf } from "../script/inner-values.ts";
+import { VISITOR } from "../script/script.ts";
 import { PASSWORD } from "../script/stand-ins.ts";
-import { isToken, linksOf, type Template } from "./template.ts";
-import type { Service } from "./user.ts";
+import { formOf } from "../script/to-script.ts";
+import type { Player } from "./player.ts";
+import { isToken, linksOf, type Slot, type Template, usesMail } from "./template.ts";
+import { namedAccountOf, namesNewAccount, type Sent, type Service } from "./user.ts";
 
-/** The setup steps that neither send credentials nor return a token. */
-export function setupWritesOf({ templates }: Service): Template[] {
-  const all = [...templates.values()];
-  const links = all.flatMap(linksOf);
-  const handlesCredentials = (template: Template): boolean =>
-    template.slots.some(({ place }) => PASSWORD.test(place.name)) ||
-    linksOf(template).some(({ content }) => content.path[0] === "mail") ||
-    links.some((slot) => slot.content.step === template.step.name && isToken(slot, template.step));
-  return all
-    .filter(({ step, isRead, isSetup, label }) => step.isSignIn && !isRead && !isSetup && SETUP.test(label))
-    .filter((each) => !handlesCredentials(each));
+const cookiesOf = (sent: Sent | undefined): string[] => Object.keys(sent?.reply.parts.cookie ?? {});
+
+/** The slots that hold the name or the password of an account. */
+const accountSlotsOf = ({ slots }: Template): Slot[] =>
+  slots.filter(({ content: { kind }, replaced, place }) =>
+    kind === "env" ? place.part !== "headers" : kind === "user" || replaced?.kind === "user",
+  );
+
+const isSecret = ({ content, replaced = content }: Slot): boolean =>
+  replaced.kind !== "user" || replaced.field === "password";
+
+/** The writes of the sign-in that give no credential to later requests, and neither create an account nor log in. Call it after a replay. */
+export function findSetupWrites({ user, log }: Player): Template[] {
+  const all = [...user.service.templates.values()];
+  // A service may renew a cookie with every response.
+  const renewed = new Set(
+    log.played.filter(({ template }) => template.step.account !== VISITOR).flatMap(cookiesOf),
+  );
+  const passesCredential = ({ step }: Template): boolean =>
+    step.sendsMail === true ||
+    cookiesOf(user.state.signedIn.get(step.name)).some((name) => !renewed.has(name)) ||
+    all.some((later) =>
+      linksOf(later).some(
+        (slot) =>
+          slot.content.step === step.name &&
+          isToken(slot, later.step.isSignIn ? step : undefined) &&
+          !CSRF.test(slot.place.name),
+      ),
+    );
+  const setsCookie = ({ step }: Template): boolean =>
+    cookiesOf(user.state.signedIn.get(step.name)).length > 0;
+  const writes = user.signInSteps.filter(({ isRead, label }) => !isRead && !suggestsSignOut(label));
+
+  function opensAccount(template: Template): boolean {
+    const own = writes.filter((each) => namedAccountOf(each) === namedAccountOf(template));
+    const [first, ...later] = own.filter((each) => accountSlotsOf(each).length > 0);
+    // A script that is written by hand may have its credentials as constants.
+    if (first === undefined)
+      return (
+        valuesOf(template.step).some(({ place }) => PASSWORD.test(place.name)) ||
+        (template === own[0] && setsCookie(template))
+      );
+    if (
+      !own.some((each) => passesCredential(each) || setsCookie(each) || accountSlotsOf(each).some(isSecret))
+    )
+      return false;
+    // After a sign-up, the login repeats the name and the password. It may keep the session that the visitor had.
+    const login = namesNewAccount(first) && later.find((each) => accountSlotsOf(each).length > 1);
+    return template === first || template === login;
+  }
+  return writes.filter((each) => !passesCredential(each) && !usesMail(each) && !opensAccount(each));
 }
 
-/** Turns the setup writes at the end of the sign-in into requests of their own. Earlier ones stay, since a login may need them. */
-export function withShortSignIn(service: Service): Service {
-  const writes = setupWritesOf(service);
-  const signIn = [...service.templates.values()].filter(({ step }) => step.isSignIn);
-  const trailing = signIn.slice(signIn.findLastIndex((each) => !writes.includes(each)) + 1);
-  if (trailing.length === 0 || trailing.length === signIn.length) return service;
+const signInOf = ({ templates }: Service): Template[] =>
+  [...templates.values()].filter(({ step }) => step.isSignIn);
+
+/** The name of the first of the setup writes with which the sign-in ends. */
+export function firstTrailingWrite(service: Service): string | undefined {
+  const signIn = signInOf(service);
+  return signIn[signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined) + 1]?.step.name;
+}
+
+/** The name of the first setup write that needs a checkpoint. A copy of an ordinary request is searched as that request. */
+export function firstSetupWrite(service: Service): string | undefined {
+  const forms = new Set(
+    [...service.templates.values()].flatMap(({ step }) => (step.isSignIn ? [] : formOf(step))),
+  );
+  const trailing = firstTrailingWrite(service);
+  return signInOf(service).find(
+    ({ step, setupWrite }) =>
+      step.name === trailing || (setupWrite !== undefined && !forms.has(formOf(step))),
+  )?.step.name;
+}
+
+/** Ends the sign-in before the step `until`. The remaining steps keep their order, and are replayed with a checkpoint for each. */
+export function withShortSignIn(service: Service, until: string | undefined): Service {
+  const signIn = signInOf(service);
+  const start = signIn.findIndex(({ step }) => step.name === until);
+  if (start < 0) return service;
+  const last = signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined);
   const templates = new Map(service.templates);
-  for (const each of trailing)
-    templates.set(each.step.name, { ...each, step: { ...each.step, isSignIn: false } });
+  for (const [at, each] of [...signIn.entries()].slice(start))
+    templates.set(each.step.name, {
+      ...each,
+      step: { ...each.step, isSignIn: false },
+      leadsToSession: at <= last,
+    });
   return { ...service, templates };
 }
+
+/** A step that only serves to sign in, although `withShortSignIn` has made it a request of its own. */
+export const isSessionStep = ({ leadsToSession, setupWrite }: Template): boolean =>
+  leadsToSession === true && setupWrite === undefined;

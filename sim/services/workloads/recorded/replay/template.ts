@@ -45,6 +45,10 @@ export interface Template {
   readonly needs?: readonly string[];
   /** The request works only once, so ordinary runs send it with the sign-in. */
   readonly isSetup?: boolean;
+  /** Set for an ordinary write in the script's sign-in: how often the service accepts it. */
+  readonly setupWrite?: "once" | "repeatable";
+  /** Trials replay this step of the sign-in as a request of its own, and each user needs it to get a session. */
+  readonly leadsToSession?: boolean;
   /** It has never worked without faults. */
   readonly isRefused?: boolean;
 }
@@ -54,10 +58,13 @@ export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
 
+/** Such a number keeps its value in the first variants of a request. Later ones change each number in turn. */
+export const isNamedLikeId = (name: string): boolean => ID_NAME.test(name) || VERSION.test(name);
+
 /** Whether a constant of a write is a number or a key that requests may differ in. */
 export function mayVary(value: Id, { name, part, isKey }: Place): boolean {
   if ((part !== "body" && part !== "query") || isKey === true) return false;
-  if (isNumeric(value)) return !ID_NAME.test(name) && !VERSION.test(name);
+  if (isNumeric(value)) return true;
   return (
     part === "body" &&
     value !== "" &&
@@ -111,7 +118,10 @@ export function templateOf(step: RecordedStep): Template {
   const slots: Slot[] = [];
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
-    const name = place.part === "path" ? "id" : place.name || "value";
+    const field = place.part === "path" ? "id" : place.name || "value";
+    // Older plans have no input for these constants, and the keys of their other inputs must not shift.
+    const isApart = content.kind === "literal" && isNumeric(content.value) && isNamedLikeId(field);
+    const name = isApart ? `constant ${field}` : field;
     counts.set(name, (counts.get(name) ?? 0) + 1);
     slots.push({ key: counts.get(name) === 1 ? name : `${name} ${counts.get(name)}`, place, content });
     return "";
@@ -192,6 +202,10 @@ function converted(value: unknown, as: Link["as"]): unknown {
 
 export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link })[] =>
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
+
+/** Whether it takes a link or a code from a mail. */
+export const usesMail = (template: Template): boolean =>
+  linksOf(template).some(({ content }) => content.path[0] === "mail");
 
 /** A token of the session. The newest one is sent, as a browser would. */
 export const isToken = (

@@ -3,7 +3,7 @@ import type { Client, WorkloadCall } from "../../generated-workload.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { LOG_IN } from "../../request-source.ts";
 import { linkText } from "../script/script.ts";
-import { withShortSignIn } from "./setup-writes.ts";
+import { firstTrailingWrite, withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
@@ -43,14 +43,16 @@ export function createTrialClient(
 
   return async ({ f, id, input, machine, signal, user: number = 1 }) => {
     const caller = { id, machine, signal: () => signal };
-    const { restores, inOrder, isShort } = f === LOG_IN ? fieldsOf(input) : {};
+    const { restores, inOrder, isShort, until } = f === LOG_IN ? fieldsOf(input) : {};
     if (restores !== undefined) {
       restorers.get(restores)?.();
       restorers.delete(restores);
       return { status: 200, body: {} };
     }
     if (inOrder === true) service = inRecordedOrder(learned);
-    if (isShort === true) service = withShortSignIn(service);
+    if (typeof until === "string") service = withShortSignIn(service, until);
+    // Older plans do not name the step at which the sign-in ends.
+    if (isShort === true) service = withShortSignIn(service, firstTrailingWrite(service));
     if (f === LOG_IN || !users.has(number))
       users.set(number, new User(service, client, number, { ...newUserState(), versions }));
     const user = users.get(number) as User;
@@ -59,8 +61,8 @@ export function createTrialClient(
       // A page may refuse with 200, which must not pass for the status of the operation.
       if (refused !== undefined)
         throw new Error(`${isFailure(refused) ? "" : "login failed: "}${refused.refusal}`);
-      const signIn = user.signInSteps;
-      const links = signIn.flatMap((template) => linksTo(template, service));
+      const signIn = [...inRecordedOrder(learned).templates.values()].filter(({ step }) => step.isSignIn);
+      const links = user.signInSteps.flatMap((template) => linksTo(template, service));
       return {
         status: 200,
         body: {},

@@ -5,10 +5,10 @@ import { isListener } from "../../sockets/methods.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { recordedNumbersOf } from "./inputs.ts";
-import { handoversOf, optionalFields, RequestBuilder } from "./request-builder.ts";
-import { withShortSignIn } from "./setup-writes.ts";
+import { handoversOf, RequestBuilder } from "./request-builder.ts";
+import { firstSetupWrite, isSessionStep, withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder } from "./sources.ts";
-import type { Template } from "./template.ts";
+import { type Template, usesMail } from "./template.ts";
 import type { Service } from "./user.ts";
 
 /** The second style signs up under a new name, and never takes the resources of another request. */
@@ -19,8 +19,8 @@ function othersOf(service: Service, operations: ReadonlyMap<string, Template>): 
   const labels = new Set([...operations.values()].map(({ label }) => label));
   return [...service.templates.values()].filter((template) => {
     const { step, label, isRead } = template;
-    if (!step.isSignIn) return step.isSignOut === true || isMeantToFail(step);
-    if (labels.has(label) || (isRead && handoversOf(template, service).length === 0)) return false;
+    if (!step.isSignIn && !isSessionStep(template)) return step.isSignOut === true || isMeantToFail(step);
+    if (labels.has(label) || (isRead && !usesMail(template))) return false;
     labels.add(label);
     return true;
   });
@@ -33,7 +33,8 @@ export function createRecordedRequests(
   hasLogin: boolean,
 ): RequestSource {
   const ordered = inRecordedOrder(learned);
-  const service = withShortSignIn(ordered);
+  const until = firstSetupWrite(ordered);
+  const service = withShortSignIn(ordered, until);
   const others = othersOf(service, ordinary);
   const builder = new RequestBuilder(service);
   const session = new Checkpoints(
@@ -54,7 +55,10 @@ export function createRecordedRequests(
       const searched = session
         .groups()
         .map(([first]) => first)
-        .filter((each) => !others.includes(each) && !(each.step.account === VISITOR && each.isRead))
+        .filter(
+          (each) =>
+            !others.includes(each) && !isSessionStep(each) && !(each.step.account === VISITOR && each.isRead),
+        )
         .sort((a, b) => Number(b.isRead) - Number(a.isRead));
       return [...searched, ...others].map(({ step }) => step.name);
     },
@@ -76,7 +80,7 @@ export function createRecordedRequests(
     async prepare(keep) {
       if (hasLogin || [...learned.templates.values()].some(({ step }) => step.isSignIn))
         builder.logins = await logInUsers(keep, {
-          input: { inOrder: true, ...(service !== ordered && { isShort: true }) },
+          input: { inOrder: true, ...(until !== undefined && { until }) },
         });
       // The sign-in has used up the links and codes of these mails.
       for (const source of new Set(others.flatMap((each) => handoversOf(each, service))))
@@ -92,8 +96,9 @@ export function createRecordedRequests(
     },
     request(f, choice) {
       const template = service.templates.get(f) as Template;
-      const canHalve = /^(?:PATCH|PUT)$/.test(template.step.method) && optionalFields(template).length > 1;
-      if (choice.resource === 2 || (choice.half !== undefined && !canHalve)) return null;
+      const canHalve = (): boolean =>
+        /^(?:PATCH|PUT)$/.test(template.step.method) && builder.optionalFieldsOf(template).length > 1;
+      if (choice.resource === 2 || (choice.half !== undefined && !canHalve())) return null;
       if (template.step.account === VISITOR && (choice.user === 2 || choice.owner === 2)) return null;
       return builder.build(template, choice);
     },

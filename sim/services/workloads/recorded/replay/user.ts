@@ -209,8 +209,8 @@ export class User {
 
   /** Of an account's requests with its name or password, the first signs up, unless the account existed before. */
   private isLogin(template: Template): boolean {
-    const { step, slots, isSetup } = template;
-    if (!step.isSignIn || isSetup === true) return false;
+    const { step, slots, isSetup, setupWrite } = template;
+    if (!step.isSignIn || isSetup === true || setupWrite !== undefined) return false;
     const signUp = this.signInSteps.find(
       (each) => namedAccountOf(each) === namedAccountOf(template) && namesNewAccount(each),
     );
@@ -305,7 +305,10 @@ export class User {
         ? undefined
         : `HTTP ${status} ${reply.error ?? answer()}`.trim();
     // A new user is often sent to the login.
-    const mayGoToLogin = step.account === VISITOR || (step.isSignIn && !this.isLogin(template));
+    const mayGoToLogin =
+      step.account === VISITOR ||
+      template.leadsToSession === true ||
+      (step.isSignIn && !this.isLogin(template));
     if ([301, 307, 308].includes(status) || (LOGIN_PAGE.test(redirect ?? "") && !mayGoToLogin))
       return `HTTP ${status} to ${redirect}`;
     const isFormAgain =
@@ -408,7 +411,7 @@ export class User {
 }
 
 /** The account that it creates, or else the one that sends it. */
-const namedAccountOf = ({ step, slots }: Template): string =>
+export const namedAccountOf = ({ step, slots }: Template): string =>
   slots.flatMap(({ content }) => (content.kind === "user" ? (content.account ?? []) : []))[0] ?? step.account;
 
 /** A sign-up, or the login that follows one. */

@@ -5,7 +5,7 @@ import { leavesOf, textOf } from "../../openapi/json.ts";
 import { says, suggestsSignIn, suggestsSignOut, suggestsSignUp } from "../../request-names.ts";
 import { type HttpRequest, isRead, labelOf } from "../http-request.ts";
 import { valuesOf } from "./inner-values.ts";
-import { JWT } from "./offers.ts";
+import { isCredentialName, JWT } from "./offers.ts";
 import type { Exchange } from "./select-requests.ts";
 import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
@@ -108,6 +108,16 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
+    // `POST /register { email }` may book a seat, and `POST /tools/3/sign-out` may lend a tool.
+    if (role === "logout") {
+      if (sender === undefined && isAnonymousWork(request)) role = undefined;
+    } else if (
+      role !== undefined &&
+      !hasPassword &&
+      !hasIssued &&
+      !mayLeadToSession(exchanges.slice(at), names)
+    )
+      role = undefined;
     // The recording may lack the cookie of a login, so a first one is also known by its name or its redirect.
     const isLoginRoute =
       loginLabels.has(label) ||
@@ -152,6 +162,35 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     return { ...exchange, account, role, issued };
   });
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
+}
+
+/** It is about some resource or data, and carries no session that it could end. */
+const isAnonymousWork = (request: HttpRequest): boolean =>
+  (labelOf(request).includes("{id}") || hasOtherData(request, new Map())) &&
+  !valuesOf(request).some(({ place }) => place.name === "cookie" || isCredentialName(place.name));
+
+/** Whether the first exchange, or a later one with one of these account names, may give a credential to later requests. */
+function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string[]): boolean {
+  const inHeaders = new Set(
+    exchanges.flatMap(({ request }) =>
+      Object.entries(request.headers).flatMap(([name, value]) =>
+        name === "content-length" ? [] : textOf(value).split(/[ ;]|=(?=[^=;])/),
+      ),
+    ),
+  );
+  if (names.some((name) => inHeaders.has(name))) return true;
+  return exchanges.some((exchange) => {
+    const { request, reply } = exchange;
+    if (!valuesOf(request).some(({ text }) => names.includes(text))) return false;
+    // Chrome leaves cookies out of what it exports, so only the replay can tell.
+    if (reply === undefined || says("sign-in", labelOf(request))) return true;
+    const { body, cookie, mail } = reply.parts;
+    return (
+      givesSession(exchange) ||
+      leavesOf([cookie, mail]).length > 0 ||
+      leavesOf(body).some(([, value]) => inHeaders.has(String(value)))
+    );
+  });
 }
 
 /** Whether its answer has a new cookie or a token. */

@@ -199,7 +199,10 @@ function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
   });
 }
 
-/** The writes that lead from an empty database to a user who can work, besides the sign-up and the login. */
+/**
+ * The writes that may lead from an empty database to a user who can work, besides the sign-up and the login. This only decides what is
+ * sent first: the replay finds the ordinary writes among them, which are tested like all others.
+ */
 function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
   const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
@@ -219,7 +222,9 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const start = writes.slice(0, end + 1).some(isNamed) ? 0 : first;
   end = Math.max(end, start === 0 ? -1 : first);
   const setup = writes.slice(start, end + 1);
-  for (const each of writes.slice(Math.max(end, first) + 1)) {
+  // The last write prepares no other.
+  const workEnd = writes.findLastIndex((each) => each.role !== "logout");
+  for (const each of writes.slice(Math.max(end, first) + 1, workEnd)) {
     if (each.role === undefined && !isNamed(each)) break;
     setup.push(each);
   }
@@ -393,6 +398,7 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   const counts = new Map<string, number>();
   const needed = new Set<string>();
   const signedInAt = steps.findIndex((step) => step.isSignIn && !isRead(step));
+  const setUpAt = steps.findLastIndex((step) => step.isSignIn && !isRead(step));
   const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step) && step.onlyIfStored !== true);
   for (const [at, step] of steps.entries()) {
     // A second one matters if it is about something else, as when each of two orders is paid before its next step.
@@ -402,7 +408,7 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
     const isEntrance =
       isRead(step) &&
       (LOGIN_PAGE.test(step.path) ||
-        (signedInAt >= 0 && at < workAt && SETUP.test(step.path)) ||
+        (at < Math.min(setUpAt, workAt) && SETUP.test(step.path)) ||
         (at < signedInAt && textOf(step.headers["accept"]).startsWith("text/html")));
     const isWanted = step.isSignIn || ((step.status ?? 0) < 400 && !isEntrance);
     if (!isWanted) continue;
