@@ -26,6 +26,7 @@ export const LEFT_OUT: readonly string[] = [
   "arrivals",
   "leader",
   "origin",
+  "sample",
   "application",
   "sides",
   "capacity",
