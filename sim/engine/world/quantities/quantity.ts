@@ -104,7 +104,7 @@ function countPattern(min: number, max: number): string {
   const digits = String(max);
   // Numbers with as many digits as `max`: equal up to some digit, then a smaller one, then any.
   const smaller = Array.from(digits).flatMap((digit, index) => {
-    const least = index === 0 ? 1 : 0;
+    const least = index === 0 && digits.length > 1 ? 1 : 0;
     const most = Number(digit) - 1;
     const rest = digits.length - index - 1;
     return most < least
