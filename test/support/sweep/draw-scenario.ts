@@ -8,6 +8,7 @@ import { createDraw, type Draw } from "../../../sim/engine/kernel/draw.ts";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS } from "../../../sim/engine/plan/scenario/scenario-workload.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
+import { faultKinds } from "../../../sim/engine/world/faults/index.ts";
 import { choicesFor, SLOW_SYNCS } from "./choices.ts";
 import { drawValue, fieldsOf, type Schema } from "./draw-value.ts";
 
@@ -86,6 +87,12 @@ export function drawScenario(seed: number): DrawnScenario {
   proposeItems("faults", draw.int("faults", 0, FAULTS_MAX), (own) =>
     own.pick("kind", itemsOf("faults").oneOf ?? []),
   );
+  // Few clusters have discovery, so the faults that need it would otherwise hardly ever be drawn.
+  for (const { kind } of faultKinds.filter(({ needsDiscovery }) => needsDiscovery === true)) {
+    const fault = { kind, count: 1, lasts: "200ms..1s" };
+    if (draw.at("operator").uniform(kind) < 0.5)
+      propose(["faults"], [...(scenario["faults"] as unknown[]), fault]);
+  }
   return scenario;
 }
 
