@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished } from "vitest";
-import { isFull } from "./depth.ts";
+import { hasManySeeds } from "./depth.ts";
 import { DISPLAY_VARIABLES, type Ended, LIMIT_MS, runWarm } from "./warm-cli/client.ts";
 
 /** Runs the built command line tool, as a user would. */
@@ -28,11 +28,11 @@ const PROGRESS =
 
 /**
  * Runs a command in a process that earlier commands have warmed up. It gets a new process if it is watched or has an
- * environment of its own, and in a full run.
+ * environment of its own, and in a run with many seeds.
  */
 export async function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   const hasOwnEnv = Object.keys(options.env ?? {}).some((name) => !DISPLAY_VARIABLES.includes(name));
-  if (isFull || hasOwnEnv || options.onOutput !== undefined) return spawnCli(args, options);
+  if (hasManySeeds || hasOwnEnv || options.onOutput !== undefined) return spawnCli(args, options);
   const command = {
     args,
     cwd: resolve(options.cwd ?? root),

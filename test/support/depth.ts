@@ -1,10 +1,13 @@
-/** How much the tests try. `.ci/full` sets these variables; without them, seeds are few and fixed. */
+/** Whether every test runs with all of its cases. `.ci/full` sets the variables in this file. */
 export const isFull = process.env["FULL"] === "1";
 
 /** The first seed of tests that must pass with any seed. */
 export const firstSeed = Number(process.env["FIRST_SEED"] ?? 1);
 
 const percent = Number(process.env["SEEDS_PERCENT"] ?? 100);
+
+/** Whether tests also repeat themselves with more seeds. With `SEEDS_PERCENT=0`, a full run has the usual seeds. */
+export const hasManySeeds = isFull && percent > 0;
 
 /** How many seeds or runs to try. `SEEDS_PERCENT` scales those of a full run, which never has fewer than the usual one. */
 export function amount(usual: number, full: number): number {

@@ -105,7 +105,7 @@ const TWINS = BUGS.flatMap((bugs, index) =>
   }),
 );
 const USUAL = /^wallet, races, POST \/(?:withdrawals|gifts)|^twins, partial-failures/;
-const SEEDS = Array.from({ length: amount(1, 2) }, (_, at) => firstSeed + at);
+const SEEDS = Array.from({ length: isFull ? amount(2, 4) : 1 }, (_, at) => firstSeed + at);
 
 test.each(
   SEEDS.flatMap((seed) =>

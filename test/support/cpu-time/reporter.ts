@@ -6,6 +6,8 @@ import { cpuMsByFile, type Sample } from "./by-file.ts";
 import { childrenOf, cpuMsOfProcess, cpuMsOfThread, cpuMsOfTree, threadsOf } from "./process-tree.ts";
 
 const SAMPLE_MS = 1000;
+/** An interrupted run keeps the times that it has measured. */
+const WRITE_MS = 30_000;
 
 export function cpuTimeReporter(output: string): Reporter {
   const samples: Sample<string>[] = [];
@@ -40,7 +42,16 @@ export function cpuTimeReporter(output: string): Reporter {
     lastTotalMs = totalMs;
   }
 
+  function write(): void {
+    const costs = [...cpuMsByFile(samples, (file) => threads.get(file))];
+    const lines = costs
+      .toSorted(([, a], [, b]) => b - a)
+      .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(".", file)}\n`);
+    writeFileSync(output, lines.join(""));
+  }
+
   setInterval(sample, SAMPLE_MS).unref();
+  setInterval(write, WRITE_MS).unref();
   return {
     onTestModuleQueued(file) {
       sample();
@@ -51,12 +62,6 @@ export function cpuTimeReporter(output: string): Reporter {
       running.delete(file.moduleId);
       threads.set(file.moduleId, (file.meta() as { thread?: number }).thread);
     },
-    onTestRunEnd() {
-      const costs = [...cpuMsByFile(samples, (file) => threads.get(file))];
-      const lines = costs
-        .toSorted(([, a], [, b]) => b - a)
-        .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(".", file)}\n`);
-      writeFileSync(output, lines.join(""));
-    },
+    onTestRunEnd: write,
   };
 }
