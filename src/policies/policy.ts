@@ -142,7 +142,7 @@ export interface PolicyCard {
   readonly faultBudget: FaultBudget;
   /**
    * For how many round trips an operation waits at most, while no message is lost, all replicas of its key are up and hold
-   * the same, and nobody else uses the key. The simulator reports operations that wait longer. Default: unknown.
+   * the same, and nobody else uses the key. With `--monitors all`, the simulator reports operations that wait longer. Default: unknown.
    */
   readonly roundTrips?: RoundTrips | undefined;
   readonly background: readonly BackgroundWork[];

@@ -42,7 +42,7 @@ async function step(row: number, seed: number): Promise<Done> {
   const { scenario, policy } = job;
   const { replication } = scenario.cluster;
   const startedMs = processorMs();
-  const plan = planOf(registry, job, seed);
+  const plan = planOf(registry, { ...job, scenario: { monitors: "sampled", ...job.scenario } }, seed);
   const ending = await runToItsEnd(plan, optionsFor(registry, plan));
   const isFailure = ({ invariant, endedBy }: Violation): boolean =>
     !isExpected(policy, invariant, replication, endedBy !== undefined);
