@@ -175,6 +175,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   private owner: LogOwner;
   /** Writes without a result yet, oldest first. */
   private readonly unsettled = new Set<Append>();
+  /** The writes that were unsettled at the last successful rewrite. */
+  private copiedWrites = new WeakSet<Append>();
   private readonly patches: PatchWriter;
   /** How many writes have had patches, and how many of these a rewrite has replaced. */
   private patchedWrites: number;
@@ -425,6 +427,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     }
     if (this.isClosed) return;
     this.rewrittenPatchedWrites = patchedWrites;
+    this.copiedWrites = new WeakSet(included);
     // During a background rewrite, a newer state may have become durable, or a write may have failed.
     if (!isBackground) {
       this.durableState = nodeState;
@@ -445,10 +448,7 @@ class DiskLog implements RecordLog, EntriesWriter {
       options: { disk },
     } = this;
     const { size, bytes } = this.liveSize();
-    const live = {
-      size: size + pendingRecords.length,
-      bytes: pendingRecords.reduce((sum, record) => sum + bytesOf(record), bytes),
-    };
+    const live = withRecords({ size, bytes }, pendingRecords);
     const [oldBytes, beganMs] = [space.bytes, this.nowMs()];
     let written = 0;
     try {
@@ -510,7 +510,12 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
   private reclaim(): boolean {
-    if (!this.canRewrite() || !this.space.mayReclaim(this.liveSize(), this.nowMs())) return false;
+    if (!this.canRewrite()) return false;
+    // The last rewrite counted these records as live. Without them the data would seem to have shrunk, after every rewrite again.
+    const copied = [...this.unsettled].flatMap((write) =>
+      this.copiedWrites.has(write) ? write.records : [],
+    );
+    if (!this.space.mayReclaim(withRecords(this.liveSize(), copied), this.nowMs())) return false;
     void this.compact(false);
     return true;
   }
@@ -635,6 +640,13 @@ function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
     const other = b.known[index];
     return other?.node === node && other.incarnation === incarnation;
   });
+}
+
+function withRecords({ size, bytes }: LiveSize, records: readonly CacheRecord[]): LiveSize {
+  return {
+    size: size + records.length,
+    bytes: records.reduce((sum, record) => sum + bytesOf(record), bytes),
+  };
 }
 
 /** The entries of a rewritten log. */

@@ -55,3 +55,22 @@ test("a sync that fails just after a rewrite counts, though an earlier failure h
   expect(records.has("last")).toBe(true);
   log.close();
 });
+
+test("a full log is not rewritten again and again while a write waits for its sync", async () => {
+  const noSpace = Object.assign(new Error("no space left"), { code: "disk-full" });
+  const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
+  const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 1000 };
+  const log = await startRecordLog(options, INCARNATION_STATE, new Map(), false);
+  disk.append = () => Promise.reject(noSpace);
+  expect(await new Promise((resolve) => log.write([recordOf("rejected")], resolve))).toBe("full");
+
+  const replace = disk.replace.bind(disk);
+  let rewriteCount = 0;
+  disk.replace = (parts) => (++rewriteCount < 10 ? replace(parts) : Promise.reject(noSpace));
+  disk.sync = () => new Promise(() => {});
+  log.write([recordOf("waiting")], () => {});
+  log.shrink?.();
+  await new Promise((resolve) => setImmediate(resolve));
+  log.close();
+  expect(rewriteCount).toBe(1);
+});
