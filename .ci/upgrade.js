@@ -71,6 +71,8 @@ function simulateUpgrade(folder) {
     ...POLICIES.flatMap((policy) => ["--policy", policy]),
     // Each worker would load and compile both releases for a few runs.
     ...(isFull ? ["--seeds", "1..30"] : ["--seeds", "1..3", "--workers", "1"]),
+    "--monitors",
+    "sampled",
     "--reports",
     folder,
   ];

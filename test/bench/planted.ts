@@ -1,6 +1,7 @@
 /**
  * Searches for each bug of the bug bank as `cache-sim hunt --policy POLICY --workers 1` does: with the same scenarios, checks, weights
- * and determinism reruns. `cache-sim bugs` knows the scenario of each. The sample `2/3` has the bugs whose id leaves 2 when divided by 3.
+ * and determinism reruns. `cache-sim bugs` knows the scenario of each.
+ * The sample `2/3` has the bugs whose id leaves 2 when divided by 3, and `60..71` has those with these ids.
  *
  *     npm run bench -- planted [SECONDS] [FIRST_SEED] [SAMPLE]
  */
@@ -55,7 +56,7 @@ async function search(
   }
 
   const huntSeeds = createHuntSeeds({ index: 1, count: 1 }, firstSeed - 1, firstSeed);
-  const claims = jobs.map(({ scenario, weight = scenario.weight }) => ({ weight }));
+  const claims = jobs.map(({ scenario, firstTurn, weight = scenario.weight }) => ({ weight, firstTurn }));
   const schedule = createSchedule(claims, (count) => huntSeeds.take(count), true);
   while (!isOver()) {
     const { jobIndex, seeds } = schedule.next().value as Batch;
@@ -80,8 +81,12 @@ export async function plantedFigures(
 ): Promise<void> {
   const times: number[] = [];
   const [remainder, divisor] = sample.split("/").map(Number);
-  const sampled = bugs.filter(({ id }) => id % (divisor ?? NaN) === remainder);
-  if (sampled.length === 0) throw new RangeError(`the sample "${sample}" has no bugs: write it like 2/3`);
+  const [firstId = NaN, lastId = firstId] = sample.split("..").map(Number);
+  const sampled = bugs.filter(
+    ({ id }) => id % (divisor ?? NaN) === remainder || (id >= firstId && id <= lastId),
+  );
+  if (sampled.length === 0)
+    throw new RangeError(`the sample "${sample}" has no bugs: write it like 2/3 or 1..59`);
   const policy = [...new Set(sampled.map(({ base }) => base))];
   const { jobs } = await prepareCampaign({ process } as unknown as CliContext, { policy }, []);
   const startedSeconds = cpuSeconds();

@@ -37,9 +37,14 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     rows: earlier?.rows ?? [],
     timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
   };
-  const claims = jobs.map(({ scenario, policy, system, weight = scenario.weight }) => {
+  const claims = jobs.map(({ scenario, policy, system, firstTurn, weight = scenario.weight }) => {
     const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
-    return { weight, needsPolicy: isOfPolicyFile({ policy, system }), behaviour: row?.tally.behaviour };
+    return {
+      weight,
+      firstTurn: row === undefined ? firstTurn : undefined,
+      needsPolicy: isOfPolicyFile({ policy, system }),
+      behaviour: row?.tally.behaviour,
+    };
   });
   const schedule = createSchedule(claims, (count) => seeds.take(count), true);
   const failures = new Set(earlier === null ? [] : documentFindings(earlier).flatMap(failureName));

@@ -26,6 +26,8 @@ export interface Claim {
   readonly weight: number;
   /** The number of seeds in each batch. Default: as many as take about two seconds. */
   readonly batchSize?: number | undefined;
+  /** Gives the job an early first run, however light it is. From 0 to 1: its position among the jobs that get one. */
+  readonly firstTurn?: number | undefined;
   /** What it has shown before. Default: nothing. */
   readonly behaviour?: BehaviourTally | undefined;
   /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the system. */
@@ -49,7 +51,7 @@ export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeed
   };
 }
 
-interface Share extends Pick<Claim, "goesFirst" | "batchSize" | "needsPolicy"> {
+interface Share extends Pick<Claim, "goesFirst" | "batchSize" | "needsPolicy" | "firstTurn"> {
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
@@ -81,13 +83,16 @@ const LATEST = 0.2;
 /** What counts at most, and at least, for a job that shows more than the mean, or nothing new. */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
+/** Many bugs show in the first run of the right scenario, so first runs count as if their jobs had this weight. */
+const FIRST_RUN_WEIGHT = 5;
 /** One run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
 /** @param isEndless no time limit will keep a job from running, so light jobs can wait until their weight has earned them a whole run */
 export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
-    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy }, index): Share => ({
+    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): Share => ({
+      firstTurn,
       needsPolicy,
       wastedCount: 0,
       weight,
@@ -117,6 +122,8 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
 
   /** Where its clock will be after one more run. So jobs of greater weight begin. */
   function dueOf(share: Share): number {
+    if (share.firstTurn !== undefined && share.takenCount === 0)
+      return (share.firstTurn * (firstRunMs ?? MS_PER_SEED_FIRST)) / FIRST_RUN_WEIGHT;
     // A hundred light jobs would all begin at once, and use up a policy's minute. Their first clocks spread them over the time of a run.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
@@ -208,7 +215,12 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
       return { weight: jobs.length, batchSize: seedsPerSearch(trials), goesFirst: () => leftMs() > restMs };
     }
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
-    return { weight, needsPolicy: isOfPolicyFile(job), goesFirst: needsAll ? canEnd : undefined };
+    return {
+      weight,
+      firstTurn: job.firstTurn,
+      needsPolicy: isOfPolicyFile(job),
+      goesFirst: needsAll ? canEnd : undefined,
+    };
   });
   return createSchedule(claims, sameSeeds(seeds, jobs));
 }

@@ -19,6 +19,7 @@ import { scenarioFiles, trialScenarioCalled } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { namedVariants, pathFrom, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
+import { scheduleBuiltInJobs } from "./built-in-jobs.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { PreparationFlags, Preparer } from "./prepare-in-worker.ts";
 import { selectPolicyJobs } from "./policy-jobs.ts";
@@ -213,7 +214,7 @@ export async function prepareCampaign(
         ? `${refused.policy}: nothing was searched, and ${onlyTrialsOf(refused)}`
         : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
     );
-  return { jobs: [...trialJobs, ...jobs], registry, invariantFiles, skipped };
+  return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
 }
 
 /** It has loaded the machine file. Null for another system. */

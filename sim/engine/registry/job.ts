@@ -25,6 +25,8 @@ export interface Job extends ScenarioOverrides {
   readonly system?: string | undefined;
   /** Its share of a hunt or a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
+  /** From 0 to 1: when its first run comes, if a hunt or a time budget begins with one run of each job. */
+  readonly firstTurn?: number | undefined;
   /** Whether its tally counts what runs of the user's code. */
   readonly reportsCode?: boolean | undefined;
   /** For a scenario of trials: the pairs of requests, whose numbers are its seeds. */

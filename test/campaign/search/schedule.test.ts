@@ -6,6 +6,7 @@ import { countSeeds } from "../../../sim/engine/registry/job.ts";
 
 interface Toy {
   readonly weight?: number;
+  readonly firstTurn?: number;
   readonly msPerSeed: number;
   /** How many transitions have been shown after so many seeds. */
   readonly shown: (seeds: number) => number;
@@ -14,7 +15,7 @@ interface Toy {
 /** Runs batches one after the other for so long. @returns the time that each job got */
 function shareOut(toys: readonly Toy[], forMs: number): number[] {
   const schedule = createSchedule(
-    toys.map(({ weight = 1 }) => ({ weight })),
+    toys.map(({ weight = 1, firstTurn }) => ({ weight, firstTurn })),
     sameSeeds({ first: 1, last: 1_000_000 }),
   );
   const seedsDone = toys.map(() => 0);
@@ -86,6 +87,14 @@ test("a job with long runs gets no more than its share in the first minute eithe
 
 test("jobs of greater weight begin", () => {
   expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
+});
+
+test("a light job with a first turn gets one early run beside a heavy job", () => {
+  const [, early, late] = shareOut(
+    [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.9 }, finished],
+    2000,
+  );
+  expect([early, late]).toEqual([20, 0]);
 });
 
 test("each job gets each of its seeds once, in their order, and then the schedule ends", () => {
