@@ -510,7 +510,7 @@ export const bugs: readonly Bug[] = [
     defect: "An evicted value is announced once a read misses, and nothing keeps it from coming back.",
     schedule: "A replica outside of the read's quorum still has the value, or a journal brings it back.",
     scenario: "announced-evictions",
-    expected: ["no-contradiction"],
+    expected: ["no-contradiction", "linearizable"],
     ...announcesWithoutTombstone,
   },
   {
