@@ -38,7 +38,8 @@ const pg = {
   exec() {},
   execProtocolRawStream(bytes: Uint8Array, { onRawData }: { onRawData: (answer: Uint8Array) => void }) {
     port.postMessage({ request: bytes.slice() } satisfies PgDumpMessage);
-    Atomics.wait(flag, 0, 0);
+    // The notification of the previous response may arrive only now.
+    while (Atomics.load(flag, 0) === 0) Atomics.wait(flag, 0, 0);
     Atomics.store(flag, 0, 0);
     onRawData(receiveMessageOnPort(port)?.message as Uint8Array);
   },
