@@ -50,9 +50,12 @@ export function cpuTimeReporter(output: string): Reporter {
     writeFileSync(output, lines.join(""));
   }
 
-  setInterval(sample, SAMPLE_MS).unref();
-  setInterval(write, WRITE_MS).unref();
   return {
+    // Vitest evaluates its configuration once for each project, but uses only one of the reporters.
+    onInit() {
+      setInterval(sample, SAMPLE_MS).unref();
+      setInterval(write, WRITE_MS).unref();
+    },
     onTestModuleQueued(file) {
       sample();
       running.add(file.moduleId);
