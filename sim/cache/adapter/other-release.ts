@@ -27,7 +27,7 @@ interface Exports extends Starts {
 export type StartsOn = (machine: Pick<MachineEnv, "incarnation" | "clock">) => Starts;
 
 /**
- * How to start nodes in a cluster of several releases, as docs/compatibility.md describes it. Nodes of
+ * How to start nodes in a cluster of several releases, as docs/upgrading.md describes it. Nodes of
  * earlier releases must be told that they have lived before. If they cannot know their incarnation number, it
  * is computed from the time, like the present release does.
  *

@@ -1,5 +1,5 @@
 /**
- * Keeps the meaning of plans that name `no-duplicate-effects` and have no trials: see docs/compatibility.md. It reads from their calls
+ * Keeps the meaning of plans that name `no-duplicate-effects` and have no trials: see docs/upgrading.md. It reads from their calls
  * that a program sent a request again, and that it took effect both times. All other runs leave duplicates to `trials/faults`.
  */
 import { groupBy } from "../../../engine/kernel/collections.ts";
