@@ -21,6 +21,11 @@ export interface Called {
   readonly isWithdrawn: boolean;
 }
 
+/** Whether another node has responded at the address where `node` was last met. */
+export function hasSuccessor(node: string, call: Called | undefined): boolean {
+  return call?.outcome.status === "node" && call.outcome.node !== node;
+}
+
 export interface CallsOptions extends Omit<CallHost, "onVain"> {
   /** As in the options: names of hosts, or addresses. */
   readonly given: readonly Endpoint[];

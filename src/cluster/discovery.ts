@@ -1,7 +1,7 @@
 import type { Clock } from "@phyxius/clock";
 import { type Configuration, firstConfiguration, nodesOf } from "../base/configuration.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
-import { type Called } from "./calls.ts";
+import { type Called, hasSuccessor } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { createFounding, type Surroundings } from "./bootstrap.ts";
 import { drawClusterId } from "./cluster-identity.ts";
@@ -112,12 +112,12 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
       if (!nodesOf(notice.opening).includes(name)) linked.delete(name);
       else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
     }
-    const withdrawn = new Set(calls.flatMap(({ address, isWithdrawn }) => (isWithdrawn ? [address] : [])));
-    /** Whoever is out of the DNS counts as gone, and so does its offer. */
+    /** A node counts as gone, with its offer, once its address has left the DNS or leads to another node. */
     const givenUp = new Set<string>();
     for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
       if (isLinked || isGone) continue;
-      if (withdrawn.has(nameOfEndpoint(endpoint))) givenUp.add(name);
+      const call = calls.find(({ address }) => address === nameOfEndpoint(endpoint));
+      if (call?.isWithdrawn === true || hasSuccessor(name, call)) givenUp.add(name);
       else open.push(`"${name}" was connected earlier but no longer responds`);
     }
     for (const [name, { notice }] of linked) {

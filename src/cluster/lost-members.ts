@@ -7,6 +7,7 @@ import type { CacheNode } from "../node/cache-node.ts";
 import { reportDiscard } from "../node/report-discard.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import { whyNotAlone } from "./discovery.ts";
+import { hasSuccessor } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import type { MemberChangesOptions } from "./member-changes.ts";
 import type { Neighbours } from "./neighbours.ts";
@@ -103,8 +104,7 @@ function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from
   const peer = neighbours.mesh.peers().find((known) => known.name === name);
   if (peer === undefined || neighbours.lastOf(name)?.isInMemory !== true) return "unknown";
   const call = neighbours.mesh.calls().find(({ address }) => address === nameOfEndpoint(peer.endpoint));
-  const hasSuccessor = call?.outcome.status === "node" && call.outcome.node !== name;
-  if (peer.isGone || hasSuccessor) return "stopped";
+  if (peer.isGone || hasSuccessor(name, call)) return "stopped";
   return call?.isWithdrawn === true ? "removed-from-dns" : "unknown";
 }
 
