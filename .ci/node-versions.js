@@ -1,6 +1,6 @@
 // Replays the golden plans on every supported Node version: the hashes must be those that are committed. Those of the cache
 // are the same on all versions. Services run parts of Node itself, so each version has its own.
-// Then it runs the tests of the simulated Node.js on the newest version, or with FULL=1 on all.
+// Then it runs the tests of the simulated Node.js on the newest version, or in a scheduled run on all.
 // With --write it only writes the hashes.
 import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -14,6 +14,7 @@ const SERVICES = { plans: `${FOLDER}/service-plans`, hashes: `${FOLDER}/service-
 const CONFORMANCE = ["test/conformance/node/", "test/services/nodejs/"];
 
 const isFull = process.env.FULL === "1";
+const isScheduled = isFull && process.env.SEEDS_PERCENT !== "0";
 const majors = Object.keys(NODE_VERSIONS);
 
 const read = (file) => JSON.parse(readFileSync(file, "utf8"));
@@ -63,7 +64,7 @@ if (process.argv.includes("--write")) {
 } else {
   const problems = [
     ...majors.flatMap(wrongHashesOn),
-    ...majors.slice(isFull ? 0 : -1).flatMap(failedTestsOn),
+    ...majors.slice(isScheduled ? 0 : -1).flatMap(failedTestsOn),
   ];
   for (const problem of problems) console.error(problem);
   process.exitCode = problems.length === 0 ? 0 : 1;

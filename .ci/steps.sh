@@ -1,4 +1,4 @@
-# What `.ci/run` and `.ci/full` share. Each defines a function step_NAME for each of its steps.
+# The functions that `.ci/run`, `.ci/release` and `.ci/full` share. Each defines a function step_NAME for each of its steps.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

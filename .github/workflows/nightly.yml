@@ -20,6 +20,7 @@ jobs:
           - slow
           - long
           - promises
+          - sweep
           - bug-bank
           - fuzz
           - clients
@@ -49,3 +50,11 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/prepare
       - run: .ci/full ${{ matrix.step }}
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: failing-plans-${{ matrix.step }}
+          path: |
+            reports
+            !reports/examples
+          if-no-files-found: ignore

@@ -1,4 +1,4 @@
-/** Whether every test runs with all of its cases. `.ci/full` sets the variables in this file. */
+/** Whether every test runs with all of its cases. `.ci/release` and `.ci/full` set the variables in this file. */
 export const isFull = process.env["FULL"] === "1";
 
 /** The first seed of tests that must pass with any seed. */
