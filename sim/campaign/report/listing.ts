@@ -70,7 +70,9 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
   return [
     style.strong(`Sets of scenarios (${command})`),
     ...indented(table, INDENT),
-    ...paragraph("Times are for two policies on one core. A service takes longer.", page).map(style.faint),
+    ...paragraph("Times are for naive and abd alone. More policies or a service take longer.", page).map(
+      style.faint,
+    ),
     ...described("Searches in your Node.js service (cache-sim run NAME --system FILE)", trials),
     ...described("Your scenarios (cache-sim run NAME)", own),
     ...names("Policies (--policy NAME)", policies, page),

@@ -30,9 +30,9 @@ const IN_SHARDS = "Four shards replay the regressions, run every scenario, and h
 
 const NEXT: Readonly<Record<CiServer, readonly string[]>> = {
   github: [
-    "Commit them. On a pull request, each target replays its regressions, searches for about 5 minutes,",
+    "Commit these files. On a pull request, each job replays regressions, searches for about 5 minutes,",
     "and fails on findings that the base commit does not have.",
-    "Every night it hunts for an hour, and opens an issue for each new finding.",
+    "A nightly job hunts for an hour, and opens an issue for each new finding.",
   ],
   gitlab: [
     "Commit it, and let .gitlab-ci.yml include it:",

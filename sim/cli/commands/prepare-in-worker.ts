@@ -46,7 +46,7 @@ const SURVEY_SHARE = 0.75;
 const STARTS_PER_LIMIT = 4;
 
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
-  load: "loading, the setup of databases, and the run without faults",
+  load: "loading the service, setting up its databases, and running it without faults",
   start: "the first start",
   survey: "the survey of requests",
 };

@@ -24,7 +24,7 @@ export const changeText = ({ what, file }: LostWrite): string => `${CHANGES[what
 
 export function lossText({ machine, what, file, source }: LostWrite): string {
   const { did, unsynced } = CHANGES[what];
-  return `${machine} ${did} ${file}${source === null ? "" : ` at ${lineText(source)}`} and had not synced ${unsynced} when it went down.`;
+  return `${machine} ${did} ${file}${source === null ? "" : ` at ${lineText(source)}`} and had not synced ${unsynced} before the machine stopped.`;
 }
 
 export function patternText({ kind, calls }: Pattern): string {

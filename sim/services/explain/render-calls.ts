@@ -19,13 +19,13 @@ export function renderCallStory(story: CallStory, page: Page, isFull = true): st
     ? steps
     : openingSteps(steps, ({ call }) => observation?.calls.includes(call ?? -1) === true);
   const folded = steps.length - shown.length;
-  const order = observation?.kind === "race" ? "when each was answered" : "when each was sent";
+  const order = observation?.kind === "race" ? "answered" : "sent";
   const places = (observation?.stacks ?? []).map((stack) => {
     const [, ...callers] = new Set(stack.map(lineText));
     return visible([`  ${stack[0]?.file}:${stack[0]?.line}`, ...callers].join(", from "));
   });
   return [
-    style.strong(`Calls that match the violation, in ms ${order} (replay --print calls lists all)`),
+    style.strong(`Calls that match the violation, by time ${order} in ms (replay --print calls lists all)`),
     ...stepLines(shown, page),
     ...(folded === 0 ? [] : [style.faint(`--full shows ${counted(folded, "more step")}`)]),
     ...(observation === null

@@ -84,7 +84,7 @@ const ${SECRETS} = parseEnvFile(readFileSync(new URL(${quoted(secretsFileOf(file
       ]);
       const hasSecrets = (constants + system).includes(`${SECRETS}.`);
       if (hasSecrets) imports.add("parseEnvFile");
-      return `// Change what is not as in production, and run: npx cache-sim run --system ./${file}
+      return `// Edit this file to match production, then run: npx cache-sim run --system ./${file}
 import { ${[...imports].toSorted().join(", ")} } from "cache-sim/node";
 ${hasSecrets ? secrets : ""}${constants}
 export const system = defineSystem(${system});

@@ -79,7 +79,7 @@ export async function runRestore(settings: Settings, file: string, mode: ImportM
     }).catch((error: unknown) => {
       throw evicted > 0 ? new Error(`${messageOf(error)}. ${evictionNote()}`, { cause: error }) : error;
     });
-    const hint = counts.superseded > 0 ? " Pass --overwrite to restore those too." : "";
+    const hint = counts.superseded > 0 ? " Pass --overwrite to restore the written or deleted keys too." : "";
     const summary = summaryOf(file, counts) + hint;
     if (evicted > 0) throw new Error(`${summary} ${evictionNote()}`);
     if (counts.total === counts.expired)

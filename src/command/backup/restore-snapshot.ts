@@ -71,7 +71,7 @@ export async function restoreSnapshot(
 export function summaryOf(file: string, { total, stored, present, expired, superseded }: Counts): string {
   return [
     `Restored ${stored} of ${total} values from ${file}.`,
-    ...(present > 0 ? [`The cluster already had ${present}.`] : []),
+    ...(present > 0 ? [`The cluster already had ${present} of them.`] : []),
     ...(expired > 0 ? [`Skipped ${expired} that had expired.`] : []),
     ...(superseded > 0 ? [`Skipped ${superseded} that this cluster has already written or deleted.`] : []),
   ].join(" ");

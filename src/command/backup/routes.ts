@@ -76,11 +76,11 @@ export const BACKUP_ROUTES: Readonly<Record<"backup" | "restore" | "recover", Co
     },
   }),
   recover: buildCommand<Flags & { readonly yes?: boolean }, [], ServerContext>({
-    docs: docsOf("Found a new cluster from one surviving node's data", RECOVER),
+    docs: docsOf("Start a new cluster from one surviving node's data", RECOVER),
     parameters: {
       flags: {
         journal: { ...flagsOf(["journal"])["journal"], brief: "Folder of the surviving node" },
-        yes: switchFlag("Give up the guarantees, and change the folder"),
+        yes: switchFlag("Accept the data loss, and change the folder"),
         config,
       } as never,
     },

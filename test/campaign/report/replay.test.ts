@@ -133,7 +133,7 @@ describe("a plan in short", () => {
       plan.operations.slice(0, 1).map((first) => ({ ...first, deadlineMs })),
     );
     expect(renderPlan({ ...plan, operations }, { ...plainPage, width: 200 }).join("\n")).toContain(
-      "time out after 1000 ms (1 sooner, 2 later)",
+      "time out after 1000 ms (1 with a shorter timeout, 2 with a longer timeout)",
     );
   });
 

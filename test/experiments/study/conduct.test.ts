@@ -89,7 +89,7 @@ describe("what policies promise", () => {
     expect(title).toBe("Each policy's guarantees, and whether it kept them in 10 runs each");
     expect(lines.map(({ policy, promises, verdict }) => [policy, promises, verdict])).toEqual([
       ["plain", "nothing", ""],
-      ["primary", "linearizable until failed-over", "kept"],
+      ["primary", "linearizable until a failover", "kept"],
       ["quorum", "regular", "kept"],
       ["majority", "linearizable", "kept"],
     ]);
@@ -120,7 +120,7 @@ describe("what policies promise", () => {
     ]) {
       const answer = text.indexOf("plain is the cheapest");
       expect(answer).toBeGreaterThanOrEqual(0);
-      expect(text.indexOf("linearizable until failed-over")).toBeGreaterThan(answer);
+      expect(text.indexOf("linearizable until a failover")).toBeGreaterThan(answer);
     }
   });
 });
@@ -133,7 +133,7 @@ describe("what is given up", () => {
 
   test("is what the other one promises beyond one's own promises", () => {
     expect(lossOf(REPORT, "plain", "majority")).toBe("linearizable and bounds");
-    expect(lossOf(REPORT, "primary", "majority")).toBe("linearizable after failed-over");
+    expect(lossOf(REPORT, "primary", "majority")).toBe("linearizable after a failover");
     expect(lossOf(REPORT, "quorum", "majority")).toBe("linearizable");
     expect(lossOf(REPORT, "quorum", "primary")).toBe("linearizable");
     expect(lossOf(REPORT, "majority", "primary")).toBe("");

@@ -33,7 +33,7 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect(found.stdout).toContain(LOST);
   expect(found.stdout).toContain("Rule: lost-update.");
   expect(found.stdout).toContain("node_modules/cache-sim/docs/reference/races.md#lost-update");
-  expect(found.stdout).toContain('In the file "visits.json", count is 1; in either order it is 2.');
+  expect(found.stdout).toContain('In the file "visits.json", count is 1; without the race it is 2.');
   expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 5 orders");
   expect(found.stdout).not.toContain("Not reached");
   expect(found.code).toBe(1);

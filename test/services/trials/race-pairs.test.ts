@@ -200,7 +200,7 @@ test("a finding blames the read that was held, and shows its value", async () =>
   expect(finding?.source).toEqual({ file: "api.mjs", line: 2 });
   expect(finding?.steps).toContain('A  api.mjs:2  select → {"n":0,…}');
   expect(finding?.notes.slice(0, 2)).toEqual([
-    "In items, n of row 1 is 1; in either order it is 2. Before, it was 0.",
+    "In items, n of row 1 is 1; without the race it is 2. Before, it was 0.",
     expect.stringContaining("FOR UPDATE"),
   ]);
 });
@@ -235,7 +235,7 @@ test("an overdraft in MongoDB shows the balance, the amount and the refusal, and
   );
   expect(finding?.steps).toEqual(["A  api.mjs:1  find wallets {id:…a65f} → {balance:100,…}"]);
   expect(finding?.notes.slice(0, 4)).toEqual([
-    "In wallets, balance of row …a65f is -100; in either order it is 0. Before, it was 100.",
+    "In wallets, balance of row …a65f is -100; without the race it is 0. Before, it was 100.",
     'Both sent {"amount":100,"password":"[hidden]"}.',
     'The second should have got 422 {"error":"too little"}.',
     expect.stringMatching(/^(?!.*UPDATE).*findOneAndUpdate/),

@@ -66,7 +66,7 @@ export function renderCampaign(
   const saved = document.diagnoses?.find(({ plan }) => plan !== undefined)?.plan;
   return [
     ...renderFindings(findings, commandOf, page, isFull),
-    ...(saved !== undefined ? ["", `After a repair: ${page.style.command(verifyCommand(saved))}`] : []),
+    ...(saved !== undefined ? ["", `To check your fix: ${page.style.command(verifyCommand(saved))}`] : []),
     "",
     ...tableOf(document, findings, isFull, page),
     ...progressLines(rows, page),
@@ -99,7 +99,7 @@ function progressLines(rows: readonly CampaignRow[], { width, style }: Page): st
   const lasting =
     kept === 0
       ? ""
-      : `; in ${count(kept)} of them, the simulator kept a fault active on machines that the quorum can do without`;
+      : `; in ${count(kept)} of them, the simulator kept a fault active on machines that are not needed for a quorum`;
   const text = `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`;
   return wrap(text, width).map(style.faint);
 }

@@ -97,8 +97,8 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
 function deadlinePhrases({ operations, deadlineMs }: Plan): string[] {
   const limits = operations.map((operation) => operation.deadlineMs ?? deadlineMs);
   const exceptions = amountTexts([
-    [limits.filter((ms) => ms < deadlineMs).length, "sooner"],
-    [limits.filter((ms) => ms > deadlineMs).length, "later"],
+    [limits.filter((ms) => ms < deadlineMs).length, "with a shorter timeout"],
+    [limits.filter((ms) => ms > deadlineMs).length, "with a longer timeout"],
   ]);
   return [
     `operations time out after ${exactSpan(deadlineMs)}`,
@@ -117,7 +117,7 @@ function phasesText({ phases, progress }: Plan, ran: Ran | undefined): string[] 
         : [`a quorum must keep working while the last fault lasts ${exactSpan(keepMs)} or more,`]),
       `${exactSpan(phases.settleMs - phases.healMs)} or more to recover,`,
       "final reads;",
-      `each phase may take ${exactSpan(limitMs)}`,
+      `each phase may take up to ${exactSpan(limitMs)}`,
     ];
   }
   const { healMs, settleMs, endMs } = ran?.plan.phases ?? phases;

@@ -35,7 +35,7 @@ export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: P
 }
 
 const RACE = "not shrunk: the plan of a trial has only its requests and their setup";
-const QUICK = "minimal: no single part can be left out; --thorough tries to make them simpler";
+const QUICK = "minimal: no single part can be left out; --thorough also tries to simplify each part";
 const MINIMAL = "minimal: no single part can be left out or made simpler";
 
 const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {

@@ -50,7 +50,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
     ...(chosen.bounds?.map(metText) ?? unseenTexts(search)),
     confirmationText(chosen.confirmation),
     risks(chosen.policy) ||
-      (candidates.length > 1 ? "It gives up no guarantee that another policy here has." : ""),
+      (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
     ...ties.map((tie) => tieText(tie, chosen, search)),
     cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
   ];
@@ -130,7 +130,7 @@ function confirmationText(confirmation: Confirmation | undefined): string {
     confirmed: "",
     refuted: "",
     undecided: " Raise confirmSeeds to confirm it.",
-    "too-few-seeds": ` So few can overlook rare events: set confirmSeeds to ${SEEDS_ENOUGH} or more.`,
+    "too-few-seeds": ` So few seeds can overlook rare events: set confirmSeeds to ${SEEDS_ENOUGH} or more.`,
   };
   return freshText(confirmation) + advice[confirmation.result];
 }

@@ -1,8 +1,8 @@
 import { listed } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { alternatives } from "../../../engine/text/suggest.ts";
 import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
+import { eventsText } from "./risks.ts";
 
 /** The title of what a policy broke where no promise of it held. */
 export const OUTSIDE = "violated where not guaranteed";
@@ -87,15 +87,15 @@ export function shortPromise({ commitments }: Conduct): string {
   return first === undefined ? "nothing" : promisesText([first]);
 }
 
-/** "linearizable and acknowledged-writes-survive until failed-over; no-expired-hit" */
+/** "linearizable and acknowledged-writes-survive until a failover; no-expired-hit" */
 function promisesText(commitments: readonly Commitment[]): string {
   return grouped(commitments, limitsOf);
 }
 
-/** "until failed-over or memory-lost", "under five-copies"; empty for what holds always and everywhere. */
+/** "until a failover or data loss on a replica", "under five-copies"; empty for what holds always and everywhere. */
 function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
   return [
-    ...(until.length === 0 ? [] : [`until ${alternatives(until)}`]),
+    ...(until.length === 0 ? [] : [`until ${eventsText(until)}`]),
     ...(isEverywhere ? [] : [`under ${listed(conditions)}`]),
   ].join(" ");
 }
@@ -105,7 +105,7 @@ export function lossText(losses: readonly Loss[]): string {
   return grouped(losses, ({ isBroken, under, after }) => {
     if (isBroken) return "(promised, but broken)";
     const where = under === "everywhere" || under.length === 0 ? [] : [`under ${listed(under)}`];
-    return [...where, ...(after.length === 0 ? [] : [`after ${alternatives(after)}`])].join(" and ");
+    return [...where, ...(after.length === 0 ? [] : [`after ${eventsText(after)}`])].join(" and ");
   });
 }
 

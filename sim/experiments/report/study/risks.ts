@@ -22,11 +22,16 @@ const RISKS: ReadonlyMap<string, string> = new Map([
   ["operations-end", "miss deadlines"],
 ]);
 
-const EVENTS: ReadonlyMap<string, string> = new Map([
-  ["failed-over", "at a failover"],
-  ["took-over-part", "at a forced membership change"],
-  ["memory-lost", "when a replica loses its data"],
+const EVENTS: ReadonlyMap<string, { readonly name: string; readonly when: string }> = new Map([
+  ["failed-over", { name: "a failover", when: "at a failover" }],
+  ["took-over-part", { name: "a forced membership change", when: "at a forced membership change" }],
+  ["memory-lost", { name: "data loss on a replica", when: "when a replica loses its data" }],
 ]);
+
+/** Lists the events that end a guarantee. The probes of a user's policy are given by name. */
+export function eventsText(probes: readonly string[]): string {
+  return alternatives(probes.map((probe) => EVENTS.get(probe)?.name ?? probe));
+}
 
 /** For example "It can lose acknowledged writes at a failover." Empty if there is no loss. */
 export function riskText(losses: readonly Loss[]): string {
@@ -52,6 +57,6 @@ export function riskText(losses: readonly Loss[]): string {
 function circumstances({ isBroken, under, after }: Loss): string {
   if (isBroken) return ", against its own guarantee";
   const where = under === "everywhere" || under.length === 0 ? [] : [`under ${listed(under)}`];
-  const all = [...where, ...after.map((probe) => EVENTS.get(probe) ?? `after ${probe}`)];
+  const all = [...where, ...after.map((probe) => EVENTS.get(probe)?.when ?? `after ${probe}`)];
   return all.length === 0 ? "" : ` ${alternatives(all)}`;
 }

@@ -102,7 +102,7 @@ function entryHtml(
   const repair =
     verify === null
       ? ""
-      : `<div class="actions"><span class="quiet">After a repair:</span>${commandHtml(verify)}</div>`;
+      : `<div class="actions"><span class="quiet">To check your fix:</span>${commandHtml(verify)}</div>`;
   const open = link === null ? "" : `<a class="open" href="${escapeHtml(link)}">Open the run</a>`;
   return `<details class="entry"${id === null ? "" : ` id="finding-${id}"`}${isOpen ? " open" : ""}>
 <summary><span class="level ${level}">${level}</span> <span class="head"><span class="title">${textHtml(summary)}</span> <span class="tags">${place} ${facts}</span></span> ${id === null ? "" : `<code class="id">${id}</code>`}</summary>

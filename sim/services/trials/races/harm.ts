@@ -41,7 +41,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
       observation.order.kind === "delay"
         ? "without the delay"
         : expected.length > 1 && values.length === 1
-          ? "in either order"
+          ? "without the race"
           : "one after the other";
     const before = race.rows
       .find((row) => row.table === whole.table && row.key === key)
