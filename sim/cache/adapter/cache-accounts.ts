@@ -191,6 +191,25 @@ export function leftoversOf(
   ];
 }
 
+/** A protocol may keep a few timers or requests for each peer, such as a heartbeat, a timeout and a retry. */
+const HELD_PER_MACHINE_MAX = 3;
+
+/**
+ * The leak check for a policy whose background work is unknown. At rest, its timers and open requests may grow with the cluster and
+ * with the stored records, but not with the number of finished operations.
+ */
+export function growthOf(
+  cache: Cache,
+  { cluster }: Pick<Plan, "cluster">,
+  timers: { readonly count: number; readonly startCount: number },
+): Gauge[] {
+  const max = HELD_PER_MACHINE_MAX * cluster.machines.length + cache.getStateSnapshot().records.size;
+  return [
+    { name: "requests without an answer", level: unansweredIn(cache.getStats()), max },
+    { name: "timers", level: timers.count, max: timers.startCount + max },
+  ];
+}
+
 /** Whether it still keeps silent about some keys, as others do not remember enough of what it had confirmed. */
 function isBehind(cache: Cache): boolean {
   return !cache.getStateSnapshot().catchUp.isDone;

@@ -6,6 +6,7 @@ import { hasApiOperations } from "../adapter/uses.ts";
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { usesLru } from "../adapter/cache-settings.ts";
+import { roundTripEvidence } from "./round-trip-evidence.ts";
 
 /** The messages that operations need. All others belong to background work. */
 const REQUESTS = ["read", "store", "policy"] as const;
@@ -24,6 +25,7 @@ export const noNeedlessMessages = defineInvariant({
   isUnconditional: true,
   looksInside: true,
   summary: "When a run has settled, nodes send no more requests than the final reads need.",
+  evidence: roundTripEvidence,
   check(run) {
     const { plan, roundTrips, sentWhenSettled } = run;
     if (roundTrips === undefined || sentWhenSettled === undefined) return [];

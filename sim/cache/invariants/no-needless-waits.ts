@@ -5,6 +5,7 @@ import type { RoundTrips, RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { defineInvariant, type Counterexample, firstFew } from "../../engine/check/counterexample.ts";
 import { quietOperationsOf } from "./quiet-operations.ts";
+import { roundTripEvidence } from "./round-trip-evidence.ts";
 
 /**
  * While nothing is wrong, an operation only waits for as many round trips as its policy needs, and for its loader. Whoever
@@ -20,6 +21,7 @@ export const noNeedlessWaits = defineInvariant({
   isPrefixClosed: true,
   dependsOnSpeed: true,
   summary: "Without faults, operations take no more round trips than their policy needs.",
+  evidence: roundTripEvidence,
   check(run) {
     const { roundTrips } = run;
     const quiet = roundTrips === undefined ? null : quietOperationsOf(run);

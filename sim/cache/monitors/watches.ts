@@ -3,8 +3,9 @@ import { type Cache, type CacheOptions, type Disk, edgeOf, type Policy } from ".
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import type { SystemNote } from "../../engine/contract/system-note.ts";
 import { PRESENT } from "../../engine/world/machines/release.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
-import { gaugesOf, hasTakenOverIn, leftoversOf, usageOf } from "../adapter/cache-accounts.ts";
+import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
+import { gaugesOf, growthOf, hasTakenOverIn, leftoversOf, usageOf } from "../adapter/cache-accounts.ts";
 import type { Contents } from "../adapter/cache-node.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
@@ -99,6 +100,9 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
   const folder = isKept ? openFolder(plan, machine.disk) : null;
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
   const keeping = keepingOf(plan, policy);
+  const checksGrowth =
+    !checksAccounting(plan) && isOfPolicyFile(plan) && policy.promises.includes("no-leftovers");
+  let startTimerCount = 0;
   return {
     monitor,
     journal: isKept ? { disk: folder?.disk ?? machine.disk, folder } : null,
@@ -121,9 +125,17 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
       changes.note(event);
       monitor?.note(event);
     },
-    started: (cache) => changes.add(cache),
+    started(cache) {
+      changes.add(cache);
+      if (checksGrowth) startTimerCount = machine.timers.count();
+    },
     gauges: (cache) => usageOf(cache, plan, hasTakenOverIn(cache, machine.incarnation)),
-    leftovers: (cache) => leftoversOf(cache, holdings, machine.timers, keeping),
+    leftovers: (cache) => [
+      ...leftoversOf(cache, holdings, machine.timers, keeping),
+      ...(checksGrowth
+        ? growthOf(cache, plan, { count: machine.timers.count(), startCount: startTimerCount })
+        : []),
+    ],
     cutOff() {
       monitor?.end();
       changes.end();

@@ -302,11 +302,11 @@ export interface Evidence {
   readonly checked: number;
   /** The operations that it would have judged, but for an excuse such as eviction or an exceeded fault budget. */
   readonly waived: number;
-  /** A fixed text that says why the check cannot see its data, and what to do. Runs that never check it fail as untested. */
+  /** A fixed text that says why the check cannot see its data, and what to do. Runs that always waive it fail as untested. */
   readonly blindSpot?: string | undefined;
   /** Set if a search gave up, for the reason in `blindSpot`. A single such run makes the verdict untested. */
   readonly isUndecided?: true | undefined;
-  /** Set if the check compares reports of the system. If the user requests it, it does not pass without any. */
+  /** Set if the check compares reports or declarations of the system. If the user requests it, it does not pass without any. */
   readonly needsReports?: true | undefined;
 }
 

@@ -124,12 +124,14 @@ export function missingEvidence(evidence: RunEvidence | undefined): MissingEvide
 function missingReports({ guarantees }: RunEvidence): MissingEvidence[] {
   return guarantees
     .filter((each) => each.isRequested && each.needsReports && each.checked + each.waived === 0)
-    .map(({ name }) => ({
+    .map(({ name, blindSpot }) => ({
       reason: "no-report",
       invariant: name,
       summary:
-        `${name} was requested, but the nodes reported nothing that could be compared. Call kit.hooks.elected on each new ` +
-        "leader, and kit.hooks.committed on leaders and followers with the same group, or do not request the check",
+        blindSpot !== undefined
+          ? `${name} was requested, but ${blindSpot}`
+          : `${name} was requested, but the nodes reported nothing that could be compared. Call kit.hooks.elected on each new ` +
+            "leader, and kit.hooks.committed on leaders and followers with the same group, or do not request the check",
     }));
 }
 

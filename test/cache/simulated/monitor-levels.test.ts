@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { bugs } from "../../../scenarios/bugs/index.ts";
 import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
 import { createCacheSystem } from "../../../sim/cache/cache.ts";
-import type { Policy } from "../../../src/index.ts";
+import { missingEvidence, withRequested } from "../../../sim/engine/contract/run-evidence.ts";
+import type { Policy, PolicyKit } from "../../../src/index.ts";
 import { abd } from "../../../src/policies/abd.ts";
 
 const SCENARIO = { name: "tiny", story: "One read.", workload: { clients: 1, operations: 1 } };
@@ -64,5 +65,54 @@ test.each(["last-arrival-wins", "votes-at-once", "forgets-deletes-early"])(
     const { violations } = await run(plan, { system: planted });
     expect(violations.map(({ invariant }) => invariant)).toContain("no-contradiction");
     expect((await run(plan, { system: sound })).violations).toEqual([]);
+  },
+);
+
+const startTimer = ({ timers }: PolicyKit) => timers.after(3_600_000, () => {});
+const openRequest = ({ messages }: PolicyKit) => messages.open({ kind: "copy", key: "k1" }, () => {});
+
+test.each([
+  ["a timer for each write", startTimer, false, ["timers"]],
+  ["a request for each write", openRequest, false, ["requests"]],
+  ["a timer for each key", startTimer, true, []],
+  ["a request for each key", openRequest, true, []],
+])("the default leak check judges a policy file that keeps %s", async (_title, acquire, isPerKey, leaked) => {
+  const policy: Policy = {
+    ...abd,
+    name: "./own.ts",
+    create(kit) {
+      // Any fixed number of background timers is allowed.
+      for (let count = 0; count < 50; count++) startTimer(kit);
+      const node = abd.create(kit);
+      const keys = new Set<string>();
+      return {
+        ...node,
+        set(operation, value, ttlMs) {
+          if (!isPerKey || !keys.has(operation.key)) acquire(kit);
+          keys.add(operation.key);
+          return node.set(operation, value, ttlMs);
+        },
+      };
+    },
+  };
+  const workload = { clients: 1, operations: 50, keys: 20, mix: { set: 1 } };
+  const plan = drawPlan({ ...SCENARIO, workload }, { policy: "abd" });
+  const { violations } = await run(
+    { ...plan, policy: policy.name, progress: { limitMs: 1000 } },
+    { system: createCacheSystem([policy]) },
+  );
+  expect([...new Set(violations.map(({ summary }) => /had \d+ (\w+)/.exec(summary)?.[1]))]).toEqual(leaked);
+});
+
+test.each(["no-needless-messages", "no-needless-waits"])(
+  "a request for %s does not pass if the policy declares no round trips",
+  async (name) => {
+    const invariants = [name];
+    const system = createCacheSystem([{ ...abd, roundTrips: undefined }]);
+    const { evidence } = await run(drawPlan({ ...SCENARIO, invariants }, { policy: "abd" }), { system });
+    expect(missingEvidence(evidence)).toEqual([]);
+    expect(missingEvidence(withRequested(evidence, { invariants }))).toMatchObject([
+      { invariant: name, summary: expect.stringContaining("roundTrips") },
+    ]);
   },
 );

@@ -1,0 +1,8 @@
+import type { Evidence, RunRecord } from "../../engine/contract/invariant.ts";
+
+/** The evidence of a check that compares a run with the round trips that its policy declares. */
+export function roundTripEvidence({ roundTrips }: RunRecord): Evidence {
+  if (roundTrips !== undefined) return { checked: 1, waived: 0 };
+  const blindSpot = "the policy declares no roundTrips. Declare them, or do not request the check";
+  return { checked: 0, waived: 0, needsReports: true, blindSpot };
+}
