@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
@@ -43,3 +43,26 @@ test.each([{ monitors: "all" as const }, { invariant: "no-needless-waits" }])(
     expect(plan.invariants).toContain("no-needless-waits");
   },
 );
+
+test("a resumed hunt says that it checks less than the release that began it", async () => {
+  const cwd = emptyFolder();
+  const words = "hunt calm --policy abd --for 100ms --workers 1".split(" ");
+  const notice = "earlier runs also checked the cache's internals";
+  expect((await cli(words, { cwd })).stdout).not.toContain(notice);
+  const file = join(cwd, "hunt/campaign.json");
+  const document = JSON.parse(readFileSync(file, "utf8")) as CampaignDocument;
+  const rows = document.rows.map((row) => ({ ...row, monitorLevel: undefined }));
+  writeFileSync(file, JSON.stringify({ ...document, rows }));
+  expect((await cli(words, { cwd })).stdout).toContain(notice);
+});
+
+test("the report of a service passes only the invariants that its scenario checks", async () => {
+  const cwd = emptyFolder();
+  const scenario = "name: few\nstory: One check.\ninvariants: [operations-end]\nworkload: { operations: 3 }";
+  writeFileSync(join(cwd, "few.yaml"), scenario);
+  const system = join(import.meta.dirname, "../../examples/services/shop.sim.ts");
+  const words = "run few.yaml --variant careful --seed 1 --workers 1 --output tap=a.tap --system".split(" ");
+  await cli([...words, system], { cwd });
+  const passed = readFileSync(join(cwd, "a.tap"), "utf8").match(/(?<=^ok .*careful: )[^#\n]+$/gm);
+  expect(passed).toEqual(["every run ends", "runs are the same twice", "operations-end"]);
+});

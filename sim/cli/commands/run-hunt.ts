@@ -11,6 +11,8 @@ import {
   documentFindings,
   documentOf,
 } from "../../campaign/search/document/document.ts";
+import { pairRows } from "../../campaign/search/document/paired-rows.ts";
+import { hasFewerMonitors } from "../../campaign/search/document/row-checks.ts";
 import type { Executor } from "../../campaign/search/executor.ts";
 import {
   expectedViolations,
@@ -79,6 +81,7 @@ export async function runHunt(
   const before =
     hunt.seedCount === 0 ? "the hunt begins" : `the hunt resumes after ${counted(hunt.seedCount, "run")}`;
   printLines(stdout, [visible(`${before}; report: ${files.page}`)]);
+  if (earlier !== null) printLines(stdout, fewerChecksNotice(documentNow(), earlier));
   try {
     const exitCode = await runRounds(context, flags, { workers, hunt, prepared, files, documentNow });
     const document = await withDiagnoses(context, documentNow(), prepared, flags, exitCode !== null);
@@ -223,6 +226,15 @@ function foundIn(document: CampaignDocument): { errorCount: number; text: string
     errorCount: rows.reduce((sum, { tally }) => sum + countErrors(tally), 0),
     text: `, ${counted(groupFindings(failures).length, "problem")}${share}`,
   };
+}
+
+function fewerChecksNotice(document: CampaignDocument, earlier: CampaignDocument): string[] {
+  const pairs = [...pairRows(document, earlier).values()].flat();
+  if (!pairs.some(([now, before]) => hasFewerMonitors(now, before))) return [];
+  return [
+    "The earlier runs also checked the cache's internals, but the new runs will not.",
+    "To keep those checks, start a hunt with --monitors sampled in a new --folder.",
+  ];
 }
 
 function huntDocument(hunt: Hunt, { jobs, registry }: PreparedCampaign, flags: HuntFlags): CampaignDocument {

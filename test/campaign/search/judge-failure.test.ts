@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import { markdownSummary } from "../../../sim/campaign/report/campaign/markdown.ts";
+import { junitXml } from "../../../sim/campaign/report/campaign/junit.ts";
+import { tapText } from "../../../sim/campaign/report/campaign/tap.ts";
+import { withHunt } from "../../../sim/campaign/search/document/merge-documents.ts";
 import { compareWith, judgeFailures } from "../../../sim/campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { nextRoundSize, unsettledFailures } from "../../../sim/campaign/search/document/rounds.ts";
@@ -246,4 +249,41 @@ test.each([
   expect(judgeFailures(failing, failing, { ...emptyExperiment(), repeated: [row(20, [])] })).toMatchObject([
     { verdict },
   ]);
+});
+
+test.each([
+  ["all", "basic", false],
+  ["all", "sampled", false],
+  [undefined, "basic", false],
+  [undefined, "sampled", true],
+  ["basic", "basic", true],
+  ["basic", "all", true],
+] as const)("a failure at the level %s is gone after a pass at the level %s: %s", (before, now, isGone) => {
+  const { vanished, dropped } = compareWith(
+    report({ ...row(20, []), monitorLevel: now }),
+    report({ ...row(20, [lost(4)]), monitorLevel: before }),
+  );
+  expect([vanished.length, dropped.length]).toEqual(isGone ? [1, 0] : [0, 1]);
+});
+
+test("merged rows claim only the level that all their runs had", () => {
+  const [basic, all] = [
+    report({ ...row(20, []), monitorLevel: "basic" }),
+    report({ ...row(20, []), monitorLevel: "all" }),
+  ];
+  const merged = [withHunt(basic, all), withHunt(all, basic), withHunt(report(row(20, [])), basic)];
+  expect(merged.map(({ rows }) => rows[0]?.monitorLevel)).toEqual(["basic", "basic", "basic"]);
+});
+
+test.each([
+  ["the scenario leaves out", []],
+  ["no operation concerned", [{ name: "linearizable", checked: 0, waived: 0 }]],
+  ["was always waived", [{ name: "linearizable", checked: 0, waived: 9 }]],
+])("an invariant that %s has neither passed nor been repaired", (_title, counts) => {
+  const guarantees = [...counts, { name: "no-races", checked: 1, waived: 0 }];
+  const now = report(row(20, [], "outage", { evidence: { hits: 1, unexplainedMisses: 0, guarantees } }));
+  const comparison = compareWith(now, report(row(20, [lost(4)])));
+  expect(tapText(now, comparison)).toMatch(/linearizable # SKIP no run tested it\n.*no-races\n/);
+  expect(junitXml(now, comparison)).toMatch(/linearizable" time="0">\s*<skipped/);
+  expect(comparison.vanished).toEqual([]);
 });

@@ -2,6 +2,7 @@ import { expectationOf } from "../../../engine/check/measures/expectations.ts";
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
+import { wasChecked } from "../../search/document/row-checks.ts";
 import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
@@ -83,6 +84,12 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
     });
     const broken = (kind: Finding["kind"], name?: string): Finding[] =>
       own.filter((finding) => finding.kind === kind && (name === undefined || finding.name === name));
+    const invariantCase = (name: string): Case => {
+      const result = caseOf(name, broken("violation", name));
+      return result.status === "passed" && !wasChecked(row, name)
+        ? { ...result, status: "untested" }
+        : result;
+    };
     // What was measured only, but counts in a strict campaign.
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
@@ -95,7 +102,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
       ...(wasRepeated
         ? [same.status === "passed" && hasServerDiffered ? { ...same, status: "outside" as const } : same]
         : []),
-      ...[...row.mustHold, ...others].map((name) => caseOf(name, broken("violation", name))),
+      ...[...row.mustHold, ...others].map(invariantCase),
       ...row.tally.gates
         .filter(({ bound }) => !isPart || expectationOf(bound).measure.isOfRun === true)
         .map(({ bound }) => caseOf(bound, broken("bound", bound))),

@@ -15,6 +15,7 @@ import { type CampaignDocument, documentFindings } from "./document.ts";
 import { type DroppedCheck, droppedChecks, guaranteesOf } from "./dropped-checks.ts";
 import { judgeFailure, type Judgement } from "./judge-failure.ts";
 import { jobName } from "./paired-rows.ts";
+import { hasFewerMonitors, wasChecked } from "./row-checks.ts";
 import { emptyExperiment, type Experiment, type JobSamples, samplesOf } from "./samples.ts";
 import { type Shift, shiftsIn } from "./shifted.ts";
 import { type Silenced, silencedIn } from "./silenced.ts";
@@ -134,10 +135,14 @@ export function judgeFailures(
 function vanishedIn(document: CampaignDocument, earlier: CampaignDocument): Finding[] {
   const identities = new Set(unexpected(document).flatMap(identitiesOf).flat());
   const rows = new Map(document.rows.map((row) => [jobName(row), row]));
+  const earlierRows = new Map(earlier.rows.map((row) => [jobName(row), row]));
   return unexpected(earlier).filter((finding) => {
     const { kind, name } = finding;
     const row = rows.get(jobName(finding));
     if (row?.isComplete !== true) return false;
+    // An invariant keeps its name at a lower level, but may check less.
+    const checksLess = hasFewerMonitors(row, earlierRows.get(jobName(finding)) ?? row);
+    if (kind === "violation" && (checksLess || !wasChecked(row, name))) return false;
     const isChecked = (kind !== "violation" && kind !== "bound") || guaranteesOf(row).includes(name);
     return isChecked && !lastingIdentities(finding, document).some((each) => identities.has(each));
   });

@@ -350,6 +350,11 @@ const row = z.strictObject({
     .array(name)
     .describe("The invariants whose violation fails the campaign. Other violations are only counted."),
   reachable: z.array(name).optional().describe("What the runs could exercise, as kind/name."),
+  invariants: z.array(name).optional().describe("The invariants of a service that the scenario selects."),
+  monitorLevel: z
+    .enum(MONITOR_LEVELS)
+    .optional()
+    .describe("The level of checks that all runs of this row had."),
 });
 
 export const documentSchema = z

@@ -3,7 +3,9 @@
  * parts, compared with an earlier one, and rendered in all formats for build servers.
  */
 import type { Invariant } from "../../../engine/contract/invariant.ts";
+import type { MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import { type IsExpected, type Finding, rowFindings, untestedFindings } from "../findings.ts";
+import { adaptedScenario } from "../../../engine/registry/adapted-scenario.ts";
 import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
 import type { System } from "../../../engine/contract/system.ts";
@@ -57,6 +59,10 @@ export interface DocumentRow extends CampaignRow {
   readonly file: string;
   /** The invariants whose violation is a failure. Violations of all others are measurements. */
   readonly mustHold: readonly string[];
+  /** The level of checks, whether a flag, the scenario or the default set it. Absent if the system has no levels. */
+  readonly monitorLevel?: MonitorLevel | undefined;
+  /** For services, whose runs count no checks: the invariants of the system that the scenario selects. */
+  readonly invariants?: readonly string[] | undefined;
   /** Everything that can occur in the runs, as the features of `Behaviour`. */
   readonly reachable: readonly string[];
 }
@@ -194,12 +200,28 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
       file: fileOf.get(row.scenario) ?? row.scenario,
       reachable: reachableOf(row),
       mustHold: mustHold(row),
+      ...plannedChecks(row, options),
     })),
     timings: {
       workers: report.timings.workers,
       elapsedMs: report.timings.elapsedMs,
       busyMs: report.timings.rows.map(({ busyMs }) => busyMs),
     },
+  };
+}
+
+function plannedChecks(
+  row: CampaignRow,
+  { jobs, systems }: DocumentOptions,
+): Pick<DocumentRow, "monitorLevel" | "invariants"> {
+  const job = jobs.find(({ scenario, policy }) => scenario.name === row.scenario && policy === row.policy);
+  const system = findSubject(systems, row.policy)?.system;
+  if (job === undefined || job.trials !== undefined || system === undefined) return {};
+  if (system.samplesMonitors === true) return { monitorLevel: job.scenario.monitors ?? "basic" };
+  if (system.checkRun === undefined) return {};
+  return {
+    invariants:
+      adaptedScenario(job.scenario, system).invariants ?? system.invariants?.map(({ name }) => name),
   };
 }
 

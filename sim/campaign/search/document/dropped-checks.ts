@@ -2,6 +2,7 @@
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { jobName, pairRows } from "./paired-rows.ts";
+import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 
 export interface DroppedCheck {
   readonly policy: string;
@@ -26,6 +27,12 @@ export function droppedChecks(document: CampaignDocument, baseline: CampaignDocu
       const kept = new Set(guaranteesOf(now));
       for (const name of guaranteesOf(before))
         if (!kept.has(name)) dropped.push({ policy, kind: "guarantee", name });
+      if (hasFewerMonitors(now, before))
+        dropped.push({
+          policy,
+          kind: "guarantee",
+          name: `the checks of --monitors ${monitorLevelOf(before)}`,
+        });
       for (const name of before.tally.tested?.worked ?? [])
         if (!worked.has(name)) dropped.push({ policy, kind: "request", name });
     }

@@ -1,5 +1,6 @@
 import { mergeTallies } from "../tally.ts";
 import type { CampaignDocument, DocumentRow, KeptPlan } from "./document.ts";
+import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 import type { Shards } from "./shards.ts";
 
 /**
@@ -99,6 +100,7 @@ function mergeRows(
           : {
               row: {
                 ...other.row,
+                ...(hasFewerMonitors(row, other.row) && { monitorLevel: monitorLevelOf(row) }),
                 // Shards may have run with different files of invariants.
                 mustHold: [...new Set([...other.row.mustHold, ...row.mustHold])],
                 tally: mergeTallies(other.row.tally, row.tally),
