@@ -210,6 +210,7 @@ describe("pairs", () => {
       request: requestOf(f),
       choice: USUAL_CHOICE,
       source: {},
+      seen: { effects: [] },
       before: [],
       isRead: false,
       isRemembered: false,
