@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checksumOf } from "../../src/wire/checksum.ts";
@@ -60,7 +61,7 @@ describe("the checksum", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 50 }), fc.nat(20), (bytes, start) => {
         const from = Math.min(start, bytes.length);
-        expect(checksumOf(bytes, from, bytes.length)).toBe(slowChecksum(bytes.subarray(from)));
+        assert.equal(checksumOf(bytes, from, bytes.length), slowChecksum(bytes.subarray(from)));
       }),
       { seed: 1 },
     );
@@ -72,7 +73,7 @@ describe("the checksum", () => {
       fc.property(buffers, fc.nat(9), fc.nat(9), fc.nat(20), (buffer, offset, start, omitted) => {
         const bytes = buffer.subarray(offset);
         const end = bytes.length - omitted;
-        expect(checksumOf(bytes, start, end)).toBe(slowChecksum(bytes.subarray(start, end)));
+        assert.equal(checksumOf(bytes, start, end), slowChecksum(bytes.subarray(start, end)));
       }),
       { seed: 1 },
     );
@@ -125,7 +126,7 @@ describe("the checksum", () => {
         const frame = codec.encode(original).slice();
         const bits = new Set(chosen.map((place) => place % (frame.length * 8)));
         for (const bit of bits) flip(frame, bit);
-        expect(isRefused(frame)).toBe(true);
+        assert.equal(isRefused(frame), true);
       }),
       { seed: 1, numRuns: 2000 },
     );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createPendingCalls } from "../../src/wire/transport/pending-calls.ts";
@@ -22,14 +23,14 @@ test("behaves as a map from request numbers, whatever comes and goes in whatever
           calls.delete(last - each.age);
           model.delete(last - each.age);
         } else {
-          expect(calls.get(last - each.age)).toBe(model.get(last - each.age));
+          assert.equal(calls.get(last - each.age), model.get(last - each.age));
         }
       }
-      expect(calls.all().toSorted()).toEqual([...model.values()].toSorted());
+      assert.deepEqual(calls.all().toSorted(), [...model.values()].toSorted());
       const early = [...model.keys()].filter((request) => request <= last - 20).length;
-      expect([calls.countUpTo(last - 20), calls.countUpTo(last)]).toEqual([early, model.size]);
+      assert.deepEqual([calls.countUpTo(last - 20), calls.countUpTo(last)], [early, model.size]);
       calls.clear();
-      expect(calls.all()).toEqual([]);
+      assert.deepEqual(calls.all(), []);
     }),
     { seed: 1, numRuns: 300 },
   );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashText, mix32 } from "../../src/base/hash.ts";
@@ -85,9 +86,7 @@ describe("placement", () => {
         fc.shuffledSubarray(nodeNames(7), { minLength: 7 }),
         (key, nodes) => {
           const placement = createPlacement({ nodes, replication: 3 });
-          expect(placement.ownersOf(key)).toEqual(
-            createPlacement({ nodes: nodeNames(7), replication: 3 }).ownersOf(key),
-          );
+          assert.deepEqual(placement.ownersOf(key), createPlacement({ nodes: nodeNames(7), replication: 3 }).ownersOf(key));
         },
       ),
     );
@@ -131,8 +130,8 @@ describe("placement with zones", () => {
         // A node without a zone fails by itself.
         const places = new Set(replicas.map((replica) => zones.get(replica) ?? replica));
         const allPlaces = new Set(nodes.map((node) => zones.get(node) ?? node));
-        expect(new Set(replicas).size).toBe(Math.min(replication, count));
-        expect(places.size).toBe(Math.min(replicas.length, allPlaces.size));
+        assert.equal(new Set(replicas).size, Math.min(replication, count));
+        assert.equal(places.size, Math.min(replicas.length, allPlaces.size));
       }),
       { numRuns: 500 },
     );
@@ -146,7 +145,7 @@ describe("placement with zones", () => {
         const before = createPlacement({ nodes: nodeNames(count), replication, zones }).ownersOf(key);
         const after = createPlacement({ nodes, replication, zones }).ownersOf(key);
         const came = after.filter((replica) => !before.includes(replica));
-        expect(came.every((replica) => replica === `n${count + 1}`)).toBe(true);
+        assert.equal(came.every((replica) => replica === `n${count + 1}`), true);
         expect(before.filter((replica) => !after.includes(replica)).length).toBeLessThanOrEqual(1);
       }),
       { numRuns: 500 },
@@ -212,7 +211,7 @@ test("the replicas are those that sorting all nodes gives, in that order", () =>
         const replication = Math.min(replicationMax, nodes.length);
         const placement = createPlacement({ nodes, replication, zones });
         for (const key of keys) {
-          expect(placement.ownersOf(key)).toEqual(bySorting(nodes, replication, zones, key));
+          assert.deepEqual(placement.ownersOf(key), bySorting(nodes, replication, zones, key));
         }
       },
     ),

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { createControlledClock, ms } from "@phyxius/clock";
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
@@ -87,7 +88,7 @@ describe("reads of one key that wait at the same node", () => {
           await clock.flush();
         }
         while (open.size > 0) await settle(0, true);
-        expect(waiting.size).toBe(0);
+        assert.equal(waiting.size, 0);
       }),
       { seed: 1, numRuns: 500 },
     );

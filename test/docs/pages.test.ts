@@ -58,11 +58,15 @@ function linksOf(page: string): { page: string; target: string; heading: string 
 }
 
 test("all Markdown files link to files and headings that are there", () => {
+  const anchors = new Map<string, Set<string>>();
   const dangling = markdownIn(".")
     .flatMap(linksOf)
     .filter(({ target, heading }) => {
       if (!existsSync(join(root, target))) return true;
-      return heading !== undefined && target.endsWith(".md") && !anchorsOf(target).has(heading);
+      if (heading === undefined || !target.endsWith(".md")) return false;
+      const known = anchors.get(target) ?? anchorsOf(target);
+      anchors.set(target, known);
+      return !known.has(heading);
     });
   expect(dangling).toEqual([]);
 });
@@ -81,8 +85,10 @@ test("the package has all that its README and its manual link to", () => {
     execFileSync("npm", ["pack", "--dry-run", "--json"], { cwd: copy, encoding: "utf8" }),
   );
   const paths = (packed.files as { path: string }[]).map(({ path }) => path);
-  const isPacked = (target: string): boolean =>
-    paths.some((path) => `${path}/`.startsWith(join(target, "/")));
+  function isPacked(target: string): boolean {
+    const folder = join(target, "/");
+    return paths.includes(target) || paths.some((path) => path.startsWith(folder));
+  }
   expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
 });
 

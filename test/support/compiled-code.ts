@@ -23,6 +23,11 @@ export function compiledCode(): Plugin {
     name: "compiled-code",
     enforce: "pre",
     async resolveId(specifier, importer, options) {
+      // Most imports name a source file exactly, and need no search by Vite's resolvers.
+      if (importer !== undefined && specifier.startsWith(".")) {
+        const compiled = compiledOf(join(importer, "..", specifier));
+        if (compiled !== null) return compiled;
+      }
       const found = await this.resolve(specifier, importer, options);
       return compiledOf(found?.id ?? "") ?? found;
     },

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { createAtom, type Change } from "@phyxius/atom";
@@ -82,9 +83,7 @@ it("an atom behaves as the list of its states, whatever is done to it", () => {
         steps.forEach((action, cause) => {
           switch (action.do) {
             case "reset":
-              expect(atom.reset(action.value, { cause })).toBe(
-                equals(model.current().value, action.value) ? model.current().value : action.value,
-              );
+              assert.equal(atom.reset(action.value, { cause }), equals(model.current().value, action.value) ? model.current().value : action.value);
               model.set(action.value, cause);
               break;
             case "swap": {
@@ -95,7 +94,7 @@ it("an atom behaves as the list of its states, whatever is done to it", () => {
             }
             case "compareAndSet": {
               const matches = equals(model.current().value, action.expected);
-              expect(atom.compareAndSet(action.expected, action.value, { cause })).toBe(matches);
+              assert.equal(atom.compareAndSet(action.expected, action.value, { cause }), matches);
               if (matches) model.set(action.value, cause);
               break;
             }
@@ -123,12 +122,12 @@ it("an atom behaves as the list of its states, whatever is done to it", () => {
               model.advance(action.durationMs);
               break;
           }
-          expect(atom.snapshot()).toEqual(model.current());
-          expect(atom.deref()).toBe(model.current().value);
-          expect(atom.version()).toBe(model.current().version);
-          expect(atom.history()).toEqual(model.history());
+          assert.deepEqual(atom.snapshot(), model.current());
+          assert.equal(atom.deref(), model.current().value);
+          assert.equal(atom.version(), model.current().version);
+          assert.deepEqual(atom.history(), model.history());
         });
-        expect(heard).toEqual(model.heard);
+        assert.deepEqual(heard, model.heard);
       },
     ),
     { seed: 20_260_201, numRuns: 800 },

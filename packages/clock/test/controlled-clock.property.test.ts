@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, it } from "vitest";
 import { createControlledClock, ms, type ClockEvent, type TimerHandle } from "@phyxius/clock";
 import { createNaiveClock, type NaiveInterval } from "./naive-clock.ts";
 
@@ -87,10 +88,10 @@ describe("the controlled clock", () => {
               naive.tick();
               break;
           }
-          expect(clock.now()).toEqual(naive.now());
-          expect(clock.getPendingTimerCount()).toBe(naive.pending());
+          assert.deepEqual(clock.now(), naive.now());
+          assert.equal(clock.getPendingTimerCount(), naive.pending());
         }
-        expect(events).toEqual(naive.events);
+        assert.deepEqual(events, naive.events);
       }),
       { seed: 20_260_101, numRuns: 1_500 },
     );
@@ -118,7 +119,7 @@ describe("the controlled clock", () => {
               .filter(({ dueMs }) => dueMs <= clock.now().monoMs)
               .sort((a, b) => a.dueMs - b.dueMs || a.index - b.index)
               .map(({ index }) => index);
-            expect(resolved).toEqual(expected);
+            assert.deepEqual(resolved, expected);
           }
         },
       ),

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
@@ -131,23 +132,23 @@ describe("the timer queue", () => {
             queue.push(pushed);
           } else if (what === "pop") {
             const [first] = sorted();
-            expect(queue.pop()).toBe(first);
+            assert.equal(queue.pop(), first);
             model = model.filter((other) => other !== first);
           } else if (what === "remove") {
             const target = all[x];
             if (target === undefined) continue;
-            expect(queue.remove(target)).toBe(model.includes(target));
+            assert.equal(queue.remove(target), model.includes(target));
             model = model.filter((other) => other !== target);
           } else {
             const removed = model.filter(({ due }) => due === x).length;
-            expect(queue.removeWhere(({ due }) => due === x)).toBe(removed);
+            assert.equal(queue.removeWhere(({ due }) => due === x), removed);
             model = model.filter(({ due }) => due !== x);
           }
-          expect(queue.size).toBe(model.length);
-          expect(queue.peek()).toBe(sorted()[0]);
-          for (const one of all) expect(one.place >= 0).toBe(model.includes(one));
+          assert.equal(queue.size, model.length);
+          assert.equal(queue.peek(), sorted()[0]);
+          for (const one of all) assert.equal(one.place >= 0, model.includes(one));
         }
-        expect(drain(queue)).toEqual(sorted().map(({ name }) => name));
+        assert.deepEqual(drain(queue), sorted().map(({ name }) => name));
       }),
       { seed: 20_260_103, numRuns: 500 },
     );

@@ -3,6 +3,7 @@
  * every finalizer runs exactly once, with the right cause and in reverse order; nothing runs after the end; and
  * no timer and no listener is left.
  */
+import assert from "node:assert/strict";
 import { createControlledClock, type ControlledClock } from "@phyxius/clock";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -272,9 +273,9 @@ describe("structured concurrency", () => {
         await settle(clock, 400);
         await run;
         await settle(clock, 50);
-        expect(ledger.problems).toEqual([]);
-        expect([...ledger.open.values()]).toEqual([]);
-        expect(clock.getPendingTimerCount()).toBe(0);
+        assert.deepEqual(ledger.problems, []);
+        assert.deepEqual([...ledger.open.values()], []);
+        assert.equal(clock.getPendingTimerCount(), 0);
       }),
       { seed: 20_240_601, numRuns: 600 },
     );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createControlledClock, InvalidArgumentError } from "@phyxius/clock";
@@ -57,11 +58,11 @@ describe("a round trip through JSON", () => {
           else journal.clear();
         }
         const restored = trip(journal, (json) => Journal.fromJSON<T>(json, options));
-        expect(view(restored)).toEqual(view(journal));
+        assert.deepEqual(view(restored), view(journal));
         // It goes on as the original would, too.
         const [next] = fc.sample(data, { numRuns: 1, seed: 1 });
-        expect(restored.append(next as T)).toEqual(journal.append(next as T));
-        expect(view(restored)).toEqual(view(journal));
+        assert.deepEqual(restored.append(next as T), journal.append(next as T));
+        assert.deepEqual(view(restored), view(journal));
       }),
       { seed, numRuns: 100 },
     );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
@@ -45,20 +46,20 @@ it("a journal behaves as a plain array of its entries, under every policy", () =
               model.push(entry);
               if (overflow === "bounded:drop_oldest") model = model.slice(-maxEntries);
               expectedHeard.push(sequence);
-              expect(journal.append(data)).toEqual(entry);
+              assert.deepEqual(journal.append(data), entry);
             }
           }
-          expect([...journal]).toEqual(model);
-          expect(journal.size()).toBe(model.length);
-          expect(journal.isEmpty()).toBe(model.length === 0);
-          expect(journal.getFirst()).toEqual(model[0]);
-          expect(journal.getLast()).toEqual(model.at(-1));
+          assert.deepEqual([...journal], model);
+          assert.equal(journal.size(), model.length);
+          assert.equal(journal.isEmpty(), model.length === 0);
+          assert.deepEqual(journal.getFirst(), model[0]);
+          assert.deepEqual(journal.getLast(), model.at(-1));
           for (let sequence = -1; sequence <= nextSequence; sequence++) {
             const expected = model.find((entry) => entry.sequence === sequence);
-            expect(journal.getEntry(sequence)).toEqual(expected);
+            assert.deepEqual(journal.getEntry(sequence), expected);
           }
         }
-        expect(heard).toEqual(expectedHeard);
+        assert.deepEqual(heard, expectedHeard);
       },
     ),
     { seed: 20_260_305, numRuns: 150 },

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { LinkedList, type Linked } from "../src/linked-list.ts";
@@ -23,13 +24,13 @@ describe("a linked list", () => {
             list.add(item);
             model.push(item);
           } else {
-            expect(list.remove(known)).toBe(model.includes(known));
+            assert.equal(list.remove(known), model.includes(known));
             model = model.filter((item) => item !== known);
           }
           const items = list.items();
-          expect(items.length).toBe(model.length);
-          expect(items.every((item, index) => item === model[index])).toBe(true);
-          expect(list.isEmpty).toBe(model.length === 0);
+          assert.equal(items.length, model.length);
+          assert.equal(items.every((item, index) => item === model[index]), true);
+          assert.equal(list.isEmpty, model.length === 0);
         }
       }),
       { seed: 11, numRuns: 300 },

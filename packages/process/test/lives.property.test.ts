@@ -3,6 +3,7 @@
  * happens: messages are handled one at a time and in order, each life that began ends once, every question is
  * settled once, and in the end no timer is left.
  */
+import assert from "node:assert/strict";
 import { ms } from "@phyxius/clock";
 import fc from "fast-check";
 import { expect, it } from "vitest";
@@ -114,11 +115,11 @@ it("holds for random traffic", async () => {
 
         seen.restarts += harness.ofType("supervisor:restart").length;
         seen.giveups += harness.ofType("supervisor:giveup").length;
-        expect(problems).toEqual([]);
-        expect(ref.status()).toMatch(/^(stopped|failed)$/);
-        expect(children.map((status) => status())).toEqual(children.map(() => "stopped"));
-        expect([living, inHand, settledQuestions]).toEqual([0, 0, questions]);
-        expect(clock.getPendingTimerCount()).toBe(0);
+        assert.deepEqual(problems, []);
+        assert.match(ref.status(), /^(stopped|failed)$/);
+        assert.deepEqual(children.map((status) => status()), children.map(() => "stopped"));
+        assert.deepEqual([living, inHand, settledQuestions], [0, 0, questions]);
+        assert.equal(clock.getPendingTimerCount(), 0);
       },
     ),
     { seed: 20_240_602, numRuns: 300 },

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Mailbox } from "../src/mailbox.ts";
@@ -27,17 +28,17 @@ it("a mailbox behaves like a bounded array", () => {
             const item: Item = { number, next: undefined };
             const isFull = model.length === sizeMax;
             const expected = !isFull ? undefined : policy === "reject" ? item : model[0];
-            expect(mailbox.put(item)).toBe(expected);
+            assert.equal(mailbox.put(item), expected);
             if (!isFull) model.push(item);
             else if (policy === "drop-oldest") model = [...model.slice(1), item];
           } else if (action === "take") {
-            expect(mailbox.take()).toBe(model.shift());
+            assert.equal(mailbox.take(), model.shift());
           } else {
-            expect(mailbox.drain()).toEqual(model);
+            assert.deepEqual(mailbox.drain(), model);
             model = [];
           }
-          expect(mailbox.size).toBe(model.length);
-          expect(mailbox.isFull).toBe(model.length === sizeMax);
+          assert.equal(mailbox.size, model.length);
+          assert.equal(mailbox.isFull, model.length === sizeMax);
         });
       },
     ),

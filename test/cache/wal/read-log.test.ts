@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { checksumOf } from "../../../src/wire/checksum.ts";
@@ -92,9 +93,9 @@ describe("a log", () => {
     for (let length = 1; length < whole.length; length++) {
       const found = await read(whole.subarray(0, length));
       const entryCount = ends.filter((end) => end <= length).length;
-      expect(found.records).toEqual(recordsOf(entryCount));
-      expect(found.status).toBe(entryCount === 0 ? "damaged" : "whole");
-      expect(found.droppedBytes).toBe(length - (ends[entryCount - 1] ?? 0));
+      assert.deepEqual(found.records, recordsOf(entryCount));
+      assert.equal(found.status, entryCount === 0 ? "damaged" : "whole");
+      assert.equal(found.droppedBytes, length - (ends[entryCount - 1] ?? 0));
     }
   });
 
@@ -104,9 +105,9 @@ describe("a log", () => {
       blank.set(whole.subarray(0, length));
       const found = await read(blank);
       const entryCount = ends.filter((end) => end <= length).length;
-      expect(found.records).toEqual(recordsOf(entryCount));
+      assert.deepEqual(found.records, recordsOf(entryCount));
       // Where zeros begin within an entry, its length is right and its checksum is not: that may be damage.
-      if (ends.includes(length)) expect(found.status).toBe("whole");
+      if (ends.includes(length)) assert.equal(found.status, "whole");
     }
   });
 
@@ -116,9 +117,9 @@ describe("a log", () => {
       const at = Math.floor(bit / 8);
       rotten[at] = (rotten[at] as number) ^ (1 << (bit % 8));
       const found = await read(rotten);
-      expect([bit, found.status]).toEqual([bit, "damaged"]);
-      expect(found.records).toEqual(recordsOf(ends.filter((end) => end <= at).length));
-      expect(found.problem).toMatch(/^the entry at byte \d+ is not as it was written$/);
+      assert.deepEqual([bit, found.status], [bit, "damaged"]);
+      assert.deepEqual(found.records, recordsOf(ends.filter((end) => end <= at).length));
+      assert.match(found.problem, /^the entry at byte \d+ is not as it was written$/);
     }
   });
 

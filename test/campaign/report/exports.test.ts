@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { beforeAll, describe, expect, test } from "vitest";
 import { EXPORT_KINDS, type ExportKind } from "../../../sim/campaign/report/export/kinds.ts";
 import { exportLines } from "../../../sim/campaign/report/export/index.ts";
@@ -39,9 +40,9 @@ describe("a Perfetto trace", () => {
     expect(displayTimeUnit).toBe("ms");
     const open = new Map<string, number>();
     for (const entry of traceEvents) {
-      expect(entry.ph).toMatch(/^[MbeXsf]$/);
+      assert.match(entry.ph, /^[MbeXsf]$/);
       expect(entry.name).toBeTypeOf("string");
-      expect(Number.isInteger(entry.pid) && Number.isInteger(entry.tid)).toBe(true);
+      assert.equal(Number.isInteger(entry.pid) && Number.isInteger(entry.tid), true);
       if (entry.ph !== "M") expect(entry.ts).toBeGreaterThanOrEqual(0);
       if (entry.ph === "X") expect(entry.dur).toBeGreaterThan(0);
       // Spans are joined by category, id and name; a flow by category and id.
@@ -49,8 +50,8 @@ describe("a Perfetto trace", () => {
       if (entry.ph === "b") open.set(span, (open.get(span) ?? 0) + 1);
       if (entry.ph === "e") open.set(span, (open.get(span) ?? 0) - 1);
     }
-    expect([...open.values()].every((balance) => balance === 0)).toBe(true);
-    expect(open.size).toBe(replayed.outcome.record.history.length + replayed.outcome.plan.faults.length);
+    assert.equal([...open.values()].every((balance) => balance === 0), true);
+    assert.equal(open.size, replayed.outcome.record.history.length + replayed.outcome.plan.faults.length);
   });
 
   test("has each flow begin and end within a slice of its machine", () => {
@@ -63,8 +64,8 @@ describe("a Perfetto trace", () => {
     const delivered = replayed.events.filter(({ kind }) => kind === "net.deliver");
     expect(flows.filter(({ ph }) => ph === "f")).toHaveLength(delivered.length);
     for (const { ph, id, tid, ts, bp } of flows) {
-      expect(slices.has(`${tid} ${ts}`)).toBe(true);
-      if (ph === "f") expect(begun.has(id) && bp === "e").toBe(true);
+      assert.equal(slices.has(`${tid} ${ts}`), true);
+      if (ph === "f") assert.equal(begun.has(id) && bp === "e", true);
     }
   });
 });
@@ -72,20 +73,20 @@ describe("a Perfetto trace", () => {
 describe("a ShiViz log", () => {
   test("is read by its own expression, event by event, with valid vector clocks", () => {
     const [expression = "", separator, ...rest] = exported("shiviz").split("\n");
-    expect(expression).toBe(SHIVIZ_EXPRESSION);
-    expect(separator).toBe("");
+    assert.equal(expression, SHIVIZ_EXPRESSION);
+    assert.equal(separator, "");
     const parsed = [...rest.join("\n").trim().matchAll(new RegExp(expression, "g"))];
     expect(parsed).toHaveLength(replayed.events.length);
     const own = new Map<string, number>();
     for (const [place, match] of parsed.entries()) {
       const { event = "", host = "", clock = "" } = match.groups ?? {};
       const times = JSON.parse(clock) as Record<string, number>;
-      expect(event).toMatch(new RegExp(`^#${place} `));
-      expect(host).toBe(replayed.events[place]?.machine ?? "world");
+      assert.match(event, new RegExp(`^#${place} `));
+      assert.equal(host, replayed.events[place]?.machine ?? "world");
       // What ShiViz demands: a host counts its own events without a gap, from 1.
-      expect(times[host]).toBe((own.get(host) ?? 0) + 1);
+      assert.equal(times[host], (own.get(host) ?? 0) + 1);
       own.set(host, times[host] ?? 0);
-      expect(Object.values(times).every((time) => Number.isInteger(time) && time > 0)).toBe(true);
+      assert.equal(Object.values(times).every((time) => Number.isInteger(time) && time > 0), true);
     }
   });
 
@@ -96,7 +97,7 @@ describe("a ShiViz log", () => {
     const lines = exportLines("shiviz", { ...replayed, events }, { code: "1.2.3", node: "v20.19.0" });
     const hostsAndClocks = (log: string) => log.match(/^\S+ \{.*\}$/gm);
     const usual = exported("shiviz").replaceAll("world", name === "world" ? "_world" : "world");
-    expect(hostsAndClocks([...lines].join(""))).toEqual(hostsAndClocks(usual.replaceAll("n1", name)));
+    assert.deepEqual(hostsAndClocks([...lines].join("")), hostsAndClocks(usual.replaceAll("n1", name)));
   });
 
   test("orders two events exactly if a chain of causes or of one host's events leads from one to the other", () => {
@@ -116,7 +117,7 @@ describe("a ShiViz log", () => {
       for (const [a, earlier] of clocks.entries()) {
         if (a === b) continue;
         const isBelow = Object.entries(earlier).every(([host, time]) => time <= (later[host] ?? 0));
-        expect(isBelow).toBe(before[b]?.has(a));
+        assert.equal(isBelow, before[b]?.has(a));
       }
     }
   });

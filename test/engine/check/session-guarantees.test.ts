@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { linearizable } from "../../../sim/engine/check/invariants/linearizable.ts";
@@ -198,7 +199,7 @@ test("whatever is linearizable or regular keeps all that it is said to imply", (
       const run = record(operations, { settleMs: 0 });
       const found = new Map(checked.map((invariant) => [invariant.name, invariant.check(run).length]));
       for (const { name, implies = [] } of checked) {
-        if (found.get(name) === 0) expect(implies.filter((other) => found.get(other) !== 0)).toEqual([]);
+        if (found.get(name) === 0) assert.deepEqual(implies.filter((other) => found.get(other) !== 0), []);
         counts.set(name, (counts.get(name) ?? 0) + (found.get(name) ?? 0));
       }
     }),

@@ -6,6 +6,9 @@ import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts
 import { injure } from "../../support/injure.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 const MACHINES = ["n1", "n2"];
 const END_MS = 1000;

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { finalize, keysFromSeed, mixInt, mixString } from "../../../sim/engine/kernel/mix.ts";
@@ -144,7 +145,7 @@ describe("a draw", () => {
   test("keeps what was picked when the weight of something else becomes zero", () => {
     for (let i = 0; i < 1000; i++) {
       const before = draw.at(i).weighted("w", [5, 4, 1]);
-      if (before !== 2) expect(draw.at(i).weighted("w", [5, 4, 0])).toBe(before);
+      if (before !== 2) assert.equal(draw.at(i).weighted("w", [5, 4, 0]), before);
     }
   });
 
@@ -152,12 +153,10 @@ describe("a draw", () => {
     const orders = new Map<string, number>();
     for (let i = 0; i < 6000; i++) {
       const shuffled = draw.at(i).shuffle("s", ["a", "b", "c"]);
-      expect(
-        draw
+      assert.deepEqual(draw
           .at(i)
           .shuffle("s", ["a", "b", "c", "d"])
-          .filter((item) => item !== "d"),
-      ).toEqual(shuffled);
+          .filter((item) => item !== "d"), shuffled);
       orders.set(shuffled.join(""), (orders.get(shuffled.join("")) ?? 0) + 1);
     }
     expect(orders.size).toBe(6);

@@ -5,6 +5,9 @@ import { createHardwareClock } from "../../../sim/engine/world/clocks/hardware-c
 import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 const MACHINES = ["n1", "n2"];
 

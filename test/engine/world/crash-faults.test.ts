@@ -2,6 +2,9 @@ import { ms } from "@phyxius/clock";
 import { describe, expect, test } from "vitest";
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 const MACHINES = ["n1", "n2", "n3"];
 const END_US = 10_000_000;

@@ -1,6 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 const MACHINES = ["n1", "n2", "n3"];
 const SEEDS = 200;

@@ -94,6 +94,17 @@ function monteCarlo(model: Mixture, count: number): Float64Array {
   }).sort();
 }
 
+/** Counts the matching values at the start of a sorted array, by binary search. */
+function leadingCount(sorted: Float64Array, matches: (value: number) => boolean): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (matches(sorted[middle] as number)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 describe("a mixture", () => {
   test("has the quantiles of the published fit, computed elsewhere to 30 digits", () => {
     const sample = latencySampler(linkedinSsd);
@@ -120,8 +131,8 @@ describe("a mixture", () => {
     for (let i = 1; i < 2000; i++) {
       const quantile = i / 2000;
       const ms = sample(quantile);
-      const below = drawn.findIndex((each) => each >= ms) / count;
-      const notAbove = drawn.findLastIndex((each) => each <= ms) / count;
+      const below = leadingCount(drawn, (each) => each < ms) / count;
+      const notAbove = (leadingCount(drawn, (each) => each <= ms) - 1) / count;
       distance = Math.max(distance, below - quantile, quantile - notAbove);
     }
     expect(distance).toBeLessThan(1.95 / Math.sqrt(count));

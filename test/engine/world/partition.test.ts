@@ -4,6 +4,9 @@ import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { cutsOf, partition } from "../../../sim/engine/world/faults/partition.ts";
 import { createPlaces, type Zones } from "../../../sim/engine/world/network/places.ts";
 import { worldHarness } from "../../support/world-harness.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 type Fault = ReturnType<typeof partition.draw>;
 type Shape = Exclude<Fault["shape"], "sides">;

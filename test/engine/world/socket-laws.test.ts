@@ -5,6 +5,9 @@ import { injure } from "../../support/injure.ts";
 import { call, type MessageTap, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
+import { holdGuardsInFile } from "../../support/held-guards.ts";
+
+holdGuardsInFile();
 
 /** What holds for every connection whatever happens to the network and to machines. All faults end at 2 s. */
 

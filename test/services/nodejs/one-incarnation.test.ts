@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { fixture } from "../../support/node-fixture.ts";
 
@@ -9,8 +9,11 @@ async function linesOf(seed: number): Promise<readonly string[]> {
   return written.map(({ text }) => text);
 }
 
+// Each run generates RSA keys, so two tests share this one.
+let first: readonly string[];
+beforeAll(async () => void (first = await linesOf(1)));
+
 test("keys, signatures and the computer come from the plan", async () => {
-  const first = await linesOf(1);
   expect(await linesOf(1)).toEqual(first);
   const hashes = [...first, ...(await linesOf(2))].flatMap((line) => line.match(/\b[0-9a-f]{40}\b/g) ?? []);
   expect(hashes).toHaveLength(28);
@@ -19,8 +22,8 @@ test("keys, signatures and the computer come from the plan", async () => {
   expect(first).toContain("n1 1 2147483648 /home/node /tmp node\n");
 });
 
-test("no life hears what another says on a channel of the same name", async () => {
-  expect((await linesOf(1)).filter((line) => line.startsWith("heard"))).toEqual([
+test("no life hears what another says on a channel of the same name", () => {
+  expect(first.filter((line) => line.startsWith("heard"))).toEqual([
     "heard by others false\n",
     "heard by others false\n",
   ]);

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { History, Operation } from "../../../../sim/engine/contract/history.ts";
@@ -56,7 +57,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTt
     fc.assert(
       fc.property(histories, (history) => {
         const truth = isRegular(history);
-        expect(names(history) === 0).toBe(truth);
+        assert.equal(names(history) === 0, truth);
         if (!truth) wrong++;
       }),
       CASES,
@@ -71,7 +72,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTt
         const [violation] = regular.check(record(history));
         if (violation === undefined) return;
         expect(violation.operations.length).toBeLessThanOrEqual(3);
-        expect(isRegular(violation.operations)).toBe(false);
+        assert.equal(isRegular(violation.operations), false);
       }),
       CASES,
     );
@@ -80,7 +81,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTt
   test("what is linearizable is regular", () => {
     fc.assert(
       fc.property(fc.oneof(genuine(options), garbage(options)), (history) => {
-        if (linearizable.check(record(history)).length === 0) expect(names(history)).toBe(0);
+        if (linearizable.check(record(history)).length === 0) assert.equal(names(history), 0);
       }),
       CASES,
     );
@@ -93,7 +94,7 @@ test("when clocks differ, a value may be missed by twice the skew before its tim
       garbage({ hasTtl: true, operationsMax: 6 }),
       fc.constantFrom(0.5, 1, 3),
       (history, skewMs) => {
-        expect(names(history, skewMs) === 0).toBe(isRegular(history, 2 * skewMs));
+        assert.equal(names(history, skewMs) === 0, isRegular(history, 2 * skewMs));
       },
     ),
     CASES,
