@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { hashText, mix32 } from "../../src/base/hash.ts";
 import { createPlacement } from "../../src/replication/membership/placement.ts";
 import { sampled } from "../support/depth.ts";
+import { anyCharacter } from "../support/any-character.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -82,11 +83,14 @@ describe("placement", () => {
   test("does not depend on the order in which the nodes are listed", () => {
     fc.assert(
       fc.property(
-        fc.string({ unit: "binary" }),
+        fc.string({ unit: anyCharacter }),
         fc.shuffledSubarray(nodeNames(7), { minLength: 7 }),
         (key, nodes) => {
           const placement = createPlacement({ nodes, replication: 3 });
-          assert.deepEqual(placement.ownersOf(key), createPlacement({ nodes: nodeNames(7), replication: 3 }).ownersOf(key));
+          assert.deepEqual(
+            placement.ownersOf(key),
+            createPlacement({ nodes: nodeNames(7), replication: 3 }).ownersOf(key),
+          );
         },
       ),
     );
@@ -117,7 +121,7 @@ describe("placement with zones", () => {
     count: fc.integer({ min: 1, max: 12 }),
     zoneCount: fc.integer({ min: 1, max: 5 }),
     replication: fc.integer({ min: 1, max: 5 }),
-    key: fc.string({ unit: "binary" }),
+    key: fc.string({ unit: anyCharacter }),
     zoneless: fc.nat({ max: 3 }),
   });
 
@@ -145,7 +149,10 @@ describe("placement with zones", () => {
         const before = createPlacement({ nodes: nodeNames(count), replication, zones }).ownersOf(key);
         const after = createPlacement({ nodes, replication, zones }).ownersOf(key);
         const came = after.filter((replica) => !before.includes(replica));
-        assert.equal(came.every((replica) => replica === `n${count + 1}`), true);
+        assert.equal(
+          came.every((replica) => replica === `n${count + 1}`),
+          true,
+        );
         expect(before.filter((replica) => !after.includes(replica)).length).toBeLessThanOrEqual(1);
       }),
       { numRuns: 500 },

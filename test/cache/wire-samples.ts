@@ -4,9 +4,10 @@ import type { Configuration, Member } from "../../src/base/configuration.ts";
 import type { CacheRecord } from "../../src/base/record.ts";
 import type { Version } from "../../src/base/version.ts";
 import type { Json, KnownIncarnation, Message } from "../../src/base/messages.ts";
+import { anyCharacter } from "../support/any-character.ts";
 
 /** Well-formed text of any script; lone surrogates have no UTF-8 and are refused before they get here. */
-export const text = fc.string({ unit: "binary", maxLength: 40 });
+export const text = fc.string({ unit: anyCharacter, maxLength: 40 });
 const counter = fc.maxSafeNat();
 /** Incarnations and revisions count from 1. */
 const ordinal = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });

@@ -83,7 +83,10 @@ it("an atom behaves as the list of its states, whatever is done to it", () => {
         steps.forEach((action, cause) => {
           switch (action.do) {
             case "reset":
-              assert.equal(atom.reset(action.value, { cause }), equals(model.current().value, action.value) ? model.current().value : action.value);
+              assert.equal(
+                atom.reset(action.value, { cause }),
+                equals(model.current().value, action.value) ? model.current().value : action.value,
+              );
               model.set(action.value, cause);
               break;
             case "swap": {

@@ -141,14 +141,20 @@ describe("the timer queue", () => {
             model = model.filter((other) => other !== target);
           } else {
             const removed = model.filter(({ due }) => due === x).length;
-            assert.equal(queue.removeWhere(({ due }) => due === x), removed);
+            assert.equal(
+              queue.removeWhere(({ due }) => due === x),
+              removed,
+            );
             model = model.filter(({ due }) => due !== x);
           }
           assert.equal(queue.size, model.length);
           assert.equal(queue.peek(), sorted()[0]);
           for (const one of all) assert.equal(one.place >= 0, model.includes(one));
         }
-        assert.deepEqual(drain(queue), sorted().map(({ name }) => name));
+        assert.deepEqual(
+          drain(queue),
+          sorted().map(({ name }) => name),
+        );
       }),
       { seed: 20_260_103, numRuns: 500 },
     );

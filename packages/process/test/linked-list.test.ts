@@ -29,7 +29,10 @@ describe("a linked list", () => {
           }
           const items = list.items();
           assert.equal(items.length, model.length);
-          assert.equal(items.every((item, index) => item === model[index]), true);
+          assert.equal(
+            items.every((item, index) => item === model[index]),
+            true,
+          );
           assert.equal(list.isEmpty, model.length === 0);
         }
       }),

@@ -117,7 +117,10 @@ it("holds for random traffic", async () => {
         seen.giveups += harness.ofType("supervisor:giveup").length;
         assert.deepEqual(problems, []);
         assert.match(ref.status(), /^(stopped|failed)$/);
-        assert.deepEqual(children.map((status) => status()), children.map(() => "stopped"));
+        assert.deepEqual(
+          children.map((status) => status()),
+          children.map(() => "stopped"),
+        );
         assert.deepEqual([living, inHand, settledQuestions], [0, 0, questions]);
         assert.equal(clock.getPendingTimerCount(), 0);
       },

@@ -1,6 +1,7 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { createCache } from "../../../src/index.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_223 });
 
@@ -9,7 +10,7 @@ const KEY_BYTES_MAX = 40;
 
 const text = fc.string({ unit: "grapheme", minLength: 1, maxLength: 20 });
 
-test.prop([text, text])(
+testProperty([text, text])(
   "a namespace takes the same keys after it was cleared as before",
   async (name, key) => {
     const cache = createCache({ limits: { keyBytesMax: KEY_BYTES_MAX } });

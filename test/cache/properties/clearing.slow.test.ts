@@ -1,5 +1,5 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import { checkHistory, defineModel, type RecordedOperation } from "../../../sim/cli/entries/index.ts";
 import { canonicalText } from "../../../sim/engine/check/models/call.ts";
 import { createCacheOf } from "../../../src/node/cache.ts";
@@ -15,6 +15,7 @@ import type { Generations } from "../../../src/operations/generations.ts";
 import { completeOptions } from "../../../src/node/setup.ts";
 import { createCluster } from "../cluster.ts";
 import { amount, isFull } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_261_219 });
 
@@ -179,18 +180,21 @@ function withGenerations(change: (sound: Generations) => Generations) {
 }
 
 describe("a namespace that is cleared, whatever is cut off or restarts", () => {
-  test.prop([steps], { numRuns: amount(25, 75) })("is linearizable with abd", async (given) => {
+  testProperty([steps], { numRuns: amount(25, 75) })("is linearizable with abd", async (given) => {
     const operations = await historyOf(given, {});
     const report = checkHistory({ operations }, { model: clearable });
     expect(report.findings).toEqual([]);
     expect(readsOfCleared(operations)).toEqual([]);
   });
 
-  test.prop([steps], { numRuns: amount(15, 60) })("shows nothing from before with quorum", async (given) => {
-    expect(readsOfCleared(await historyOf(given, { policy: policyNamed("quorum") }))).toEqual([]);
-  });
+  testProperty([steps], { numRuns: amount(15, 60) })(
+    "shows nothing from before with quorum",
+    async (given) => {
+      expect(readsOfCleared(await historyOf(given, { policy: policyNamed("quorum") }))).toEqual([]);
+    },
+  );
 
-  test.prop([steps], { numRuns: amount(15, 50) })(
+  testProperty([steps], { numRuns: amount(15, 50) })(
     "shows nothing from before with tags instead",
     async (given) => {
       expect(readsOfCleared(await historyOf(given, {}, taggedIn))).toEqual([]);

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import type { Client, Tracker } from "../../../src/server/client.ts";
 import { Push, type Reply } from "../../../src/server/protocol/reply.ts";
@@ -7,6 +7,7 @@ import { trackedKeysOf } from "../../../src/server/tracking/client-keys.ts";
 import { createTracking } from "../../../src/server/tracking/tracking.ts";
 import { policyNamed } from "../../../src/index.ts";
 import { type Cluster, createCluster } from "../cluster.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_261_220 });
 
@@ -77,7 +78,7 @@ async function startClient(cluster: Cluster): Promise<{
 }
 
 describe("a client that keeps what it has read", () => {
-  test.prop([fc.array(step, { minLength: 10, maxLength: 30 })], { numRuns: 60 })(
+  testProperty([fc.array(step, { minLength: 10, maxLength: 30 })], { numRuns: 60 })(
     "does not keep for ever what was replaced, whatever is cut off or restarts",
     async (steps) => {
       const cluster = createCluster(3, {

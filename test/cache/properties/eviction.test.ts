@@ -1,14 +1,16 @@
+import assert from "node:assert/strict";
 import { createAbsoluteTtlClock } from "../../../src/storage/ttl/ttl-clock.ts";
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { createAtom } from "@phyxius/atom";
 import { createControlledClock } from "@phyxius/clock";
-import { describe, expect } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { CacheRecord } from "../../../src/index.ts";
 import { RecencyMap } from "../../../src/storage/store/recency-map.ts";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
 import { createInitialState } from "../../../src/base/state.ts";
 import { createStore } from "../../../src/storage/store/store.ts";
 import { createCluster } from "../cluster.ts";
+import { testProperty } from "../../support/property.ts";
 
 const configuration = firstConfiguration([{ id: "n1", zone: null }]);
 
@@ -54,7 +56,7 @@ function storeOf(held: readonly CacheRecord[] = []) {
 }
 
 describe("a store that evicts", () => {
-  test.prop([fc.array(step, { maxLength: 60 })], { numRuns: 300 })(
+  testProperty([fc.array(step, { maxLength: 60 })], { numRuns: 300 })(
     "gives up what has expired, then the values used longest ago, and keeps their versions",
     (steps) => {
       const { clock, state, store } = storeOf();
@@ -78,7 +80,7 @@ describe("a store that evicts", () => {
           const record = store.get(key);
           const known = held.get(key);
           const isKnown = known !== undefined && known.expireAtMs + GRACE_MS > wallMs;
-          expect(record).toEqual(isKnown ? known : undefined);
+          assert.deepEqual(record, isKnown ? known : undefined);
           if (isKnown && used.includes(key)) used = [...used.filter((other) => other !== key), key];
         } else {
           const key = `k${each.key}`;
@@ -91,7 +93,7 @@ describe("a store that evicts", () => {
             operation: counter,
           };
           const isRoom = held.has(key) || held.size < VALUES_MAX + STUBS_MAX;
-          expect(store.apply(record)).toBe(isRoom);
+          assert.equal(store.apply(record), isRoom);
           if (!isRoom) continue;
           held.set(key, record);
           used = used.filter((other) => other !== key);
@@ -105,10 +107,10 @@ describe("a store that evicts", () => {
             evictions++;
           }
         }
-        expect(new Map(state.deref().records)).toEqual(held);
-        expect(store.isFull()).toBe(held.size >= VALUES_MAX + STUBS_MAX);
+        assert.deepEqual(new Map(state.deref().records), held);
+        assert.equal(store.isFull(), held.size >= VALUES_MAX + STUBS_MAX);
       }
-      expect(state.deref().stats.evictions).toBe(evictions);
+      assert.equal(state.deref().stats.evictions, evictions);
     },
   );
 
@@ -130,7 +132,7 @@ describe("a store that evicts", () => {
 
   test("takes over no more values than it may keep, in one change", () => {
     const { state, store } = storeOf();
-    expect(store.applyAll(recordsOf(12))).toBe(false);
+    assert.equal(store.applyAll(recordsOf(12)), false);
     const kept = [...state.deref().records.values()];
     expect(kept).toHaveLength(VALUES_MAX + STUBS_MAX);
     expect(kept.filter(({ value }) => value !== null)).toHaveLength(VALUES_MAX);
@@ -138,7 +140,7 @@ describe("a store that evicts", () => {
 });
 
 describe("a recency map", () => {
-  test.prop([
+  testProperty([
     fc.array(fc.tuple(fc.constantFrom("set", "use", "peek", "delete"), fc.nat(6)), { maxLength: 80 }),
   ])("is a map in the order of use", (steps) => {
     const map = new RecencyMap<number>();
@@ -182,7 +184,7 @@ const round = fc.record({
 });
 
 describe("a cluster whose replicas evict", () => {
-  test.prop([fc.array(round, { minLength: 3, maxLength: 8 })], { numRuns: 40 })(
+  testProperty([fc.array(round, { minLength: 3, maxLength: 8 })], { numRuns: 40 })(
     "may lose a value, and never gives an older one",
     async (rounds) => {
       const cluster = createCluster(3, { eviction: "lru", limits: { recordsMax: 1 }, latencyMs: 1 });

@@ -2,10 +2,11 @@
  * Whatever one node misses, for however long: what was deleted or replaced stays so, and what nobody needs any more is
  * forgotten by all when all are there again.
  */
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { quorum } from "../../../src/policies/quorum.ts";
 import { createCluster, type Cluster } from "../cluster.ts";
+import { testProperty } from "../../support/property.ts";
 
 const GRACE_MS = 1000;
 const TIMING = { graceMs: GRACE_MS, expiryMs: 100, repairMs: 100, deadlineMs: 250 };
@@ -97,7 +98,7 @@ const policies = [
 ] as const;
 
 describe.for(policies)("forgetting, with %s", ([, options]) => {
-  test.prop([fc.array(step, { maxLength: 12 })], { numRuns: 25 })(
+  testProperty([fc.array(step, { maxLength: 12 })], { numRuns: 25 })(
     "brings nothing back, and is complete in the end",
     async (steps) => {
       const cluster = createCluster(3, { timing: TIMING, ...options });

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
@@ -6,6 +6,7 @@ import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts
 import { injure } from "../../support/injure.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { testProperty } from "../../support/property.ts";
 
 const SKEW_MS = 80;
 
@@ -28,7 +29,7 @@ const scenario = scenarioSchema.parse({
   budget: { catchUp: "1s", clockSkew: `${SKEW_MS}ms` },
 });
 
-test.prop([fc.nat(1_000_000)], { seed: 20260304, numRuns: 40 })(
+testProperty([fc.nat(1_000_000)], { seed: 20260304, numRuns: 40 })(
   "when the safety phase ends, every machine is up and free, and every clock is right within the skew",
   async (seed) => {
     const { cluster, faults, phases } = drawPlan(scenario, {

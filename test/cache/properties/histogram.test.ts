@@ -1,6 +1,7 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import { Histogram } from "../../../src/base/observe/histogram.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -10,7 +11,7 @@ const durationMs = fc
   .map(([bits, mantissa]) => Math.floor(mantissa * (1 << bits)) / 1000);
 
 describe("a histogram", () => {
-  test.prop([
+  testProperty([
     fc.array(durationMs, { minLength: 1, maxLength: 300 }),
     fc.double({ min: 0, max: 1, noNaN: true }),
   ])(

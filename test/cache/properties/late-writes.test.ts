@@ -1,7 +1,8 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { ms } from "@phyxius/clock";
 import { describe, expect } from "vitest";
 import { createCluster } from "../cluster.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -16,7 +17,7 @@ const step = fc.record({
 const isWrite = (act: string) => act === "set" || act === "delete";
 
 describe("what is loaded or touched", () => {
-  test.prop([fc.array(step, { minLength: 2, maxLength: 8 })], { numRuns: 60 })(
+  testProperty([fc.array(step, { minLength: 2, maxLength: 8 })], { numRuns: 60 })(
     "never replaces what was set or deleted after it had begun, on any node",
     async (steps) => {
       const cluster = createCluster(3, { latencyMs: 5 });

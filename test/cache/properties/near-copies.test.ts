@@ -1,8 +1,9 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { createPlacement, policyNamed } from "../../../src/index.ts";
 import { createCluster } from "../cluster.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -47,7 +48,7 @@ const WAYS = [
 ];
 
 describe.each(WAYS)("what near copies say, with $name", ({ name: policyName, restartsMax, numRuns }) => {
-  test.prop([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
+  testProperty([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
     "was replaced no longer ago than the bound, and has not expired, whatever is cut off or restarts",
     async (steps) => {
       const cluster = createCluster(5, {

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import {
   createNodeHealth,
@@ -7,6 +7,7 @@ import {
 } from "../../../src/base/observe/node-health.ts";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
 import { createInitialState, type NodeInfo } from "../../../src/base/state.ts";
+import { testProperty } from "../../support/property.ts";
 
 const configuration = firstConfiguration([
   { id: "n1", zone: null },
@@ -63,25 +64,28 @@ function tailLength(outcomes: readonly (number | null)[], isError: boolean): num
 }
 
 describe("the status of a node", () => {
-  test.prop([history])("follows from the order of answers and errors, and from nothing else", (outcomes) => {
-    const node = after(outcomes);
-    const errors = tailLength(outcomes, true);
-    const answers = tailLength(outcomes, false);
-    expect(node.consecutiveErrors).toBe(errors);
-    if (errors > 3) expect(node.status).toBe("unhealthy");
-    else if (errors > 0) expect(node.status).toBe("degraded");
-    else if (!outcomes.includes(null) || answers >= 2) expect(node.status).toBe("healthy");
-    else expect(node.status).toBe("degraded");
-    expect(after(outcomes)).toEqual(node);
-  });
+  testProperty([history])(
+    "follows from the order of answers and errors, and from nothing else",
+    (outcomes) => {
+      const node = after(outcomes);
+      const errors = tailLength(outcomes, true);
+      const answers = tailLength(outcomes, false);
+      expect(node.consecutiveErrors).toBe(errors);
+      if (errors > 3) expect(node.status).toBe("unhealthy");
+      else if (errors > 0) expect(node.status).toBe("degraded");
+      else if (!outcomes.includes(null) || answers >= 2) expect(node.status).toBe("healthy");
+      else expect(node.status).toBe("degraded");
+      expect(after(outcomes)).toEqual(node);
+    },
+  );
 
-  test.prop([history, thresholds])("changes after as many in a row as it is told", (outcomes, counts) => {
+  testProperty([history, thresholds])("changes after as many in a row as it is told", (outcomes, counts) => {
     const node = after(outcomes, counts);
     expect(node.status).toBe(expectedStatus(outcomes, counts));
     expect(node.isSuspected).toBe(tailLength(outcomes, true) >= counts.suspectedAfter);
   });
 
-  test.prop([history])("comes with latencies that are numbers, within those measured", (outcomes) => {
+  testProperty([history])("comes with latencies that are numbers, within those measured", (outcomes) => {
     const { avgLatencyMs, lastLatencyMs } = after(outcomes);
     const measured = outcomes.filter((outcome) => outcome !== null);
     if (measured.length === 0) expect(avgLatencyMs).toBeUndefined();
@@ -92,7 +96,7 @@ describe("the status of a node", () => {
     }
   });
 
-  test.prop([history])("is not healthy again by one answer after another error each", (outcomes) => {
+  testProperty([history])("is not healthy again by one answer after another error each", (outcomes) => {
     const alternating = outcomes.flatMap((outcome) => [null, outcome ?? 1]);
     if (alternating.length > 0) expect(after([...alternating, null, 1]).status).toBe("degraded");
   });

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { createControlledClock } from "@phyxius/clock";
 import { describe, expect } from "vitest";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
@@ -7,6 +7,7 @@ import { type RecordLog, startRecordLog, type WriteEnd } from "../../../src/stor
 import { type CacheRecord, DiskError } from "../../../src/index.ts";
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -111,7 +112,7 @@ class Node {
 }
 
 describe("a log", () => {
-  test.prop(
+  testProperty(
     [fc.array(step, { minLength: 20, maxLength: 80, size: "max" }), fc.integer({ min: 0, max: 300 })],
     { numRuns: amount(100, 600), examples: [[OLD_INCARNATION_UNDER_WAY, 50]] },
   )(

@@ -10,6 +10,7 @@ import {
   createReplicaSets,
 } from "../../../src/replication/membership/placement.ts";
 import { amount } from "../../support/depth.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 /** These have the same hash. */
 const TWINS = ["costarring", "liquid"] as const;
@@ -22,7 +23,7 @@ const MANY = Array.from({ length: 1300 }, (_, index) => recordOf(`k${index}`, 50
 const keysOf = (records: Iterable<CacheRecord>): string[] => [...records].map(({ key }) => key).sort();
 
 test("a packed record comes back as it was", () => {
-  const text = fc.string({ unit: "binary", maxLength: 300, size: "max" });
+  const text = fc.string({ unit: anyCharacter, maxLength: 300, size: "max" });
   const maybe = <T>(some: fc.Arbitrary<T>) => fc.option(some, { nil: undefined, freq: 2 });
   const writer = { node: fc.string(), incarnation: fc.maxSafeNat() };
   const touch = { ...writer, number: fc.maxSafeNat() };

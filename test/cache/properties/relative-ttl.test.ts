@@ -1,6 +1,6 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import type { Instant, Millis } from "@phyxius/clock";
-import { expect } from "vitest";
+import { expect, test } from "vitest";
 import type { CacheRecord } from "../../../src/index.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";
 import { createRelativeLink } from "../../../src/storage/ttl/relative-link.ts";
@@ -8,6 +8,7 @@ import { createRelativeTtlClock, slowestRate, TICK_MS } from "../../../src/stora
 import { createCodec } from "../../../src/wire/codec.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 /**
  * Times to live that are relative, against the true time, which no node knows: nodes with monotonic clocks that count
@@ -219,7 +220,7 @@ function wander({ ppm, machines, sendings, writtenAtMs, ttlMs }: World) {
   };
 }
 
-test.prop([world], { numRuns: amount(50, 250) })(
+testProperty([world], { numRuns: amount(50, 250) })(
   "a copy of a copy is never served after the time to live, by the true time, and not much less long",
   (setting) => {
     const { nodes, endMs, goOn, at } = wander(setting);

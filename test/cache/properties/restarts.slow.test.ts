@@ -1,5 +1,5 @@
 import { createControlledClock } from "@phyxius/clock";
-import { fc } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Cache, createCache, createInMemoryNetwork } from "../../../src/index.ts";
 import { amount } from "../../support/depth.ts";

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { restate } from "../../../src/storage/ttl/restate.ts";
 import { createRelativeLink } from "../../../src/storage/ttl/relative-link.ts";
@@ -6,6 +6,7 @@ import { stamped, STAMP_BYTES } from "../../../src/wire/stamp.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
 import { message } from "../wire-samples.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -24,7 +25,7 @@ function marked(value: unknown, mark: (name: string, ms: number) => unknown): un
   );
 }
 
-test.prop([message])("every deadline of every message is restated, and nothing else", (sample) => {
+testProperty([message])("every deadline of every message is restated, and nothing else", (sample) => {
   expect(restate(sample, AS_THEY_ARE)).toEqual(sample);
   const moved = restate(sample, { deadline: (ms) => ms / 2 + 1, span: (ms) => ms / 4 });
   expect(moved).toEqual(marked(sample, (name, ms) => (name === "expireAtMs" ? ms / 2 + 1 : ms / 4)));
@@ -37,7 +38,7 @@ function receiver() {
   return createRelativeLink({ transport, codec, clock, incarnation: () => 3, clockDriftPpm: 0 }).codec;
 }
 
-test.prop([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
+testProperty([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
   "whatever the bytes, there is a message or a WireError",
   (sample, bit) => {
     const codec = createCodec({ frameBytesMax: 100_000 });
@@ -57,7 +58,7 @@ test.prop([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
   },
 );
 
-test.prop([message])(
+testProperty([message])(
   "a deadline that was meant for another incarnation is refused, and no other message is",
   (sample) => {
     const codec = createCodec({ frameBytesMax: 1_000_000 });

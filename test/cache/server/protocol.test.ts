@@ -1,5 +1,5 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import { createGlob } from "../../../src/server/glob.ts";
 import { decimalSumOf } from "../../../src/server/commands/numbers.ts";
 import { ProtocolError } from "../../../src/server/protocol/protocol-error.ts";
@@ -8,6 +8,8 @@ import { ReplyWriter } from "../../../src/server/protocol/reply-writer.ts";
 import { type Request, RequestReader } from "../../../src/server/protocol/request-reader.ts";
 import { bytesOf, clientKeyOf, keyOf, textOf } from "../../../src/server/text.ts";
 import { requestOf } from "../../support/raw-client.ts";
+import { testProperty } from "../../support/property.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 const LIMITS = { wordBytesMax: 1000, commandBytesMax: 2000 };
 const seeded = { seed: 23 };
@@ -15,7 +17,7 @@ const bytes = fc.uint8Array({ maxLength: 40 });
 /** Text, and bytes that are none. */
 const word = fc.oneof(
   bytes,
-  fc.string({ unit: "binary", maxLength: 20 }).map((text) => new Uint8Array(Buffer.from(text))),
+  fc.string({ unit: anyCharacter, maxLength: 20 }).map((text) => new Uint8Array(Buffer.from(text))),
 );
 
 function createReader(isTrusted = true): { reader: RequestReader; requests: Request[] } {
@@ -28,7 +30,7 @@ function createReader(isTrusted = true): { reader: RequestReader; requests: Requ
 describe("commands", () => {
   const commands = fc.array(fc.array(word, { minLength: 1, maxLength: 5 }), { maxLength: 8 });
 
-  test.prop([commands, fc.array(fc.nat(30))], seeded)(
+  testProperty([commands, fc.array(fc.nat(30))], seeded)(
     "are the same in whatever pieces they come",
     (sent, sizes) => {
       const { reader, requests } = createReader();
@@ -117,7 +119,7 @@ describe("replies", () => {
 });
 
 describe("keys", () => {
-  test.prop([word, word], seeded)(
+  testProperty([word, word], seeded)(
     "come back as they were, and are the same for nobody else",
     (one, other) => {
       const [key, otherKey] = [keyOf(textOf(one)), keyOf(textOf(other))];

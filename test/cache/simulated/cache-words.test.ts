@@ -1,9 +1,10 @@
-import { fc, test as propertyTest } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { describeCacheEvent } from "../../../sim/cache/adapter/cache-words.ts";
 import { message } from "../wire-samples.ts";
+import { testProperty } from "../../support/property.ts";
 
-propertyTest.prop([fc.noShrink(message)])(
+testProperty([fc.noShrink(message)])(
   "every message of the cache is told in words, or tells nothing",
   (sample) => {
     const words = describeCacheEvent({ kind: "message", data: sample });

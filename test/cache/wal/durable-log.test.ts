@@ -1,12 +1,13 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { createControlledClock } from "@phyxius/clock";
-import { expect, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { createInMemoryNetwork, type DurableLog, openCache, type PolicyKit } from "../../../src/index.ts";
 import { abd } from "../../../src/policies/abd.ts";
 import type { Disk } from "../../../src/storage/wal/disk.ts";
 import { PolicyLog } from "../../../src/storage/wal/durable-log.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 async function open(disk: FakeDisk, logSlackBytes = 100_000) {
   const clock = createControlledClock(0);
@@ -73,7 +74,7 @@ function change(
   }
 }
 
-test.prop(
+testProperty(
   [fc.array(fc.tuple(fc.constantFrom(...CHANGES, ...EVENTS), fc.nat(4)), { minLength: 60, maxLength: 100 })],
   {
     seed: 125,

@@ -119,7 +119,7 @@ describe("a log", () => {
       const found = await read(rotten);
       assert.deepEqual([bit, found.status], [bit, "damaged"]);
       assert.deepEqual(found.records, recordsOf(ends.filter((end) => end <= at).length));
-      assert.match(found.problem, /^the entry at byte \d+ is not as it was written$/);
+      assert.match(String(found.problem), /^the entry at byte \d+ is not as it was written$/);
     }
   });
 

@@ -50,7 +50,10 @@ describe("a Perfetto trace", () => {
       if (entry.ph === "b") open.set(span, (open.get(span) ?? 0) + 1);
       if (entry.ph === "e") open.set(span, (open.get(span) ?? 0) - 1);
     }
-    assert.equal([...open.values()].every((balance) => balance === 0), true);
+    assert.equal(
+      [...open.values()].every((balance) => balance === 0),
+      true,
+    );
     assert.equal(open.size, replayed.outcome.record.history.length + replayed.outcome.plan.faults.length);
   });
 
@@ -86,7 +89,10 @@ describe("a ShiViz log", () => {
       // What ShiViz demands: a host counts its own events without a gap, from 1.
       assert.equal(times[host], (own.get(host) ?? 0) + 1);
       own.set(host, times[host] ?? 0);
-      assert.equal(Object.values(times).every((time) => Number.isInteger(time) && time > 0), true);
+      assert.equal(
+        Object.values(times).every((time) => Number.isInteger(time) && time > 0),
+        true,
+      );
     }
   });
 

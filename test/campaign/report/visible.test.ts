@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { commandLine, replayCommand } from "../../../sim/campaign/report/text/command-line.ts";
 import { cut, visible, visibleAtMost } from "../../../sim/campaign/report/text/visible.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 describe("text from strangers", () => {
   test("cannot move the cursor, colour the terminal or turn the direction of writing", () => {
@@ -16,7 +17,7 @@ describe("text from strangers", () => {
 
   test("is printable whatever it is", () => {
     fc.assert(
-      fc.property(fc.string({ unit: "binary" }), (text) => {
+      fc.property(fc.string({ unit: anyCharacter }), (text) => {
         expect(visible(text)).not.toMatch(/[\p{C}\p{Zl}\p{Zp}]/u);
       }),
     );

@@ -1,7 +1,8 @@
-import { fc, test as propertyTest } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createHuntSeeds } from "../../../sim/campaign/search/hunt.ts";
 import { countSeeds } from "../../../sim/engine/registry/job.ts";
+import { testProperty } from "../../support/property.ts";
 
 test("a hunt on one machine takes one seed after the other, and goes on after the last one", () => {
   const seeds = createHuntSeeds({ index: 1, count: 1 }, 0);
@@ -16,7 +17,7 @@ test("a hunt on one machine takes one seed after the other, and goes on after th
 
 const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 60 });
 
-propertyTest.prop([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns: 100 })(
+testProperty([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns: 100 })(
   "several machines never take the same seed, also when they are stopped, and later seeds are larger",
   (count, before, after) => {
     const taken = new Set<number>();

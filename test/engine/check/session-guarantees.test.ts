@@ -199,7 +199,11 @@ test("whatever is linearizable or regular keeps all that it is said to imply", (
       const run = record(operations, { settleMs: 0 });
       const found = new Map(checked.map((invariant) => [invariant.name, invariant.check(run).length]));
       for (const { name, implies = [] } of checked) {
-        if (found.get(name) === 0) assert.deepEqual(implies.filter((other) => found.get(other) !== 0), []);
+        if (found.get(name) === 0)
+          assert.deepEqual(
+            implies.filter((other) => found.get(other) !== 0),
+            [],
+          );
         counts.set(name, (counts.get(name) ?? 0) + (found.get(name) ?? 0));
       }
     }),

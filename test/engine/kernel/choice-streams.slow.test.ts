@@ -1,10 +1,11 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
 import { recordedChoices, type RecordedChoice } from "../../support/recorded-choices.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import { toySystem } from "../../support/toy-system.ts";
+import { testProperty } from "../../support/property.ts";
 
 /**
  * The toy system with background work that takes choices of all sorts: every machine asks n1 something now and
@@ -56,7 +57,7 @@ function without(
 describe("every other choice stays as it was, and is about the same, when the plan is without", () => {
   const ids = full.operations.map(({ id }) => id);
 
-  test.prop([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(
+  testProperty([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(
     "some operations",
     async (removed) => {
       const operations = full.operations.filter(({ id }) => !removed.includes(id));
@@ -80,7 +81,7 @@ describe("every other choice stays as it was, and is about the same, when the pl
     index: fc.integer({ min: 0, max: 3 }),
   });
 
-  test.prop([places], { seed: 1, numRuns: 20 })(
+  testProperty([places], { seed: 1, numRuns: 20 })(
     "an idle machine, wherever it stood",
     async ({ name, index }) => {
       const machines = full.cluster.machines.toSpliced(index, 0, name);

@@ -1,11 +1,12 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import type { TraceEvent } from "../../../sim/engine/kernel/trace-sink.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { createRecording } from "../../../sim/engine/trace/recording.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import { toySystem } from "../../support/toy-system.ts";
+import { testProperty } from "../../support/property.ts";
 
 /** Independent links, so that a message's journey is its own choices and nothing else. */
 function plan(changes: Partial<Plan> = {}): Plan {
@@ -44,7 +45,7 @@ function fateOf({ kind, machine, timeUs }: TraceEvent, sentUs: number | undefine
 describe("choices", () => {
   const full = plan();
 
-  test.prop(
+  testProperty(
     [
       fc.subarray(
         full.operations.map(({ id }) => id),

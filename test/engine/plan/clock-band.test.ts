@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { clockBandMs } from "../../../sim/engine/plan/clock-band.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
@@ -7,6 +7,7 @@ import { injure } from "../../support/injure.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
 import { holdGuardsInFile } from "../../support/held-guards.ts";
+import { testProperty } from "../../support/property.ts";
 
 holdGuardsInFile();
 
@@ -33,7 +34,7 @@ const fault: fc.Arbitrary<Fault> = fc
   )
   .map(([window, name, rest]) => ({ ...window, machine: name, ...rest }));
 
-test.prop([fc.array(fault, { maxLength: 6 })], { seed: 20260303, numRuns: amount(50, 200) })(
+testProperty([fc.array(fault, { maxLength: 6 })], { seed: 20260303, numRuns: amount(50, 200) })(
   "the band that a plan's faults need is the one in which the clocks stay",
   async (faults) => {
     const registry = worldHarness(MACHINES);

@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
@@ -7,6 +7,7 @@ import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.
 import { type Scenario, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { type AnyFaultKind, faultKind, outagesOf } from "../../../sim/engine/world/faults/index.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_123 });
 
@@ -91,7 +92,7 @@ function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number 
 }
 
 describe("faults of machines with journals", () => {
-  test.prop([durableScenario, fc.maxSafeNat()])("make valid plans", (scenario, seed) => {
+  testProperty([durableScenario, fc.maxSafeNat()])("make valid plans", (scenario, seed) => {
     expect(checkScenario(scenario, known)).toEqual([]);
     const plan = draw(scenario, seed);
     expect(planSchema.parse(plan)).toEqual(plan);
@@ -99,7 +100,7 @@ describe("faults of machines with journals", () => {
     expect(plan.cluster.durability).toBe("journal");
   });
 
-  test.prop([durableScenario, fc.maxSafeNat()])(
+  testProperty([durableScenario, fc.maxSafeNat()])(
     "make no more machines forget at once than the budget says",
     (scenario, seed) => {
       const plan = draw(scenario, seed);
@@ -119,7 +120,7 @@ describe("faults of machines with journals", () => {
     },
   );
 
-  test.prop([durableScenario, fc.maxSafeNat()])("stop no machine that is down", (scenario, seed) => {
+  testProperty([durableScenario, fc.maxSafeNat()])("stop no machine that is down", (scenario, seed) => {
     const plan = draw(scenario, seed);
     for (const [index, fault] of plan.faults.entries()) {
       for (const later of plan.faults.slice(index + 1)) {
@@ -130,7 +131,7 @@ describe("faults of machines with journals", () => {
     }
   });
 
-  test.prop([durableScenario, fc.maxSafeNat()])(
+  testProperty([durableScenario, fc.maxSafeNat()])(
     "count as forgetting only what loses a disk",
     (scenario, seed) => {
       const plan = draw(scenario, seed);

@@ -153,10 +153,13 @@ describe("a draw", () => {
     const orders = new Map<string, number>();
     for (let i = 0; i < 6000; i++) {
       const shuffled = draw.at(i).shuffle("s", ["a", "b", "c"]);
-      assert.deepEqual(draw
+      assert.deepEqual(
+        draw
           .at(i)
           .shuffle("s", ["a", "b", "c", "d"])
-          .filter((item) => item !== "d"), shuffled);
+          .filter((item) => item !== "d"),
+        shuffled,
+      );
       orders.set(shuffled.join(""), (orders.get(shuffled.join("")) ?? 0) + 1);
     }
     expect(orders.size).toBe(6);

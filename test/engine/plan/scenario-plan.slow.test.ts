@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
@@ -12,6 +12,8 @@ import { type Scenario, scenarioSchema } from "../../../sim/engine/plan/scenario
 import { faultKind } from "../../../sim/engine/world/faults/index.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 // The same examples in every run of the tests; `seed` is free to change.
 fc.configureGlobal({ seed: 20_250_607 });
@@ -167,13 +169,13 @@ function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number 
 }
 
 describe("any scenario that may be written", () => {
-  test.prop([scenarioInput])("is read from its text as from its value", (input) => {
+  testProperty([scenarioInput])("is read from its text as from its value", (input) => {
     const loaded = loadScenario(JSON.stringify(input, null, 1), "s.yaml", known);
     expect(loaded).toEqual({ ok: true, value: scenarioSchema.parse(input) });
     expect(checkScenario(scenarioSchema.parse(input), known)).toEqual([]);
   });
 
-  test.prop([arbitraryScenario, arbitrarySeed])(
+  testProperty([arbitraryScenario, arbitrarySeed])(
     "gives plans that are valid and survive JSON",
     (scenario, seed) => {
       const plan = draw(scenario, seed);
@@ -183,11 +185,14 @@ describe("any scenario that may be written", () => {
     },
   );
 
-  test.prop([arbitraryScenario, arbitrarySeed])("gives the same plan for the same seed", (scenario, seed) => {
-    expect(draw(structuredClone(scenario), seed)).toEqual(draw(scenario, seed));
-  });
+  testProperty([arbitraryScenario, arbitrarySeed])(
+    "gives the same plan for the same seed",
+    (scenario, seed) => {
+      expect(draw(structuredClone(scenario), seed)).toEqual(draw(scenario, seed));
+    },
+  );
 
-  test.prop([arbitraryScenario, arbitrarySeed])("keeps its own promises", (scenario, seed) => {
+  testProperty([arbitraryScenario, arbitrarySeed])("keeps its own promises", (scenario, seed) => {
     const { operations, faults, phases, swarm } = draw(scenario, seed);
     const { workload, cluster } = scenario;
     const audits = cluster.machines.length * workload.keys.length;
@@ -216,7 +221,7 @@ describe("any scenario that may be written", () => {
     return startMs >= min && endMs <= max && isLongEnough;
   }
 
-  test.prop([arbitraryScenario, arbitrarySeed])("never exceeds its fault budget", (scenario, seed) => {
+  testProperty([arbitraryScenario, arbitrarySeed])("never exceeds its fault budget", (scenario, seed) => {
     const { forgetting, catchUpMs } = scenario.budget;
     const plan = draw(scenario, seed);
     const impaired = plan.faults.flatMap((fault) => {
@@ -233,7 +238,7 @@ describe("any scenario that may be written", () => {
     }
   });
 
-  test.prop([arbitraryScenario, arbitrarySeed])(
+  testProperty([arbitraryScenario, arbitrarySeed])(
     "leaves all else as it was when a client is added",
     (scenario, seed) => {
       const { workload } = scenario;
@@ -245,7 +250,7 @@ describe("any scenario that may be written", () => {
     },
   );
 
-  test.prop([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "crash")])(
+  testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "crash")])(
     "leaves all else as it was when a kind of fault is removed",
     (scenario, seed, kind) => {
       const before = draw(scenario, seed);
@@ -262,7 +267,7 @@ describe("any scenario that may be written", () => {
     },
   );
 
-  test.prop([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "duplicate")])(
+  testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "duplicate")])(
     "leaves crashes as they were as well, when the budget withholds none",
     (scenario, seed, kind) => {
       // One that may forget at a time, and one that does.
@@ -276,7 +281,7 @@ describe("any scenario that may be written", () => {
     },
   );
 
-  test.prop([arbitraryScenario, arbitrarySeed])(
+  testProperty([arbitraryScenario, arbitrarySeed])(
     "leaves all else as it was when nothing is deleted",
     (scenario, seed) => {
       const mix = { ...scenario.workload.mix, delete: 0 };
@@ -301,11 +306,11 @@ describe("no text makes a loader throw", () => {
     "__proto__",
   );
   const anyText = fc.oneof(
-    fc.string({ unit: "binary" }),
+    fc.string({ unit: anyCharacter }),
     fc.array(chunks).map((parts) => parts.join("")),
   );
 
-  test.prop([anyText], { numRuns: amount(400, 2000) })("whatever it says", (text) => {
+  testProperty([anyText], { numRuns: amount(400, 2000) })("whatever it says", (text) => {
     for (const loaded of [loadScenario(text, "f", known), loadPlan(text, "f", known)]) {
       expect(loaded.ok).toBe(false);
       for (const problem of loaded.ok ? [] : loaded.problems) {
@@ -314,7 +319,7 @@ describe("no text makes a loader throw", () => {
     }
   });
 
-  test.prop([scenarioInput, fc.nat(), fc.nat(), fc.string()])(
+  testProperty([scenarioInput, fc.nat(), fc.nat(), fc.string()])(
     "however a good one was damaged",
     (input, from, length, inserted) => {
       const text = JSON.stringify(input, null, 1);

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { fc } from "@fast-check/vitest";
+import fc from "fast-check";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";

@@ -1,6 +1,8 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { canonicalLine, createLineWriter } from "../../../sim/engine/trace/canonical-line.ts";
+import { testProperty } from "../../support/property.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 const message = fc.oneof(fc.jsonValue(), fc.constant(undefined), fc.constant({ toJSON: () => 1 }));
 const data = fc.oneof(
@@ -15,18 +17,21 @@ const data = fc.oneof(
 const event = fc.record({
   index: fc.nat(),
   timeUs: fc.nat(),
-  machine: fc.oneof(fc.string({ unit: "binary" }), fc.constant(null)),
-  kind: fc.string({ unit: "binary" }),
+  machine: fc.oneof(fc.string({ unit: anyCharacter }), fc.constant(null)),
+  kind: fc.string({ unit: anyCharacter }),
   cause: fc.integer({ min: -1 }),
-  activity: fc.string({ unit: "binary" }),
+  activity: fc.string({ unit: anyCharacter }),
   data,
 });
 
 describe("a line writer", () => {
-  test.prop([fc.array(event, { maxLength: 10 })])("writes canonical lines, the second time too", (events) => {
-    const lineOf = createLineWriter();
-    const lines = events.map(canonicalLine);
-    expect(events.map(lineOf)).toEqual(lines);
-    expect(events.map(lineOf)).toEqual(lines);
-  });
+  testProperty([fc.array(event, { maxLength: 10 })])(
+    "writes canonical lines, the second time too",
+    (events) => {
+      const lineOf = createLineWriter();
+      const lines = events.map(canonicalLine);
+      expect(events.map(lineOf)).toEqual(lines);
+      expect(events.map(lineOf)).toEqual(lines);
+    },
+  );
 });

@@ -1,5 +1,5 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import type { TraceEvent } from "../../../sim/engine/kernel/trace-sink.ts";
 import { canonicalLine } from "../../../sim/engine/trace/canonical-line.ts";
 import { compareRecordings, findDivergence } from "../../../sim/engine/trace/divergence.ts";
@@ -8,6 +8,7 @@ import {
   createWindowRecording,
   type WindowRecording,
 } from "../../../sim/engine/trace/window-recording.ts";
+import { testProperty } from "../../support/property.ts";
 
 const WINDOW = 1500;
 
@@ -46,7 +47,7 @@ describe("two recordings", () => {
   });
   const sameLength = fc.tuple(run, run).map(([a, b]) => [a, { ...b, length: a.length }] as const);
 
-  test.prop([fc.oneof(fc.tuple(run, run), sameLength)], { seed: 1, numRuns: 150 })(
+  testProperty([fc.oneof(fc.tuple(run, run), sameLength)], { seed: 1, numRuns: 150 })(
     "part where the first event differs, however far from the window that was kept",
     async ([a, b]) => {
       const expected = firstDifference(a, b);

@@ -1,20 +1,21 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect, test as plain } from "vitest";
 import { applyPatch } from "../../../sim/campaign/report/page/states.ts";
 import { diffJson } from "../../../sim/engine/trace/json-diff.ts";
+import { testProperty } from "../../support/property.ts";
 
 // Without -0, which JSON does not have.
 const value = fc.jsonValue({ maxDepth: 4 }).map((made) => JSON.parse(JSON.stringify(made)) as unknown);
 
 describe("the difference of two values", () => {
-  test.prop([value, value])("makes the second of the first", (before, after) => {
+  testProperty([value, value])("makes the second of the first", (before, after) => {
     const patch = diffJson(before, after).map(({ path, after: now }) =>
       now === undefined ? ([path] as const) : ([path, now] as const),
     );
     expect(applyPatch(before, patch)).toEqual(after);
   });
 
-  test.prop([value])("of equal values is nothing", (same) => {
+  testProperty([value])("of equal values is nothing", (same) => {
     expect(diffJson(same, JSON.parse(JSON.stringify(same)))).toEqual([]);
   });
 

@@ -1,8 +1,9 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { injure } from "../../support/injure.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 const END_MS = 200;
 
@@ -59,7 +60,7 @@ function model({ arrivals, pauses, slow }: Case): number[] {
   return done;
 }
 
-test.prop([cases], { seed: 20260301, numRuns: amount(80, 400) })(
+testProperty([cases], { seed: 20260301, numRuns: amount(80, 400) })(
   "a busy machine serves what comes in order, as the definition says",
   async (drawn) => {
     const of = { ...drawn, arrivals: drawn.arrivals.toSorted((a, b) => a - b) };

@@ -1,4 +1,5 @@
-import { fc, test as property } from "@fast-check/vitest";
+import assert from "node:assert/strict";
+import fc from "fast-check";
 import { ms } from "@phyxius/clock";
 import { describe, expect, test } from "vitest";
 import { createHardwareClock } from "../../../sim/engine/world/clocks/hardware-clock.ts";
@@ -6,6 +7,7 @@ import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 import { holdGuardsInFile } from "../../support/held-guards.ts";
+import { testProperty } from "../../support/property.ts";
 
 holdGuardsInFile();
 
@@ -198,7 +200,7 @@ const change = fc.record({
   ),
 });
 
-property.prop([fc.array(change, { maxLength: 12 }), fc.array(fc.nat(3_000_000), { maxLength: 5 })], {
+testProperty([fc.array(change, { maxLength: 12 }), fc.array(fc.nat(3_000_000), { maxLength: 5 })], {
   seed: 20260302,
   numRuns: 300,
 })(
@@ -211,24 +213,24 @@ property.prop([fc.array(change, { maxLength: 12 }), fc.array(fc.nat(3_000_000), 
     for (const { gapUs, owner, error } of changes) {
       for (let step = 1; step <= 3; step++) {
         const mono = clock.monoUsAt(kernel.nowUs + Math.floor((gapUs * step) / 3));
-        expect(mono).toBeGreaterThanOrEqual(before);
+        assert.ok(mono >= before, "the clock went back");
         before = mono;
       }
       kernel.nowUs += gapUs;
       const place = owners[owner] as object;
       clock.lift(place);
       if (error !== null) clock.impose(place, error);
-      expect(clock.monoUsAt(kernel.nowUs)).toBe(before);
+      assert.equal(clock.monoUsAt(kernel.nowUs), before);
       const aheadUs = clock.wallUs() - before;
       for (const waitUs of waits) {
         const trackUs = before + waitUs;
         const dueUs = clock.dueUs("mono", trackUs);
-        expect(clock.monoUsAt(dueUs)).toBeGreaterThanOrEqual(trackUs);
-        expect(clock.monoUsAt(dueUs - 1)).toBeLessThan(trackUs);
-        expect(clock.dueUs("wall", trackUs + aheadUs)).toBe(dueUs);
+        assert.ok(clock.monoUsAt(dueUs) >= trackUs, "the timer is early");
+        assert.ok(clock.monoUsAt(dueUs - 1) < trackUs, "the timer is late");
+        assert.equal(clock.dueUs("wall", trackUs + aheadUs), dueUs);
       }
     }
     for (const owner of owners) clock.lift(owner);
-    expect(clock.wallUs()).toBe(kernel.nowUs);
+    assert.equal(clock.wallUs(), kernel.nowUs);
   },
 );

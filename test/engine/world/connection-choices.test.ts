@@ -1,9 +1,10 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { type RecordedChoice, recordedChoices } from "../../support/recorded-choices.ts";
 import { connectedToySystem } from "../../support/toy-connections.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
+import { testProperty } from "../../support/property.ts";
 
 /** Connections keep the order, so one operation may delay another; but none changes what chance has in store for it. */
 function plan(changes: Partial<Plan> = {}): Plan {
@@ -32,7 +33,7 @@ function quantiles(
 describe("over connections every other choice stays as it was when the plan is without", () => {
   const ids = full.operations.map(({ id }) => id);
 
-  test.prop([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(
+  testProperty([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(
     "some operations",
     async (removed) => {
       const operations = full.operations.filter(({ id }) => !removed.includes(id));

@@ -1,6 +1,7 @@
-import { fc, test } from "@fast-check/vitest";
-import { describe, expect } from "vitest";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
 import { lanesOf } from "../../../sim/engine/world/machines/lanes.ts";
+import { testProperty } from "../../support/property.ts";
 
 describe("the lane of a machine", () => {
   test("is the number in its name, as machines are usually called", () => {
@@ -30,7 +31,7 @@ describe("the lane of a machine", () => {
     },
   );
 
-  test.prop([names, fc.nat()], { seed: 1 })(
+  testProperty([names, fc.nat()], { seed: 1 })(
     "is its own, and stays when another machine leaves",
     (all, at) => {
       const lanes = lanesOf(all);

@@ -1,9 +1,10 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import type { NetworkOptions } from "../../../sim/engine/world/network/network.ts";
 import { injure } from "../../support/injure.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
+import { testProperty } from "../../support/property.ts";
 
 /**
  * What holds on every link whatever conditions come and go, in any combination. The faults of these tests overlap
@@ -154,7 +155,7 @@ const seed = fc.nat(1_000_000);
 const settings = { seed: 20_260_301, numRuns: amount(60, 300) };
 
 describe("whatever conditions come and go on a link", () => {
-  test.prop([world(injury), seed], settings)(
+  testProperty([world(injury), seed], settings)(
     "its order is kept, and a second copy comes after the first",
     async (drawn, chance) => {
       // A damaged number may look like another one.
@@ -169,7 +170,7 @@ describe("whatever conditions come and go on a link", () => {
     },
   );
 
-  test.prop([world(injury), seed], settings)(
+  testProperty([world(injury), seed], settings)(
     "nothing goes through while it is cut or clogged",
     async (drawn, chance) => {
       const registry = begin(drawn, chance);
@@ -189,7 +190,7 @@ describe("whatever conditions come and go on a link", () => {
     },
   );
 
-  test.prop([world(crash), seed], settings)(
+  testProperty([world(crash), seed], settings)(
     "every message is accounted for, at any time and at the end",
     async (drawn, chance) => {
       const registry = begin(drawn, chance);
@@ -210,7 +211,7 @@ describe("whatever conditions come and go on a link", () => {
     },
   );
 
-  test.prop([world(crash), seed], settings)(
+  testProperty([world(crash), seed], settings)(
     "nothing is held up for long when all of them are over",
     async (drawn, chance) => {
       const free = { ...drawn, network: { ...drawn.network, bytesPerSecond: undefined } };
@@ -251,7 +252,7 @@ const busyLink = fc.record({
 });
 
 describe("a busy link", () => {
-  test.prop([busyLink, seed], { seed: 7, numRuns: amount(60, 300) })(
+  testProperty([busyLink, seed], { seed: 7, numRuns: amount(60, 300) })(
     "keeps its order, resets included, and brings second copies after the first",
     async ({ network: options, gapMs, injuries }, chance) => {
       const registry = worldHarness(MACHINES, options, chance);

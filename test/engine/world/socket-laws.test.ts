@@ -1,4 +1,4 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { describe, expect } from "vitest";
 import type { NetworkOptions } from "../../../sim/engine/world/network/network.ts";
 import { injure } from "../../support/injure.ts";
@@ -6,6 +6,7 @@ import { call, type MessageTap, say, serve } from "../../support/talk.ts";
 import { type WorldHarness, worldHarness } from "../../support/world-harness.ts";
 import { amount } from "../../support/depth.ts";
 import { holdGuardsInFile } from "../../support/held-guards.ts";
+import { testProperty } from "../../support/property.ts";
 
 holdGuardsInFile();
 
@@ -123,7 +124,7 @@ async function hold({ network: options, injuries, calls, speeches }: Drawn, seed
 const seed = fc.nat(1_000_000);
 
 describe("whatever happens to the network", () => {
-  test.prop([drawn(hindrance), seed], { seed: 20_261_220, numRuns: amount(60, 300) })(
+  testProperty([drawn(hindrance), seed], { seed: 20_261_220, numRuns: amount(60, 300) })(
     "all that was said arrives once, in order, and nobody is cut off",
     async (talks, chance) => {
       const { registry, pairs, failures } = await hold(talks, chance);
@@ -136,7 +137,7 @@ describe("whatever happens to the network", () => {
     },
   );
 
-  test.prop([drawn(fc.oneof(hindrance, crash)), seed], { seed: 20_261_221, numRuns: amount(60, 300) })(
+  testProperty([drawn(fc.oneof(hindrance, crash)), seed], { seed: 20_261_221, numRuns: amount(60, 300) })(
     "and to machines, what arrives is what was said, from its beginning on",
     async (talks, chance) => {
       const { registry, pairs } = await hold(talks, chance);

@@ -1,6 +1,7 @@
-import { fc, test } from "@fast-check/vitest";
+import fc from "fast-check";
 import { expect } from "vitest";
 import { StoredFile } from "../../../sim/engine/world/disks/stored-file.ts";
+import { testProperty } from "../../support/property.ts";
 
 fc.configureGlobal({ seed: 20_251_220 });
 
@@ -31,7 +32,7 @@ const create = (): StoredFile =>
   new StoredFile({ number: 1, mode: 0o644, createdMs: 0, modifiedMs: 0, accessedMs: 0 });
 const contentOf = (file: StoredFile): Buffer => Buffer.from(file.read(0, file.length));
 
-test.prop([
+testProperty([
   fc.array(change),
   fc.array(change),
   fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),

@@ -1,6 +1,5 @@
-import { test } from "@fast-check/vitest";
 import fc from "fast-check";
-import { describe, expect } from "vitest";
+import { describe, expect, test } from "vitest";
 import { SeenStates } from "../../../sim/experiments/orders/fingerprints.ts";
 import { type OrderSearch, type RunWith, searchOrders } from "../../../sim/experiments/orders/search.ts";
 import {
@@ -12,6 +11,7 @@ import {
 } from "../../../sim/experiments/orders/step.ts";
 import { createTransitions } from "../../../sim/experiments/orders/transitions.ts";
 import type { Memory } from "../../../sim/engine/contract/memory.ts";
+import { testProperty } from "../../support/property.ts";
 
 const MACHINES = ["n0", "n1", "n2"];
 
@@ -103,7 +103,7 @@ async function search(toy: Toy, limits: Partial<Scope> = {}) {
   return { end, orders };
 }
 
-test.prop([events], { seed: 28, numRuns: 200 })(
+testProperty([events], { seed: 28, numRuns: 200 })(
   "A search runs each order that the machines can tell apart, and counts it once",
   async (all) => {
     const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all));
@@ -114,7 +114,7 @@ test.prop([events], { seed: 28, numRuns: 200 })(
   },
 );
 
-test.prop([events], { seed: 28, numRuns: 200 })(
+testProperty([events], { seed: 28, numRuns: 200 })(
   "If machines tell what they remember, a search counts the orders after which they remember the same as one",
   async (all) => {
     // As with a register: the last write stays, and the others only count.

@@ -1,0 +1,16 @@
+/** Takes the place of `@fast-check/vitest`, whose import builds every permutation of Vitest's modifiers, for seconds in each thread. */
+import fc from "fast-check";
+import { test } from "vitest";
+import { firstSeed } from "./depth.ts";
+
+/** Declares a test of a property, which fails if `check` throws or returns false. Hooks run once, around all of its cases. */
+export function testProperty<Values extends [unknown, ...unknown[]]>(
+  arbitraries: { [Index in keyof Values]: fc.Arbitrary<Values[Index]> },
+  parameters: fc.Parameters<Values> = {},
+): (title: string, check: (...values: Values) => boolean | void | Promise<boolean | void>) => void {
+  const { seed = firstSeed } = fc.readConfigureGlobal();
+  return (title, check) => {
+    const property = fc.asyncProperty<Values>(...arbitraries, async (...values: Values) => check(...values));
+    test(title, () => fc.assert(property, { seed, ...parameters }));
+  };
+}
