@@ -83,10 +83,8 @@ costly_files() {
     awk 'NR <= 10; { sum += $1 } END { printf "%6d s  all %d files\n", sum, NR }'
 }
 
-# Installing builds as well.
-step_build() {
-  if [ -d node_modules ]; then npm run -s prepare; else npm ci; fi
-}
+# Installs every package of the lock file, builds, and writes the declarations.
+step_build() { npm run -s prepare; }
 
 # Installs the packages of a folder, unless they are those of its lock file.
 install_packages() {

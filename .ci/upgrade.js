@@ -1,13 +1,23 @@
 // Upgrades clusters from earlier releases, and rolls them back: `node .ci/upgrade.js [simulated] [servers]`, by default both.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { linkPrimitives, lockedPackages } from "../build/install.js";
 import { upgradeServers } from "./upgrade-servers.js";
 
 const SCENARIOS = ["rolling-upgrade", "rolling-upgrade-journal"];
 const POLICIES = ["abd", "quorum", "async-primary"];
 const LAST_RELEASE_WITHOUT_IDENTITY = "1932faf6";
+const COMPILERS = /^node_modules\/(?:typescript|rolldown)$/;
 const PARTS = ["simulated", "servers"];
 
 const isFull = process.env.FULL === "1";
@@ -40,26 +50,35 @@ async function withRelease(release, use) {
     const archive = join(folder, "release.tar");
     execFileSync("git", ["archive", "--output", archive, release]);
     execFileSync("tar", ["-xf", archive, "-C", folder]);
-    build(release, folder);
+    build(folder);
     await use(folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-/** @param {string} release @param {string} folder */
-function build(release, folder) {
-  if (spawnSync("git", ["diff", "--quiet", release, "--", "package-lock.json", "packages"]).status === 0) {
-    symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
-    execFileSync("npm", ["run", "-s", "build"], { cwd: folder, stdio: "inherit" });
-    return;
-  }
+/** @param {string} folder */
+function build(folder) {
+  const options = { cwd: folder, stdio: "inherit" };
+  if (hasPackagesOf(folder)) {
+    mkdirSync(join(folder, "node_modules"));
+    for (const name of readdirSync("node_modules"))
+      if (name !== "@phyxius") symlinkSync(resolve("node_modules", name), join(folder, "node_modules", name));
+    linkPrimitives(folder);
+  } else execFileSync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], options);
   // Its types were checked when it was made.
   const settings = JSON.parse(readFileSync(join(folder, "tsconfig.json"), "utf8"));
   settings.compilerOptions.noCheck = true;
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(settings));
-  // Builds it as well.
-  execFileSync("npm", ["ci", "--no-audit", "--no-fund"], { cwd: folder, stdio: "inherit" });
+  execFileSync("npm", ["run", "-s", "build"], options);
+}
+
+/** Whether this checkout has a release's dependencies and compilers at the versions of its lock file. @param {string} folder */
+function hasPackagesOf(folder) {
+  const ours = lockedPackages(".");
+  return Object.entries(lockedPackages(folder))
+    .filter(([path, { dev }]) => path.startsWith("node_modules/") && (!dev || COMPILERS.test(path)))
+    .every(([path, { version }]) => ours[path]?.version === version);
 }
 
 /** Upgrades a simulated cluster under faults. @param {string} folder */

@@ -1,9 +1,10 @@
 // Bundles the TypeScript sources into few files. Reading several hundred small modules takes longer than most
 // runs do, and a process and each of its threads would begin with half a second of it. No module is in two files, so
 // whoever loads it, by whatever name, has the same copy.
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
+import { PG_DUMP } from "./freshness.js";
 import { noticesOf } from "./notices.js";
 import { TRANSFORM } from "./transpile.js";
 
@@ -83,6 +84,15 @@ const withoutUnusedLua = {
   load: { filter: { id: /fengari[\\/]src[\\/]l(?:os|db)lib\.js$/ }, handler: () => "module.exports = {};" },
 };
 
+/** Replaces the thread that runs pg_dump, when its package is not installed. */
+const withoutPgDump = {
+  name: "without-pg-dump",
+  load: {
+    filter: { id: /pg-dump-thread\.ts$/ },
+    handler: () => 'throw new Error("cache-sim was built without pg_dump: run `npm ci` in its checkout");',
+  },
+};
+
 /** Leaves installed packages out of a bundle. It imports them even where CommonJS requires them, so that other bundlers find them. */
 export const withoutInstalled = () => [
   esmExternalRequirePlugin({ external: installed.map((name) => new RegExp(`^${name}(?:/|$)`)) }),
@@ -113,15 +123,16 @@ export const form = {
 };
 
 export async function bundle() {
+  const hasPgDump = existsSync(PG_DUMP);
   const { output } = await bundleSources({
     input: modules,
-    plugins: withoutInstalled(),
+    plugins: [...withoutInstalled(), ...(hasPgDump ? [] : [withoutPgDump])],
     platform: "node",
     // Emscripten's loader of pg_dump has it, for libraries that it never loads.
     checks: { eval: false },
     output: { ...form, dir: "dist/bundle" },
   });
-  copyFileSync("node_modules/@electric-sql/pglite-tools/dist/pg_dump.wasm", "dist/bundle/pg_dump.wasm");
+  if (hasPgDump) copyFileSync(PG_DUMP, "dist/bundle/pg_dump.wasm");
   writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
   // Not published. Tests look up which source files a command has loaded.
   const sources = output.map(({ fileName, moduleIds = [] }) => [fileName, moduleIds]);

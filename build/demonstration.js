@@ -64,7 +64,7 @@ checks what the clients saw. The replication policy "${BROKEN}" is broken on pur
 
   print(`Try next:
   npx cache-sim run --tag core --policy ${SOUND} --seeds 1..3  # more faults
-  npx cache-sim explore studies/sound-policies.yaml --seeds 5     # compare policies
+  npx cache-sim explore studies/sound-policies.yaml --quick       # compare policies
   npx cache-sim list                                              # all scenarios`);
   return example && failures.length === 0 ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-// Whether the installed packages and the build of a checkout are current. It imports no package, as none may be installed yet.
+// Whether the build of a checkout is current. It imports no package, as none may be installed yet.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,20 +18,12 @@ export const SOURCES = [
 /** Everything that a build reads, besides installed packages. */
 const INPUTS = ["package.json", "package-lock.json", "build", "packages", ...SOURCES];
 const NO_INPUT = /^(?:dist|node_modules)$|\.(?:md|tsbuildinfo|test\.ts)$/;
-const STAMP = "dist/built-from.txt";
 
-const readJson = (file) => JSON.parse(readFileSync(file, "utf8"));
+/** Both builds have the bundle. A checkout also needs the transpiled files, and the package needs declarations. */
+const STAMPS = { checkout: "dist/built-from.txt", package: "dist/packaged-from.txt" };
 
-/** npm notes in `node_modules/.package-lock.json` what it has installed, once all of it is there. */
-export function isInstalled(root) {
-  const note = join(root, "node_modules/.package-lock.json");
-  if (!existsSync(note)) return false;
-  const installed = readJson(note).packages;
-  return Object.entries(readJson(join(root, "package-lock.json")).packages).every(
-    ([path, { version, optional }]) =>
-      path in installed ? installed[path].version === version : path === "" || optional === true,
-  );
-}
+/** Comes from the only development dependency that the bundle includes. `npm start` builds without it. */
+export const PG_DUMP = "node_modules/@electric-sql/pglite-tools/dist/pg_dump.wasm";
 
 /** Yields the path and the `Stats` of each file at or below `path` that a build may read. */
 export function* inputFiles(root, path) {
@@ -44,15 +36,16 @@ export function* inputFiles(root, path) {
 }
 
 function fingerprintOf(root) {
-  const hash = createHash("sha256");
+  const hash = createHash("sha256").update(`pg_dump ${existsSync(join(root, PG_DUMP))}\n`);
   for (const input of INPUTS)
     for (const [path, { size, mtimeMs }] of inputFiles(root, input))
       hash.update(`${path} ${size} ${mtimeMs}\n`);
   return hash.digest("hex");
 }
 
-export function isBuilt(root) {
-  const stamp = join(root, STAMP);
+/** @param {keyof typeof STAMPS} output */
+export function isBuilt(root, output) {
+  const stamp = join(root, STAMPS[output]);
   return (
     existsSync(stamp) &&
     existsSync(join(root, "dist/bundle")) &&
@@ -60,10 +53,11 @@ export function isBuilt(root) {
   );
 }
 
-/** Runs a build. One that fails, or during which a source changes, leaves the checkout stale. */
-export async function stamped(root, build) {
+/** Runs a build. If it fails, or a source changes meanwhile, its output stays stale. */
+export async function stamped(root, output, build) {
+  const stamp = join(root, STAMPS[output]);
   const fingerprint = fingerprintOf(root);
-  rmSync(join(root, STAMP), { force: true });
+  for (const each of Object.values(STAMPS)) rmSync(join(root, each), { force: true });
   await build();
-  writeFileSync(join(root, STAMP), fingerprint);
+  writeFileSync(stamp, fingerprint);
 }

@@ -3,7 +3,7 @@ import { bundle } from "./bundle.js";
 import { stamped } from "./freshness.js";
 import { transpile } from "./transpile.js";
 
-await stamped(".", async () => {
+await stamped(".", "checkout", async () => {
   transpile();
   await bundle();
 });

@@ -1,7 +1,8 @@
 // Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as packages of their
 // own, which only the workspace has; here they are files beside the others.
-import { execSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join, posix, relative, sep } from "node:path";
 
 const OUT = "dist/types";
@@ -11,8 +12,7 @@ const SPECIFIER = /(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
 
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
-  execSync("npx tsc -b sim --noCheck", { stdio: "inherit" });
-  const files = [...collectTypes()];
+  const files = [...withCompiled(collectTypes)];
   // Current files stay in place, because CI packs them while it checks the API reference.
   if (files.every(([file, text]) => existsSync(file) && readFileSync(file, "utf8") === text)) return;
   rmSync(OUT, { recursive: true, force: true });
@@ -22,14 +22,28 @@ export function writeDeclarations() {
   }
 }
 
+/** Passes a temporary folder with the compiler's output to `use`. One project on one thread takes half the CPU time of `tsc -b`. */
+function withCompiled(use) {
+  const folder = mkdtempSync(join(tmpdir(), "declarations-"));
+  const flags = ["-p", "build/tsconfig.declarations.json", "--singleThreaded", "--outDir", folder];
+  // The compiler is written in Go, and would spend much of its time on collecting garbage.
+  const env = { GOGC: "400", ...process.env };
+  try {
+    execFileSync(process.execPath, ["node_modules/typescript/bin/tsc", ...flags], { env, stdio: "inherit" });
+    return use(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 /** Returns the text of each declaration file that the exports of `package.json` need, by its path in `dist/types`. */
-function collectTypes() {
+function collectTypes(compiled) {
   const texts = new Map();
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
   const waiting = Object.values(exports).flatMap(({ types = [] }) => types);
   const copied = new Set(waiting);
   for (const target of copied) {
-    let text = readFileSync(compiledFile(target), "utf8").replace(/^\/\/# sourceMappingURL=.*\n?/m, "");
+    let text = readFileSync(join(compiled, compiledFile(target)), "utf8");
     // Every entry point must see the declarations that fill in `OpaqueTypes`.
     if (target.endsWith("/contract/opaque.d.ts")) text += 'import "../../cli/library/system-hooks.ts";\n';
     const rewritten = text.replace(SPECIFIER, (whole, before, specifier) => {
@@ -53,8 +67,7 @@ function collectTypes() {
 /** Where the compiler put what becomes `dist/types/sim/cli/entries/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */
 function compiledFile(target) {
   const path = relative(OUT, target).split(sep).join("/");
-  const inPackage = /^packages\/(\w+)\/(.*)$/.exec(path);
-  return inPackage === null ? join("dist", path) : join("packages", inPackage[1], "dist", inPackage[2]);
+  return path.replace(/^packages\/\w+\//, "$&src/");
 }
 
 /** The copy that a specifier means, or undefined for a package that is installed as a dependency. */

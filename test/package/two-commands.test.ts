@@ -1,8 +1,8 @@
 /** `npm start` and `npm test` in a new clone. `.ci/run` tries them with the real packages. */
-import { cpSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { run } from "../../sim/cli/routes/run.ts";
 import { execute, root } from "../support/cli.ts";
 import { writeProject } from "../support/project.ts";
@@ -19,41 +19,90 @@ test.each([
   expect(firstLook(words(given), run.flags)).toEqual(["run", ...words(added), ...words(given)]);
 });
 
-/** Does to the files what the real one does, and fails if `broken` exists. */
+const PG_DUMP = "node_modules/@electric-sql/pglite-tools/dist";
+
+/** Changes the files as npm would, logs what it was asked for, and fails if `broken` exists. */
 const NPM = `#!/bin/sh
+printf '%s ' "$1" >>log
 [ -e broken ] && exit 1
-[ "$1" = ci ] && mkdir -p node_modules && cp package-lock.json node_modules/.package-lock.json
-mkdir -p dist/bundle
-node -e 'import("./build/freshness.js").then(({ stamped }) => stamped(".", () => {}))'
+[ "$1" = run ] && exec node build/main.js
+mkdir -p node_modules/yaml
+case "$*" in *--include=dev*) mkdir -p node_modules/typescript ${PG_DUMP} && touch ${PG_DUMP}/pg_dump.wasm ;; esac
+case "$*" in *short-tests*) mkdir -p node_modules/express ;; esac
+case "$*" in *other-checks*) mkdir -p node_modules/knip ;; esac
+cp package-lock.json node_modules/.package-lock.json
 `;
 
-test.skipIf(process.platform === "win32")(
-  "a checkout is installed and built when that is needed, and only then",
-  async () => {
-    const lock = (version: string): string =>
-      JSON.stringify({ packages: { "": {}, "node_modules/a": { version } } });
-    const cwd = writeProject({
-      "package.json": '{ "type": "module" }',
-      "package-lock.json": lock("1.0.0"),
-      "src/a.ts": "",
-      "src/b.ts": "",
-    });
-    for (const file of ["build/ready.js", "build/freshness.js", "bin/start.js"])
-      cpSync(join(root, file), join(cwd, file));
-    writeFileSync(join(cwd, "bin/npm"), NPM, { mode: 0o755 });
-    async function ready(): Promise<string> {
-      const env = { PATH: `${join(cwd, "bin")}:${process.env["PATH"]}` };
-      const { code, stderr } = await execute(process.execPath, ["build/ready.js"], { cwd, env });
-      return `${code} ${stderr.match(/^\w+/gm)?.join(" ") ?? "nothing"}`;
-    }
+const lock = (version: string): string =>
+  JSON.stringify({
+    packages: {
+      "": { dependencies: { yaml: version }, devDependencies: { typescript: version } },
+      "build/short-tests": { devDependencies: { express: version } },
+      "build/other-checks": { devDependencies: { knip: version } },
+      ...Object.fromEntries(
+        ["yaml", "typescript", "express", "knip"].map((name) => [`node_modules/${name}`, { version }]),
+      ),
+    },
+  });
 
-    expect([await ready(), await ready()]).toEqual(["0 Installing", "0 nothing"]);
+const loggingStep = (name: string): string =>
+  `import { appendFileSync } from "node:fs"; export const ${name} = () => appendFileSync("log", "${name} ");`;
+
+function createCheckout() {
+  const cwd = writeProject({
+    "package.json": '{ "type": "module" }',
+    "package-lock.json": lock("1.0.0"),
+    "packages/clock/a.ts": "",
+    "src/a.ts": "",
+    "dist/bundle/a.js": "",
+    "build/transpile.js": "export function transpile() {}",
+    "build/bundle.js": loggingStep("bundle"),
+    "build/types.js": loggingStep("writeDeclarations"),
+  });
+  for (const file of [
+    "build/ready",
+    "build/prepare",
+    "build/install",
+    "build/main",
+    "build/freshness",
+    "bin/start",
+  ])
+    cpSync(join(root, `${file}.js`), join(cwd, `${file}.js`));
+  writeFileSync(join(cwd, "bin/npm"), NPM, { mode: 0o755 });
+  /** Returns the exit code, the commands given to npm, and the build steps. */
+  async function call(script: string, variables: Record<string, string> = {}): Promise<string> {
+    writeFileSync(join(cwd, "log"), "");
+    const env = { PATH: `${join(cwd, "bin")}:${process.env["PATH"]}`, ...variables };
+    const { code } = await execute(process.execPath, `build/${script}`.split(" "), { cwd, env });
+    return `${code} ${readFileSync(join(cwd, "log"), "utf8")}`.trim();
+  }
+  return { cwd, call };
+}
+
+describe.skipIf(process.platform === "win32")("in a new clone", () => {
+  test("each command installs and builds only what is missing", async () => {
+    const { cwd, call } = createCheckout();
+    expect(await call("ready.js start")).toBe("0 ci run bundle");
+    expect(await call("ready.js test")).toBe("0 install run bundle");
+    expect(await call("ready.js")).toBe("0 install");
+    expect(await call("ready.js start")).toBe("0");
     writeFileSync(join(cwd, "src/a.ts"), "export {};");
-    expect(await ready()).toBe("0 Building");
+    expect(await call("ready.js test")).toBe("0 run bundle");
     writeFileSync(join(cwd, "package-lock.json"), lock("1.0.1"));
-    expect(await ready()).toBe("0 Installing");
-    rmSync(join(cwd, "src/b.ts"));
+    expect(await call("ready.js test")).toBe("0 ci run bundle");
+    rmSync(join(cwd, "src/a.ts"));
     writeFileSync(join(cwd, "broken"), "");
-    expect([await ready(), await ready()]).toEqual(["2 Building", "2 Building"]);
-  },
-);
+    expect([await call("ready.js test"), await call("ready.js test")]).toEqual(["2 run", "2 run"]);
+  });
+
+  test("a git URL builds the package once, and packing never reuses the partial build of npm start", async () => {
+    const { cwd, call } = createCheckout();
+    const asDependency = { npm_package_resolved: cwd };
+    expect(await call("prepare.js", { _PACOTE_NO_PREPARE_: cwd })).toBe("0 ci bundle writeDeclarations");
+    expect(await call("prepare.js", asDependency)).toBe("0");
+    rmSync(join(cwd, "node_modules"), { recursive: true });
+    await call("ready.js start");
+    expect(await call("prepare.js", asDependency)).toBe("0 install bundle writeDeclarations");
+    expect(await call("prepare.js", { npm_command: "pack" })).toBe("0 bundle writeDeclarations");
+  });
+});

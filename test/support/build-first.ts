@@ -1,14 +1,19 @@
 /** Vitest's global setup. Tests import built code, so a stale build is renewed before each run, in watch mode too. */
 import { execFileSync } from "node:child_process";
 import type { TestProject } from "vitest/node";
+import { isFull } from "./depth.ts";
 
 export function setup(project: TestProject): void {
   // Every project inherits this file, and one build serves them all.
   if (!project.isRootProject()) return;
   // A test that starts Vitest itself must not replace the build that other tests are using.
   if (process.env["VITEST_WORKER_ID"] !== undefined) return;
+  const purpose = process.env["npm_lifecycle_event"] === "test" && !isFull ? "test" : "all";
   const build = (): void => {
-    execFileSync(process.execPath, ["build/ready.js"], { cwd: project.config.root, stdio: "inherit" });
+    execFileSync(process.execPath, ["build/ready.js", purpose], {
+      cwd: project.config.root,
+      stdio: "inherit",
+    });
   };
   build();
   project.onTestsRerun(build);
