@@ -17,8 +17,8 @@ setFlagsFromString("--max-semi-space-size=64");
 setFlagsFromString(LATE_WASM_TIERING);
 // Later test files need the same functions again, so V8 should not discard their bytecode.
 setFlagsFromString("--no-flush-bytecode");
-// Most tests end before optimized code pays off, so V8 waits ten times as long to optimize. The flag is specific to this version.
-if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=700000");
+// Most tests end before optimized code pays off, so V8 waits five times as long to optimize. The flag is specific to this version.
+if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=350000");
 
 // With this variable, each of hundreds of processes spends 0.1 s on reading certificates. Only npm needs them.
 if (process.env["NODE_EXTRA_CA_CERTS"])

@@ -9,10 +9,11 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 const registry = { systems, invariants };
 const job = { scenario: { ...loadedScenario("small-worlds"), strategy: "guided" }, policy: "abd" };
 
+const originals = Array.from({ length: 9 }, (_, index) => planOf(registry, job, 1 + index));
 const pairs = Array.from({ length: 90 }, (_, index) => {
   const first = 1 + (index % 9);
   return {
-    plan: planOf(registry, job, first),
+    plan: originals[first - 1] as Plan,
     varied: planOf(registry, job, variedSeed(first, index / 90)),
   };
 });

@@ -12,7 +12,8 @@ const hooks = {
 };
 
 function plans(scenario: object, count: number): Plan[] {
-  const parsed = scenarioSchema.parse({ name: "s", story: "s", ...scenario });
+  // Operations take most of the time of a draw, and these tests do not look at them.
+  const parsed = scenarioSchema.parse({ name: "s", story: "s", workload: { operations: 1 }, ...scenario });
   return Array.from({ length: count }, (_, seed) =>
     drawPlan(parsed, { seed, system: { ...plainCache, hooks }, policy: "abd", invariants: [] }),
   );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { worldHarness } from "../../support/world-harness.ts";
 import { backgroundCause, operationCause } from "../../../sim/engine/kernel/cause.ts";
@@ -47,7 +48,7 @@ describe("the machine that is near", () => {
     const cause = operationCause(label);
     return machines.filter((machine) => {
       const there = journeys?.extraUs("n1", machine, chooser, cause);
-      expect(journeys?.extraUs(machine, "n1", chooser, cause)).toBe(there);
+      assert.equal(journeys?.extraUs(machine, "n1", chooser, cause), there);
       return there === 0;
     });
   };

@@ -1,12 +1,10 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { cutsOf, partition } from "../../../sim/engine/world/faults/partition.ts";
 import { createPlaces, type Zones } from "../../../sim/engine/world/network/places.ts";
 import { worldHarness } from "../../support/world-harness.ts";
-import { holdGuardsInFile } from "../../support/held-guards.ts";
-
-holdGuardsInFile();
 
 type Fault = ReturnType<typeof partition.draw>;
 type Shape = Exclude<Fault["shape"], "sides">;
@@ -133,12 +131,13 @@ describe("a partition", () => {
           const windows = cutsOf(fault);
           expect(windows).toHaveLength(Math.ceil(lengthMs / periodMs));
           for (const [i, window] of windows.entries()) {
-            expect(window.startMs).toBeCloseTo(startMs + i * periodMs, 2);
-            expect(window.endMs).toBeLessThanOrEqual(fault.endMs);
-            expect(window.endMs - window.startMs).toBeLessThanOrEqual(periodMs / 2 + 0.001);
+            assert.ok(Math.abs(window.startMs - (startMs + i * periodMs)) < 0.005, "a cut is off its period");
+            assert.ok(window.endMs <= fault.endMs, "a cut outlasts the fault");
+            assert.ok(window.endMs - window.startMs <= periodMs / 2 + 0.001, "a cut is too long");
           }
         },
       ),
+      { seed: 1 },
     );
     expect(cutsOf(drawn("halves", 4, 1))).toEqual([{ startMs: 0, endMs: 100 }]);
   });

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { findShortage, type Span } from "../../../../sim/engine/check/register/window-cover.ts";
@@ -38,7 +39,7 @@ test("finds a way to serve all windows exactly if there is one, and otherwise sh
   fc.assert(
     fc.property(spans(4, 5), spans(8, 4), (windows, sources) => {
       const shortage = findShortage(windows, sources);
-      expect(shortage === null).toBe(canServe(windows, sources));
+      assert.equal(shortage === null, canServe(windows, sources));
       if (shortage === null) {
         services++;
         return;
@@ -52,8 +53,8 @@ test("finds a way to serve all windows exactly if there is one, and otherwise sh
       const reaching = sources.filter((source) =>
         inOrder.some((window) => source.fromUs <= window.untilUs && window.fromUs <= source.untilUs),
       );
-      expect(shortage.sources.length).toBe(shortage.windows.length - 1);
-      expect(new Set(shortage.sources)).toEqual(new Set(reaching));
+      assert.equal(shortage.sources.length, shortage.windows.length - 1);
+      assert.deepEqual(new Set(shortage.sources), new Set(reaching));
     }),
     { seed: SEED, numRuns: 4000 },
   );
