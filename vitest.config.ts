@@ -51,6 +51,7 @@ const LONGER = "**/*.{slow,full}.test.ts";
 
 /** These replace exports of the product, which only works with sources. */
 const PATCHING = ["test/fuzz/planted-bugs/*.full.test.ts"];
+const AS_IF_ALONE = "test/support/as-if-alone.ts";
 const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000 };
 
 /** Workspace packages resolve to their sources, and Vitest transforms all code itself. */
@@ -70,7 +71,13 @@ const fromBuild = (test: TestProjectInlineConfiguration["test"]) => ({
 
 /** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */
 const longer = (name: string, include: string, ...exclude: string[]) =>
-  fromBuild({ name, include: [include], exclude: [...ELSEWHERE, ...PATCHING, ...exclude], ...PATIENCE });
+  fromBuild({
+    name,
+    setupFiles: [AS_IF_ALONE],
+    include: [include],
+    exclude: [...ELSEWHERE, ...PATCHING, ...exclude],
+    ...PATIENCE,
+  });
 
 /** The slow tests that start services or commands. They run in the second job of CI. */
 const INTEGRATION = "{test/cli,test/services,test/docs,examples}/**/*.slow.test.ts";
@@ -106,7 +113,7 @@ export default defineConfig({
     projects: [
       fromBuild({
         name: "together",
-        setupFiles: ["test/support/as-if-alone.ts"],
+        setupFiles: [AS_IF_ALONE],
         isolate: false,
         include: [`${ROOTS}/**/*.test.ts`],
         exclude: [...ELSEWHERE, ...APART, LONGER],
