@@ -212,7 +212,7 @@ export function createRpc(options: RpcOptions): Rpc {
     const { type, incarnation, request } = message;
     const last = ignored.get(from);
     if (last?.incarnation !== incarnation || request > last.request) return false;
-    return type === "store" || type === "erase" || type === "policy";
+    return type === "store" || type === "erase" || type === "settle" || type === "policy";
   }
 
   /**
