@@ -23,6 +23,11 @@ test.each<[JobFlags, string[], string[] | undefined, boolean]>([
   },
 );
 
+test("a resumed hunt leaves out the scenarios that were shipped after it began", async () => {
+  const { jobs } = await prepareCampaign(context, { policy: ["abd"] }, [], { scenarios: ["calm"] });
+  expect(jobs.map(({ scenario }) => scenario.name)).toEqual(["calm"]);
+});
+
 test.each([false, true])("reports list only the checks that ran, with --monitors all: %s", async (hasAll) => {
   const cwd = emptyFolder();
   const words =

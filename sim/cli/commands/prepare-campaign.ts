@@ -251,12 +251,12 @@ function isDefault(
 
 /** Whether the cache runs a scenario that nobody has named. A resumed hunt keeps the scenarios with which it began. */
 function isDefaultForCache(
-  { name, tags, isShipped, workload }: Scenario,
+  { name, isShipped, workload }: Scenario,
   { monitors, tag = [] }: JobFlags,
   { scenarios }: UsualJobs,
 ): boolean {
-  if (isShipped !== true || scenarios?.includes(name) === true) return true;
-  if (tags.includes(SCENARIO_SETS.protocol)) return scenarios === undefined;
+  if (isShipped !== true) return true;
+  if (scenarios !== undefined) return scenarios.includes(name);
   const { edge = 0, own = 0 } = workload.mix;
   const fuzzesComponents = edge + own > 0;
   return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);
