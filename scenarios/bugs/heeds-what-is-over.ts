@@ -2,12 +2,7 @@ import { abd } from "../../src/policies/abd.ts";
 import { createRpc } from "../../src/wire/transport/rpc.ts";
 import { plant } from "./plant.ts";
 
-/** So few that the two keys of the scenario take more than half of them. */
-const RECORDS_MAX = 3;
-
 /** What is still on its way of operations that are over is stored when it arrives, whatever has been forgotten. */
-export const heedsWhatIsOver = plant(
-  abd,
-  { parts: { createRpc: (options) => Object.assign(createRpc(options), { ignoreUpTo() {} }) } },
-  { options: { limits: { recordsMax: RECORDS_MAX } } },
-);
+export const heedsWhatIsOver = plant(abd, {
+  parts: { createRpc: (options) => Object.assign(createRpc(options), { ignoreUpTo() {} }) },
+});

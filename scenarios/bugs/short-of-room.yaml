@@ -17,7 +17,6 @@ faults:
   - { kind: slow-link, from: n1, to: n2, factor: 300..900, count: 4..6, lasts: 100ms..300ms }
 
 timing: { expiryMs: 10ms, repairMs: 1s, retryMs: 10ms }
-# The check of bounds allows the reserve of a full node only if the plan names the limit.
 thresholds: { recordsMax: 3 }
 swarm: false
 # A machine that has missed something finds out when it compares its records, once a second, and one answer may be late.
