@@ -1,12 +1,12 @@
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { REPORT_MS } from "../../../src/operations/hot-keys.ts";
-import { byKey } from "../../engine/check/by-key.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { counted, placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import type { TimeSpan } from "../../engine/kernel/time-span.ts";
 import { announces, evicts } from "../adapter/cache-settings.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
@@ -32,7 +32,7 @@ export const hotKeysSurvive = defineInvariant({
   check(run) {
     if (!isPredictable(run.plan)) return [];
     const unrest = [{ fromUs: firstFaultUs(run.plan), untilUs: Infinity }, ...run.longJourneys];
-    return [...byKey(run.history)].flatMap(([key, operations]) => {
+    return [...groupBy(run.history, ({ key }) => key)].flatMap(([key, operations]) => {
       if (run.owners(key) === null || operations.some(({ ttlMs }) => ttlMs !== null)) return [];
       const hits = operations.filter((operation) => isHit(operation, run));
       const losses = operations.filter(isMiss).flatMap((miss) => lossAt(miss, hits, unrest, run) ?? []);
