@@ -109,6 +109,8 @@ else if (process.argv[2] === "protocols")
   await (await import("./protocol-bugs.ts")).protocolFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "edits")
   await (await import("./saved-failures.ts")).savedFailureFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "consensus")
+  await (await import("./planted.ts")).consensusFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
   await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "gate")

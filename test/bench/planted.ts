@@ -4,8 +4,10 @@
  * The sample `2/3` has the bugs whose id leaves 2 when divided by 3, and `60..71` has those with these ids.
  *
  *     npm run bench -- planted [SECONDS] [FIRST_SEED] [SAMPLE]
+ *     npm run bench -- consensus [SECONDS] [FIRST_SEED] [BUG]...
  */
 import { bugs, invariants } from "../../scenarios/bugs/index.ts";
+import { multiPaxosBugs } from "../../scenarios/bugs/multi-paxos.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import type { Batch } from "../../sim/campaign/search/batches.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
@@ -15,6 +17,7 @@ import { runBatch } from "../../sim/campaign/search/run-batch.ts";
 import { createSchedule } from "../../sim/campaign/search/schedule.ts";
 import { prepareCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
 import type { CliContext } from "../../sim/cli/context.ts";
+import { tuneV8 } from "../../sim/cli/tune-v8.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
 import { type Job, type SeedRange, SEEDS_MAX } from "../../sim/engine/registry/job.ts";
 import { createControl } from "../../sim/engine/threads/control.ts";
@@ -79,7 +82,6 @@ export async function plantedFigures(
   print: (line?: string) => void,
   [seconds = "60", first = "1001", sample = "0/1"]: readonly string[],
 ): Promise<void> {
-  const times: number[] = [];
   const [remainder, divisor] = sample.split("/").map(Number);
   const [firstId = NaN, lastId = firstId] = sample.split("..").map(Number);
   const sampled = bugs.filter(
@@ -87,13 +89,37 @@ export async function plantedFigures(
   );
   if (sampled.length === 0)
     throw new RangeError(`the sample "${sample}" has no bugs: write it like 2/3 or 1..59`);
+  await searchEach(print, sampled, Number(seconds), Number(first));
+}
+
+/** The same search for the bugs in the safety rules of `multi-paxos`. */
+export async function consensusFigures(
+  print: (line?: string) => void,
+  [seconds = "60", first = "1", ...selected]: readonly string[],
+): Promise<void> {
+  const names = multiPaxosBugs.map(({ name }) => name);
+  const unknown = selected.find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw new RangeError(`there is no bug "${unknown}": use one of ${names.join(", ")}`);
+  const sampled = multiPaxosBugs.filter(({ name }) => selected.length === 0 || selected.includes(name));
+  await searchEach(print, sampled, Number(seconds), Number(first));
+}
+
+async function searchEach(
+  print: (line?: string) => void,
+  sampled: readonly Bug[],
+  seconds: number,
+  firstSeed: number,
+): Promise<void> {
+  tuneV8();
+  const times: number[] = [];
   const policy = [...new Set(sampled.map(({ base }) => base))];
   const { jobs } = await prepareCampaign({ process } as unknown as CliContext, { policy }, []);
   const startedSeconds = cpuSeconds();
   for (const bug of sampled) {
     const fromSeconds = cpuSeconds();
     const own = jobs.filter((job) => job.policy === bug.base);
-    const found = await search(bug, own, Number(first), fromSeconds + Number(seconds));
+    const found = await search(bug, own, firstSeed, fromSeconds + seconds);
     const took = cpuSeconds() - fromSeconds;
     if (found !== null) times.push(took);
     print(`  ${bug.name.padEnd(32)}${took.toFixed(1).padStart(6)} s  ${found ?? "missed"}`);

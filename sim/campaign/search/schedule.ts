@@ -26,7 +26,7 @@ export interface Claim {
   readonly weight: number;
   /** The number of seeds in each batch. Default: as many as take about two seconds. */
   readonly batchSize?: number | undefined;
-  /** Gives the job an early first run, however light it is. From 0 to 1: its position among the jobs that get one. */
+  /** When its first run is due, whatever its weight. At 1, a job of weight 1 has earned the time of an average run. */
   readonly firstTurn?: number | undefined;
   /** What it has shown before. Default: nothing. */
   readonly behaviour?: BehaviourTally | undefined;
@@ -83,8 +83,6 @@ const LATEST = 0.2;
 /** What counts at most, and at least, for a job that shows more than the mean, or nothing new. */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
-/** Many bugs show in the first run of the right scenario, so first runs count as if their jobs had this weight. */
-const FIRST_RUN_WEIGHT = 5;
 /** One run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
@@ -112,6 +110,8 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   let meanNewPerSecond = 0;
   /** How long the latest first runs of jobs took. */
   let firstRunMs: number | null = null;
+  /** The mean of all first runs paces the early ones. With a moving average, heavy jobs would take over after each slow run. */
+  const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: Share): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
@@ -123,7 +123,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   /** Where its clock will be after one more run. So jobs of greater weight begin. */
   function dueOf(share: Share): number {
     if (share.firstTurn !== undefined && share.takenCount === 0)
-      return (share.firstTurn * (firstRunMs ?? MS_PER_SEED_FIRST)) / FIRST_RUN_WEIGHT;
+      return (share.firstTurn * firstRuns.totalMs) / firstRuns.count;
     // A hundred light jobs would all begin at once, and use up a policy's minute. Their first clocks spread them over the time of a run.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
@@ -172,7 +172,11 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
         const rates = shares.flatMap((each) => each.newPerSecond ?? []);
         meanNewPerSecond = rates.reduce((sum, each) => sum + each, 0) / rates.length;
       }
-      if (share.spentMs === 0) firstRunMs = average(firstRunMs, ms);
+      if (share.spentMs === 0) {
+        firstRunMs = average(firstRunMs, ms);
+        firstRuns.count++;
+        firstRuns.totalMs += ms;
+      }
       share.spentMs += ms;
       share.msPerSeed = average(share.msPerSeed, ms / tally.seedCount);
     },

@@ -1,61 +1,81 @@
 /** Decides how the scenarios of the built-in policies share a hunt or a time budget. */
+import { orderByCoverage } from "../../campaign/search/coverage-order.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
-import { groupBy } from "../../engine/kernel/collections.ts";
-import { SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
+import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 
 /** The set `core` has the common faults. */
 const CORE_WEIGHT = 3;
-/** In the order of first runs, the scenarios that have a feature share this extra weight. */
-const UNIQUE_FEATURE_WEIGHT = 8;
 const LEADERLESS: ReadonlySet<string> = new Set(["naive", "abd", "quorum", "paxos"]);
 /** The set `protocol` has its large weights because bugs in a change of leader need many seeds. */
 const PROTOCOL_WEIGHT_WITHOUT_LEADER = 5;
+/** Many bugs show in the first run of the right scenario, so first runs count as if their jobs had this weight. */
+const FIRST_RUN_WEIGHT = 2;
+/** Calls of an operation seldom overlap unless it has at least this share of the mix. */
+const FREQUENT_SHARE = 0.25;
 
-/** Each shipped scenario gets an early first run. Heavy, cheap and unusual scenarios come first. */
+/** Each shipped scenario gets an early first run. The next one is the scenario that adds the most to those before it, for its cost. */
 export function scheduleBuiltInJobs(jobs: readonly FileJob[]): FileJob[] {
-  const shipped = jobs.filter(
-    ({ scenario, policy, system }) =>
-      scenario.isShipped === true && system === undefined && !isSubjectFile(subjectBaseName(policy)),
+  const scenarios = new Map(jobs.filter(isBuiltIn).map(({ scenario }) => [scenario.name, scenario]));
+  const order = orderByCoverage(
+    [...scenarios].map(([name, scenario]) => ({
+      name,
+      features: featuresOf(scenario),
+      // The square root keeps a large weight from outweighing a new feature.
+      cost: costOf(scenario) / Math.sqrt(weightOf(scenario, false)),
+    })),
   );
-  const uses = groupBy(shipped.flatMap(featuresOf), (feature) => feature);
-  const rarityOf = (job: FileJob): number =>
-    Math.max(...featuresOf(job).map((feature) => 1 / (uses.get(feature)?.length ?? 1)));
-  const order = shipped
-    .map((job) => ({ job, priority: (weightOf(job) + UNIQUE_FEATURE_WEIGHT * rarityOf(job)) / costOf(job) }))
-    .sort((one, other) => other.priority - one.priority)
-    .map(({ job }) => job);
   return jobs.map((job) => {
-    const position = order.indexOf(job);
-    return position < 0 ? job : { ...job, weight: weightOf(job), firstTurn: position / order.length };
+    if (!isBuiltIn(job)) return job;
+    const weight = weightOf(job.scenario, !LEADERLESS.has(subjectBaseName(job.policy)));
+    const turn = order.indexOf(job.scenario.name) / order.length / FIRST_RUN_WEIGHT;
+    // The order never delays a run that the weight has earned.
+    return { ...job, weight, firstTurn: Math.min(turn, costOf(job.scenario) / weight) };
   });
 }
 
-/** The faults, operations and settings with which a job tests its policy. */
-function featuresOf({ policy, scenario: { faults, workload, thresholds = {}, cluster } }: FileJob): string[] {
-  const operations = Object.entries(workload.mix).flatMap(([name, weight = 0]) => (weight > 0 ? name : []));
-  const names = [
-    ...faults.map(({ kind }) => kind),
-    ...operations,
-    ...Object.keys(thresholds),
-    workload.protocol,
-    cluster.ttlMode,
-  ];
-  return [...new Set(names)].map((name) => `${policy} ${name}`);
+function isBuiltIn({ scenario, policy, system }: FileJob): boolean {
+  return scenario.isShipped === true && system === undefined && !isSubjectFile(subjectBaseName(policy));
 }
 
-function weightOf({ scenario: { tags, weight }, policy }: FileJob): number {
+/** The faults, operations and settings that a scenario tests. */
+function featuresOf({ faults, workload, thresholds, timing, cluster, changes }: Scenario): string[] {
+  const mix = Object.entries(workload.mix);
+  const total = mix.reduce((sum, [, weight = 0]) => sum + weight, 0);
+  const operationsAbove = (share: number): string[] =>
+    mix.flatMap(([name, weight = 0]) => (weight > share * total ? name : []));
+  return [
+    ...faults.flatMap(({ kind, count }) => (count.min > 0 ? kind : [])),
+    ...operationsAbove(0),
+    ...operationsAbove(FREQUENT_SHARE).map((name) => `frequent ${name}`),
+    ...Object.keys({ ...thresholds, ...timing }),
+    ...(changes.length > 0 ? ["membership changes"] : []),
+    ...(cluster.machines.length > cluster.replication ? ["remote keys"] : []),
+    workload.protocol ?? "direct calls",
+    cluster.transport ?? "messages",
+    cluster.durability,
+    cluster.ttlMode,
+  ];
+}
+
+function weightOf({ tags, weight }: Scenario, hasLeader: boolean): number {
   if (tags.includes(SCENARIO_SETS.core)) return CORE_WEIGHT;
-  const isCapped = tags.includes(SCENARIO_SETS.protocol) && LEADERLESS.has(subjectBaseName(policy));
+  const isCapped = tags.includes(SCENARIO_SETS.protocol) && !hasLeader;
   return isCapped ? Math.min(weight, PROTOCOL_WEIGHT_WITHOUT_LEADER) : weight;
 }
 
-/** A rough estimate of a run's CPU time, in arbitrary units. */
-function costOf({ scenario: { cluster, workload } }: FileJob): number {
+/** A rough estimate of a run's CPU time, relative to a simple run of ten seconds on three machines. */
+function costOf({ cluster, workload, faults, phases }: Scenario): number {
   const { others, several, model = 0 } = workload.mix;
   // The model fuzzer opens whole clusters of its own, and simulates minutes on them.
-  if (model > 0) return 100;
+  if (model > 0) return 20;
   const hasConnections = cluster.transport === "connections" || workload.protocol === "redis";
-  return cluster.machines.length * (hasConnections ? 3 : 1) * (others + several > 0 ? 3 : 1);
+  const machineCount = cluster.machines.length + cluster.spares.length;
+  // Terms end the safety phase early, and scenarios of hours have little background work.
+  const safetyMs = faults.some(({ kind }) => kind === "term") ? 10_000 : phases.safetyMs;
+  const seconds = Math.min(30, (safetyMs + phases.settleMs + phases.auditMs) / 1000);
+  // The operations are half of the cost, and background work is the other half.
+  const size = 0.5 + 0.5 * (machineCount / 3) * (seconds / 10);
+  return size * (hasConnections ? 3 : 1) * (others + several > 0 ? 3 : 1);
 }

@@ -25,7 +25,7 @@ export interface Job extends ScenarioOverrides {
   readonly system?: string | undefined;
   /** Its share of a hunt or a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
-  /** From 0 to 1: when its first run comes, if a hunt or a time budget begins with one run of each job. */
+  /** When its first run is due in a hunt or a time budget. At 1, a job of weight 1 has earned the time of an average run. */
   readonly firstTurn?: number | undefined;
   /** Whether its tally counts what runs of the user's code. */
   readonly reportsCode?: boolean | undefined;

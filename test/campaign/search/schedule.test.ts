@@ -91,7 +91,7 @@ test("jobs of greater weight begin", () => {
 
 test("a light job with a first turn gets one early run beside a heavy job", () => {
   const [, early, late] = shareOut(
-    [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.9 }, finished],
+    [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.1 }, finished],
     2000,
   );
   expect([early, late]).toEqual([20, 0]);

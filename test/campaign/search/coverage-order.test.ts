@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { orderByCoverage } from "../../../sim/campaign/search/coverage-order.ts";
+
+test("a new feature comes before a duplicate that has more features", () => {
+  const order = orderByCoverage([
+    { name: "first", features: ["get", "set", "crash"], cost: 1 },
+    { name: "duplicate", features: ["get", "set", "crash"], cost: 1 },
+    { name: "new", features: ["load", "pause"], cost: 1 },
+  ]);
+  expect(order).toEqual(["first", "new", "duplicate"]);
+});
+
+test("features count once, and in proportion to the cost", () => {
+  const order = orderByCoverage([
+    { name: "expensive", features: ["get", "crash", "crash", "crash"], cost: 3 },
+    { name: "cheap", features: ["set"], cost: 1 },
+  ]);
+  expect(order).toEqual(["cheap", "expensive"]);
+});
