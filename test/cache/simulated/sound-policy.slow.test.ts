@@ -1,12 +1,12 @@
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { invariants, knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
-import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { scenarioAt } from "../../support/scenario-files.ts";
 import { amount, firstSeed, sampled } from "../../support/depth.ts";
 
 const SEEDS = amount(1, 500);
@@ -15,11 +15,10 @@ const names = invariants.map(({ name }) => name);
 const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
 
 test.each(sampled(files, 11))(`abd keeps all its promises under ${SEEDS} seeds of %s`, async (file) => {
-  const loaded = readScenario(folder + file, { policies: ["abd"], invariants: names });
-  if (!loaded.ok) throw new Error(`${file} does not load`);
+  const scenario = scenarioAt(folder + file);
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
-    const plan = drawPlan(loaded.value, { seed, system: plainCache, policy: "abd", invariants: names });
-    const checked = invariants.filter(({ name }) => plan.invariants.includes(name));
+    const plan = drawPlan(scenario, { seed, system: plainCache, policy: "abd", invariants: names });
+    const checked = knownInvariants.filter(({ name }) => plan.invariants.includes(name));
     const monitors = (seed + files.indexOf(file)) % 2 === 0 ? "basic" : "all";
     const { violations } = await run({ ...plan, monitors }, { system: cacheSystem, invariants: checked });
     expect({ seed, violations }).toEqual({ seed, violations: [] });
