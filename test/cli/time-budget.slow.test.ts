@@ -23,7 +23,9 @@ test("a preparation that would never end is no pass", async () => {
   const args = ["run", "--system", "./api.sim.mjs", "--workers", "1", "--time-budget", "2s"];
   const { code, stdout, stderr } = await spawnCli(args, { cwd });
   expect([code, stdout]).toEqual([2, ""]);
-  expect(stderr).toMatch(/ended before anything was tested\.\n.*the run without faults: .*, not finished\n/);
+  expect(stderr).toMatch(
+    /ended before anything was tested\.\n.*running it without faults: .*, not finished\n/,
+  );
 });
 
 test("it says what has used the time, and what is kept", () => {
