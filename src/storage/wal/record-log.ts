@@ -42,7 +42,7 @@ export interface LogOwner {
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the configuration in `life`, where that may change. */
   readonly epoch?: () => number;
-  /** False if the key has moved to other replicas, or was flushed after that epoch. True by default. */
+  /** Whether this node may still store the key: false if it has moved to other replicas, or was flushed after `sinceEpoch`. Default: true. */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   readonly onFailure: (error: unknown) => void;
   /** An append was rejected for lack of space. */

@@ -30,7 +30,7 @@ function ambiguityOf(candidate: Candidate): number {
   return matches.length + steps.filter((step) => step === 1 || (step === -1 && matches.length > 0)).length;
 }
 
-/** The operation with another amount, if that makes its effect less ambiguous. Otherwise the operation itself. */
+/** Changes the amount in a request if the recorded amount could be mistaken for a counter step or an id. */
 export async function withClearAmount(survey: Survey, of: Surveyed): Promise<Surveyed> {
   const commits = new Set(of.calls.filter(isWrite).map((call) => call.transaction ?? call));
   if (commits.size < 2) return of;

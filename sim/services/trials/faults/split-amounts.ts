@@ -147,7 +147,7 @@ function bookedIn({ row, field, gained }: FieldChange): number[] {
   return values.some(Number.isNaN) ? [] : values.filter((value) => gained.includes(Math.abs(value)));
 }
 
-/** Whether an amount has moved, and the only record of that movement is lost. Ignoring the error does not excuse that. */
+/** Whether a balance has changed without its only ledger row. This fails even if the service ignored the error of that insert. */
 export function losesLedgerRow(
   stage: Stage,
   { appendedTables = [], bestEffortFields = [] }: Attempt,
