@@ -5,10 +5,9 @@ import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { hunt, promisesOf } from "../../sim/cache/bugs/hunt.ts";
 import { loadedBugScenario } from "../support/bug-scenario.ts";
 import { defined } from "../support/defined.ts";
-import { isFull } from "../support/depth.ts";
 
-/** The long tests hunt all of them, and make each small. */
-const hunted = bugs.filter((_bug, index) => index % (isFull ? 5 : 15) === 0);
+/** A sample: `bugs.full.test.ts` finds and shrinks every bug. */
+const hunted = bugs.filter((_bug, index) => index % 15 === 0);
 
 test.each(hunted)("$id $name is found, and nothing without it", async (bug) => {
   const { detection, falseAlarms } = await hunt({

@@ -15,7 +15,6 @@ import {
 import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { testKeptPromises, ways } from "../support/kept-promises.ts";
 import { defined } from "../support/defined.ts";
-import { isFull } from "../support/depth.ts";
 
 /** What every policy must do when nothing goes wrong, and what each must do that it has promised. */
 
@@ -234,5 +233,5 @@ describe("messages for one operation, N = 3", () => {
   });
 });
 
-// Each way has one scenario, or a few in a full run; all of them are among the long tests.
-testKeptPromises([101], (way, scenario) => (way + scenario) % 32 === 0, isFull ? Infinity : 1);
+// One scenario for each policy and durability. `kept-promises.full.test.ts` runs all scenarios.
+testKeptPromises([101], (way, scenario) => (way + scenario) % 32 === 0, 1);

@@ -20,12 +20,14 @@ const sizes: number[] = [];
 
 describe.each(bugs)("$id $name", (bug) => {
   const scenario = loadedBugScenario(bug);
+  const started: Promise<Hunt>[] = [];
+  /** Both tests need the first range, and share its hunt. */
+  const huntInRange = (index: number): Promise<Hunt> =>
+    (started[index] ??= hunt({ bug, scenario, invariants, seeds: rangeOf(index, SEEDS_MAX) }));
 
   test(`is found in each of ${RANGES} ranges of seeds, and nothing without it`, async () => {
     const hunts: Hunt[] = [];
-    for (let index = 0; index < RANGES; index++) {
-      hunts.push(await hunt({ bug, scenario, invariants, seeds: rangeOf(index, SEEDS_MAX) }));
-    }
+    for (let index = 0; index < RANGES; index++) hunts.push(await huntInRange(index));
     const tally = tallyHunts({ bug, hunts });
     expect(tally).toMatchObject({ found: RANGES, falseAlarms: [] });
     expect(isFound(tally)).toBe(true);
@@ -33,7 +35,7 @@ describe.each(bugs)("$id $name", (bug) => {
   });
 
   test.runIf(!bug.expected.includes(DETERMINISM))("is shown by a small plan", async () => {
-    const { detection } = await hunt({ bug, scenario, invariants, seeds: rangeOf(0, SEEDS_MAX) });
+    const { detection } = await huntInRange(0);
     const plan = planOfBug({ bug, scenario, invariants }, detection?.seed ?? 0);
     const shrinking = await shrink(plan, {
       registry: { systems: [bug.planted], invariants },
