@@ -1,8 +1,9 @@
 // The project that the trials of platforms use: it installs the tarball, and has a machine file for each installed server.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { lockedPackages } from "../../build/install.js";
 
 /** Its output goes to ours. @throws unless it ends with 0 */
 export function run(command, args, options = {}) {
@@ -25,15 +26,14 @@ export function installDebianPackages(names) {
 /** With these, a new root reaches Debian's packages as this computer does. */
 export const aptSettings = () => execFileSync("apt-config", ["dump", "Acquire"]);
 
-/** Writes its files and its lock file, but installs nothing. @param clients names of packages of `test/clients` */
+/** Writes its files and its lock file, but installs nothing. @param clients names of packages that the tests use */
 export function createProject(folder, clients) {
   mkdirSync(folder, { recursive: true });
   const pack = ["pack", "--json", "--ignore-scripts", "--pack-destination", folder];
   const [{ filename }] = JSON.parse(execFileSync("npm", pack, { encoding: "utf8" }));
-  const versions = { ...dependenciesOf("package.json"), ...dependenciesOf("test/clients/package.json") };
   const dependencies = {
     "cache-sim": `file:${filename}`,
-    ...Object.fromEntries(clients.map((name) => [name, versions[name]])),
+    ...Object.fromEntries(clients.map((name) => [name, testedVersion(name)])),
   };
   writeFileSync(join(folder, "package.json"), JSON.stringify({ name: "shop", type: "module", dependencies }));
   cpSync("test/fixtures/installed", folder, { recursive: true });
@@ -41,9 +41,13 @@ export function createProject(folder, clients) {
   run("npm", ["install", "--silent", "--package-lock-only"], { cwd: folder });
 }
 
-function dependenciesOf(file) {
-  const { dependencies, devDependencies } = JSON.parse(readFileSync(file, "utf8"));
-  return { ...dependencies, ...devDependencies };
+/** The version of a package that the tests use. */
+export function testedVersion(name) {
+  const path = `node_modules/${name}`;
+  const locked = lockedPackages(".")[path] ?? lockedPackages("test/clients")[path];
+  if (locked === undefined)
+    throw new Error(`${name} is in neither package-lock.json nor that of test/clients`);
+  return locked.version;
 }
 
 /** Puts the official build of our version of Node.js into a root. @param cpu as in `process.arch` */

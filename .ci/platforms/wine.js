@@ -23,6 +23,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { exactNodeBinary } from "../node-binary.js";
+import { testedVersion } from "./project.js";
 
 /** conda-forge has it for Windows. */
 const NODE_VERSION = "22.22.2";
@@ -31,12 +32,7 @@ const BIN = "node_modules/cache-sim/bin/cache-sim.js";
 const TOOLS = resolve("node_modules/.cache/wine");
 const WINDOWS_NODE = join(TOOLS, `node-${NODE_VERSION}`);
 
-const manifestOf = (folder) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-const versions = Object.assign(
-  {},
-  ...["test/clients", "."].map(manifestOf).flatMap((each) => [each.dependencies, each.devDependencies]),
-);
-const pinned = (name) => `${name}@${versions[name]}`;
+const pinned = (name) => `${name}@${testedVersion(name)}`;
 
 /** Wine shows the root of Linux as Z:. */
 const onWindows = (path) => `Z:${path.replaceAll("/", "\\")}`;
