@@ -1,6 +1,9 @@
-// Installs the package from its tarball into an empty project, and uses it there: the main commands, a program, TypeScript
-// files of one's own, a test, the types. With FULL=1 it does so on several versions of Node, and a git URL must give the
-// same files.
+// Packs the package once, and runs trials on it: `node .ci/installs.js [TRIAL...]`. The default is `lint` and the newest Node.js, and
+// with FULL=1 all of them.
+//
+//   lint     checks the manifest and the types of the tarball
+//   node-N   installs the tarball into an empty project on Node.js N, and uses it: commands, a program, a test, the types
+//   git      installs the last commit from a git URL, which must give the same files
 import { exec, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -15,21 +18,32 @@ import {
 } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
+import { stop } from "../build/install.js";
 import { nodeBinary } from "./node-binary.js";
 
-/** Each with the newest Vitest and fast-check that run on it. */
+/** Each with the newest Vitest and fast-check that run on it. Types depend only on these two, so each pair is compiled once. */
 const VERSIONS = [
-  { node: "20", vitest: "4", fastCheck: "4" },
-  { node: "22", vitest: "5", fastCheck: "5" },
-  { node: "24", vitest: "5", fastCheck: "5" },
+  { node: "20", vitest: "4", fastCheck: "4", checksTypes: true },
+  { node: "22", vitest: "5", fastCheck: "5", checksTypes: false },
+  { node: "24", vitest: "5", fastCheck: "5", checksTypes: true },
 ];
 
 /** The tests run on the oldest, so this one is tried each time. It also builds the package from a git URL. */
 const newest = VERSIONS.at(-1);
-const isFull = process.env.FULL === "1";
+
+/** The longest comes first. */
+const TRIALS = new Map([
+  ["git", () => tryGitUrl(newest)],
+  ...VERSIONS.map((version) => [`node-${version.node}`, () => tryTarball(version)]),
+  ["lint", lintTarball],
+]);
+const defaults = process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "lint"];
+const waiting = process.argv.length > 2 ? process.argv.slice(2) : defaults;
+for (const name of waiting)
+  if (!TRIALS.has(name)) stop(`no trial is called "${name}": choose from ${[...TRIALS.keys()].join(", ")}`);
 
 const trial = resolve(".ci/trial");
-const compiler = resolve("node_modules/.bin/tsc");
+const tool = (name) => `"${resolve("node_modules/.bin", name)}"`;
 const folder = mkdtempSync(join(tmpdir(), "installs-"));
 
 const [packed] = JSON.parse(
@@ -46,21 +60,28 @@ function createProject(node, name) {
   const project = join(folder, `node-${node}-${name}`);
   mkdirSync(project);
   const env = { ...process.env, PATH: `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}` };
-  const run = (command) =>
-    new Promise((done, fail) => {
-      exec(command, { cwd: project, env, maxBuffer: Infinity }, (error, stdout, stderr) => {
-        if (error === null) done(stdout);
-        else fail(new Error(`"${command}" ended with ${error.code ?? error.signal}\n${stdout}${stderr}`));
-      });
+  return { project, run: (command) => execute(command, { cwd: project, env }) };
+}
+
+function execute(command, options = {}) {
+  return new Promise((done, fail) => {
+    exec(command, { ...options, maxBuffer: Infinity }, (error, stdout, stderr) => {
+      if (error === null) done(stdout);
+      else fail(new Error(`"${command}" ended with ${error.code ?? error.signal}\n${stdout}${stderr}`));
     });
-  return { project, run };
+  });
 }
 
 function expectIn(text, part) {
   if (!text.includes(part)) throw new Error(`expected "${part}" in\n${text}`);
 }
 
-async function tryTarball({ node, vitest, fastCheck }) {
+async function lintTarball() {
+  await execute(`${tool("publint")} run "${tarball}" --strict`);
+  await execute(`${tool("attw")} "${tarball}" --profile esm-only`);
+}
+
+async function tryTarball({ node, vitest, fastCheck, checksTypes }) {
   const { project, run } = createProject(node, "tarball");
   expectIn(await run("node --version"), `v${node}.`);
   await run("npm init -y");
@@ -83,15 +104,19 @@ async function tryTarball({ node, vitest, fastCheck }) {
   for (const file of readdirSync(trial)) copyFileSync(join(trial, file), join(project, file));
   expectIn(await run("node program.mjs"), "the program ran");
   expectIn(await run("npx vitest run"), "3 passed");
+  if (checksTypes) await checkTypes(run);
+  // Nothing may be written there.
+  expectPublished(project);
+}
+
+async function checkTypes(run) {
   for (const [module, resolution] of [
     ["nodenext", "nodenext"],
     ["preserve", "bundler"],
   ]) {
     const flags = `--noEmit --strict --target es2022 --module ${module} --moduleResolution ${resolution}`;
-    await run(`"${compiler}" ${flags} --skipLibCheck false types.ts`);
+    await run(`${tool("tsc")} ${flags} --skipLibCheck false types.ts`);
   }
-  // Nothing may be written there.
-  expectPublished(project);
 }
 
 async function tryGitUrl({ node }) {
@@ -124,19 +149,10 @@ function hashesIn(path) {
   );
 }
 
-const trials = [
-  ...(isFull ? [{ name: `Node ${newest.node}, git URL`, attempt: () => tryGitUrl(newest) }] : []),
-  ...(isFull ? VERSIONS : [newest]).map((version) => ({
-    name: `Node ${version.node}, tarball`,
-    attempt: () => tryTarball(version),
-  })),
-];
-
 async function work() {
-  for (let next = trials.shift(); next !== undefined; next = trials.shift()) {
-    const { name, attempt } = next;
+  for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
     try {
-      await attempt();
+      await TRIALS.get(name)();
       console.log(`${name}: everything works`);
     } catch (error) {
       console.error(`${name}: ${error.message}`);
