@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { linkPrimitives, lockedPackages } from "../build/install.js";
+import { linkPrimitives, lockedPackages, stop } from "../build/install.js";
 import { upgradeServers } from "./upgrade-servers.js";
 
 const SCENARIOS = ["rolling-upgrade", "rolling-upgrade-journal"];
@@ -40,9 +40,9 @@ if (parts.includes("servers")) {
 async function withRelease(release, use) {
   if (spawnSync("git", ["cat-file", "-e", `${release}^{commit}`]).status !== 0) {
     const advice = "`git fetch --unshallow` brings it";
-    console.log(
-      `SKIPPED: no upgrade was tried, since this checkout does not have the release ${release}: ${advice}`,
-    );
+    const message = `no upgrade was tried, since this checkout does not have the release ${release}: ${advice}`;
+    if (isFull) stop(message);
+    console.log(`SKIPPED: ${message}`);
     return;
   }
   const folder = mkdtempSync(join(tmpdir(), "release-"));
