@@ -23,10 +23,11 @@ test("a transaction may have more commands than a function can have arguments", 
 });
 
 test("a reply may be longer than a string can be", () => {
-  const writer = new ReplyWriter();
+  let sentBytes = 0;
+  const writer: ReplyWriter = new ReplyWriter(() => (sentBytes += writer.take().length));
   const value = "v".repeat(16_000);
   writer.write(Array.from({ length: 34_000 }, () => value));
-  expect(writer.size).toBe("*34000\r\n".length + 34_000 * `$16000\r\n${value}\r\n`.length);
+  expect(sentBytes + writer.size).toBe("*34000\r\n".length + 34_000 * `$16000\r\n${value}\r\n`.length);
 });
 
 test("BITOP may have more keys than a function can have arguments", async () => {
