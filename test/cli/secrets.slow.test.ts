@@ -201,7 +201,7 @@ test("no command prints or writes a secret, and plans and traces replay as befor
   for (const kind of EXPORT_KINDS)
     printed[kind === "perfetto" ? "perfetto.json" : kind] = [...exportLines(kind, replayed)].join("");
   expectNoSecrets(printed, out(""));
-}, 600_000);
+});
 
 test("a failing simTest shows no secret", async () => {
   const cwd = projectOf({

@@ -14,10 +14,6 @@ test.each([
   ["queueing", validateQueueing, 7],
   ["metastable", validateMetastable, 7],
   ["sampling", validateSampling, 9],
-])(
-  "every row of the validation table %s agrees",
-  async (_table, validate, length) => {
-    expect(await validate(cacheSystem)).toMatchObject(Array.from({ length }, () => ({ verdict: "agrees" })));
-  },
-  300_000,
-);
+])("every row of the validation table %s agrees", async (_table, validate, length) => {
+  expect(await validate(cacheSystem)).toMatchObject(Array.from({ length }, () => ({ verdict: "agrees" })));
+});

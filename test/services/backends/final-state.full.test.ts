@@ -66,7 +66,6 @@ test("redis() replies from its primary", async () => {
     await answers(`redis({ password: "pw", replica: true })`, work, ...queries, `replyOf(run, "bd", "PING")`),
   ).toEqual([
     ["é", ""],
-    300_000,
     null,
     expect.stringContaining("db: WRONGTYPE"),
     'expected the name of a redis() machine (db), got "bd"',
