@@ -46,6 +46,11 @@ function isSupported({ entryPoint, cache, deployment }: Cell): boolean {
   return entryPoint !== "orders" || BROKEN_REGISTERS.includes(cache);
 }
 
+/** Locks are a small part of `others`. A study checks the rest, but does not recommend a cache that lacks them. */
+function isExcludedFromStudy({ entryPoint, cache, deployment }: Cell): boolean {
+  return entryPoint === "explore" && deployment !== "defaults" && "others" in cache.workload.mix;
+}
+
 /** Disks multiply the interleavings, and some operations of plans write hundreds of keys. */
 function isCostly({ entryPoint, deployment, cache: { workload } }: Cell): boolean {
   if ("several" in workload.mix || "others" in workload.mix) return entryPoint !== "simulate";
@@ -89,7 +94,11 @@ export function testCells(cells: readonly Cell[]): void {
       expect(broken.verdict, broken.output).toBe("failed");
       expect(broken.output, broken.output).toMatch(cache.symptom);
       const { verdict, output } = await resultOf(repaired(cache));
-      expect(verdict, output).toBe("passed");
+      if (isExcludedFromStudy(cell)) {
+        expect(output).toMatch(/does\s+not\s+support\s+lock\s+and\s+release,/);
+        expect(output).toMatch(/^ {2}linearizable,[^:]+:\s+kept$/m);
+        expect(output).not.toContain("cache-sim replay");
+      } else expect(verdict, output).toBe("passed");
     });
   }
 }
