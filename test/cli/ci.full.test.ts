@@ -147,7 +147,7 @@ test("on the default branch, findings pass and a failing regression fails", asyn
   ]);
 });
 
-test("the nightly workflow opens an issue for each finding, and keeps a plan of it", async () => {
+test("the nightly workflow opens one issue for each finding, and keeps a plan of it", async () => {
   const cwd = await project("github", "broken");
   expect((await step(cwd, NIGHTLY, "Replay")).code).toBe(1);
   const corpus = join(cwd, "corpus", TARGET);
@@ -168,21 +168,16 @@ test("the nightly workflow opens an issue for each finding, and keeps a plan of 
     titles.length,
   );
 
+  // A finding that has an issue gets no second one.
+  for (const { id } of reportIn(cwd, `${REPORTS}/run`).findings) expect(text).toContain(id);
+  expect((await step(cwd, NIGHTLY, "Open an issue")).code).toBe(0);
+  expect(readFileSync(join(cwd, "issues"), "utf8")).toBe(text);
+
   // Once the policy is fixed, the corpus is empty.
   writeFileSync(join(cwd, POLICY), policyText("sound"));
   const fixed = await step(cwd, NIGHTLY, "Replay");
   expect(fixed).toMatchObject({ code: 0, stdout: expect.stringMatching(/removed \d+ plans? \(fixed\)/) });
   expect(readdirSync(corpus)).toEqual([]);
-});
-
-test("the nightly workflow opens no second issue for a finding", async () => {
-  const cwd = await project("github", "broken");
-  await step(cwd, NIGHTLY, "Replay");
-  await step(cwd, NIGHTLY, "Open an issue");
-  const text = readFileSync(join(cwd, "issues"), "utf8");
-  for (const { id } of reportIn(cwd, `${REPORTS}/run`).findings) expect(text).toContain(id);
-  expect((await step(cwd, NIGHTLY, "Open an issue")).code).toBe(0);
-  expect(readFileSync(join(cwd, "issues"), "utf8")).toBe(text);
 });
 
 test("an issue stays within what GitHub takes, and has the line that replays, however much there is to say", async () => {
@@ -290,7 +285,8 @@ test.each([
     expect(merged.code).toBe(code);
     expect(merged.stderr.includes("no report of shard 3: its job did not finish")).toBe(lost !== "");
     const { rows } = reportIn(cwd, `reports/cache-sim/${TARGET}/run`);
-    expect(rows[0].tally.seedCount).toBe(lost === "" ? 20 : 15);
+    // The third of four shards has seven of the 30 seeds.
+    expect(rows[0].tally.seedCount).toBe(lost === "" ? 30 : 23);
     expect(reportIn(cwd, `reports/cache-sim/${TARGET}/hunt`)).toMatchObject({
       isComplete: lost === "",
       campaign: { seeds: { first: 5000 } },

@@ -27,11 +27,15 @@ function patchOf(file: string, from: string, to: string, name = "mistake"): stri
 const hunt = (patch: string, seconds = 60) =>
   promisify(execFile)(process.execPath, ["dist/test/mutants/patches.js", "--seconds", `${seconds}`, patch]);
 
-test("a mistake in a patch is found, and the source stays as it is", async () => {
+test("a mistake in a patch with a commit message is found, and the source stays as it is", async () => {
   const file = "src/base/record.ts";
   const source = readFileSync(file, "utf8");
   const newer = "compareVersions(candidate.version, held.version)";
-  const { stdout } = await hunt(patchOf(file, `${newer} > 0`, `${newer} < 0`));
+  const patch = patchOf(file, `${newer} > 0`, `${newer} < 0`);
+  // The list in this commit message looks like removed lines.
+  const message = "Subject: [PATCH] Two things\n\n- one\n- another\n\n---\n";
+  writeFileSync(patch, message + readFileSync(patch, "utf8"));
+  const { stdout } = await hunt(patch);
   expect(stdout).toMatch(/^mistake\.diff {2}[a-z-]+ after [\d.]+ s \(.+, .+, seed \d+\)\n\n1 of 1 found\n$/);
   expect(readFileSync(file, "utf8")).toBe(source);
 });
@@ -60,17 +64,6 @@ test("a patch that no longer fits is refused", async () => {
       /Git cannot apply it to the sources as they are now; make it anew$/m,
     ) as unknown,
   });
-});
-
-test("a patch may come with a message that has a list", async () => {
-  const file = "src/base/record.ts";
-  const newer = "compareVersions(candidate.version, held.version)";
-  const patch = patchOf(file, `${newer} > 0`, `${newer} < 0`);
-  writeFileSync(
-    patch,
-    `Subject: [PATCH] Two things\n\n- one\n- another\n\n---\n${readFileSync(patch, "utf8")}`,
-  );
-  expect((await hunt(patch)).stdout).toMatch(/1 of 1 found\n$/);
 });
 
 test("patches are hunted together, and one that no switch can choose is hunted alone", async () => {
