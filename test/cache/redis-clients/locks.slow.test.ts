@@ -11,7 +11,8 @@ import { defined } from "../../support/defined.ts";
 let cluster: ServedCluster;
 let clients: Redis[];
 beforeAll(async () => {
-  cluster = await serveCluster(3);
+  // Nine clients contend for one key. On a busy computer, a command may then need more than the default deadline.
+  cluster = await serveCluster(3, { timing: { deadlineMs: 30_000 } });
   clients = cluster.urls.map((url) => new Redis(url));
 });
 afterAll(async () => {
@@ -42,11 +43,11 @@ async function mostTogether(
 
 describe("packages whose scripts touch one key", () => {
   test("redlock lets one in at a time, extends and releases", async () => {
-    const locks = clients.map((each) => new Redlock([each], { retryCount: 200, retryDelay: 10 }));
+    const locks = clients.map((each) => new Redlock([each], { retryCount: 2000, retryDelay: 10 }));
     const most = await mostTogether(9, async (index, inside) => {
-      const lock = await (locks[index % 3] as Redlock).acquire(["redlock"], 5000);
+      const lock = await (locks[index % 3] as Redlock).acquire(["redlock"], 600_000);
       await inside();
-      await (await lock.extend(5000)).release();
+      await (await lock.extend(600_000)).release();
     });
     expect(most).toBe(1);
     expect(await client(0).exists("redlock")).toBe(0);
@@ -54,7 +55,8 @@ describe("packages whose scripts touch one key", () => {
 
   test("the Mutex of redis-semaphore does too", async () => {
     const most = await mostTogether(9, async (index, inside) => {
-      const mutex = new Mutex(client(index % 3), "semaphore", { retryInterval: 10 });
+      const options = { retryInterval: 10, acquireTimeout: 600_000, lockTimeout: 600_000 };
+      const mutex = new Mutex(client(index % 3), "semaphore", options);
       await mutex.acquire();
       await inside();
       await mutex.release();

@@ -83,11 +83,16 @@ export const httpConversations: Readonly<Record<string, Conversation>> = {
     }),
 
   "a client that gives up": async (place) => {
-    const { to, close } = await serve(place, (request) => {
-      request.resume();
+    const { to, close } = await serve(place, (received) => {
+      received.resume();
+      // An earlier timer could fire before a busy computer has connected.
+      place.timers.setTimeout(() => request.destroy(), 30);
     });
-    const request = place.watch("client", place.http.get({ ...to, agent: false }), REQUEST);
-    place.timers.setTimeout(() => request.destroy(), 30);
+    const request: http.ClientRequest = place.watch(
+      "client",
+      place.http.get({ ...to, agent: false }),
+      REQUEST,
+    );
     await new Promise((resolve) => request.once("close", resolve));
     await close();
   },
