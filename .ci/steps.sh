@@ -73,7 +73,7 @@ verdict() {
 }
 
 tests() {
-  CPU_TIMES=$(mktemp "$LOGS/cpu-times-XXXX") npx vitest run --maxWorkers=100% "$@"
+  CPU_TIMES=$(mktemp "$LOGS/cpu-times-XXXX") npx vitest run --maxWorkers="${TEST_WORKERS:-100%}" "$@"
 }
 
 costly_files() {
