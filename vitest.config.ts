@@ -7,6 +7,7 @@ import { tuneV8 } from "./sim/cli/tune-v8.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
 import { cpuTimeReporter } from "./test/support/cpu-time/reporter.ts";
 import { isFull } from "./test/support/depth.ts";
+import { FolderSequencer } from "./test/support/folder-sequencer.ts";
 import { ProgressReporter } from "./test/support/progress-reporter.ts";
 import { LATE_WASM_TIERING } from "./test/support/v8-flags.ts";
 
@@ -110,6 +111,8 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     ...(CPU_TIMES !== undefined && { setupFiles: ["test/support/cpu-time/name-thread.ts"] }),
     reporters: [new ProgressReporter(), ...(CPU_TIMES === undefined ? [] : [cpuTimeReporter(CPU_TIMES)])],
+    // In a full run some short test files take minutes, so they keep Vitest's order, which starts with the longest.
+    ...(!isFull && { sequence: { sequencer: FolderSequencer } }),
     // Projects start in the order of their names. So the short files come last, and keep all workers busy until the end.
     projects: [
       fromBuild({

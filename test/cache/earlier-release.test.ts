@@ -2,6 +2,7 @@
  * The oldest release that nodes of this one work beside. `frames-of-eea0d04.json` has frames that its nodes sent each
  * other, each with the message that it read in them.
  */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { plainRevision, wholeRevision } from "../../src/base/plain-revision.ts";
@@ -55,7 +56,7 @@ describe("the touch of a loaded value, to a release that has no word for it", ()
           { ...write, revision: other },
         ];
         expect(plain(a).revision).not.toHaveProperty("touch");
-        expect(Math.sign(compareVersions(plain(a), plain(b)))).toBe(Math.sign(compareVersions(a, b)));
+        assert.equal(Math.sign(compareVersions(plain(a), plain(b))), Math.sign(compareVersions(a, b)));
         expect(wholeRevision(plainRevision(one))).toEqual(one);
       }),
       { seed: 21, numRuns: 2000 },

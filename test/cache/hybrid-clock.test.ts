@@ -1,6 +1,8 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createHybridClock } from "../../src/replication/quorum/hybrid-clock.ts";
+import { assertOrder } from "../support/assert-order.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -47,7 +49,7 @@ describe("a hybrid clock", () => {
     let last = clock.next();
     for (let count = 0; count < 3000; count++) {
       const next = clock.next();
-      expect(next).toBeGreaterThan(last);
+      assertOrder(next, ">", last);
       last = next;
     }
     wall.ms = 1010;
@@ -72,10 +74,10 @@ describe("a hybrid clock", () => {
           trueMs += passedMs;
           errors[from] = error;
           const sent = clocks[from]?.next() as number;
-          expect(clocks[to]?.observe(sent)).toBe(true);
-          expect(clocks[to]?.next()).toBeGreaterThan(sent);
+          assert.equal(clocks[to]?.observe(sent), true);
+          assertOrder(clocks[to]?.next(), ">", sent);
           // A stamp tells the time: it is behind by no more than the clock that made it may be.
-          expect(Math.floor(sent / 1024)).toBeLessThanOrEqual(trueMs + 101);
+          assertOrder(Math.floor(sent / 1024), "<=", trueMs + 101);
         }
       }),
     );

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { CacheRecord } from "../../src/base/record.ts";
@@ -45,7 +46,7 @@ test("a key that is written again and again takes the place of one", () => {
   own.put(recordOf("first", 1));
   for (let counter = 2; counter < KEYS; counter++) {
     own.put(recordOf("again", counter));
-    expect(own.take("again")?.record.version.counter).toBe(counter);
+    assert.equal(own.take("again")?.record.version.counter, counter);
   }
   expect(own.take("first")?.record.version.counter).toBe(1);
 });

@@ -5,6 +5,7 @@ import { hashText, mix32 } from "../../src/base/hash.ts";
 import { createPlacement } from "../../src/replication/membership/placement.ts";
 import { sampled } from "../support/depth.ts";
 import { anyCharacter } from "../support/any-character.ts";
+import { assertOrder } from "../support/assert-order.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -22,7 +23,7 @@ describe("placement", () => {
       const placement = createPlacement({ nodes: nodeNames(count), replication: 3 });
       expect(placement.replication).toBe(Math.min(3, count));
       for (const key of KEYS.slice(0, 500)) {
-        expect(new Set(placement.ownersOf(key)).size).toBe(placement.replication);
+        assert.equal(new Set(placement.ownersOf(key)).size, placement.replication);
       }
     }
   });
@@ -65,7 +66,7 @@ describe("placement", () => {
         const to = after.get(key)?.[0];
         if (from === to) continue;
         moved++;
-        expect(to).toBe(`n${count + 1}`);
+        assert.equal(to, `n${count + 1}`);
       }
       expect(moved / KEYS.length).toBeCloseTo(1 / (count + 1), 1);
     }
@@ -76,7 +77,7 @@ describe("placement", () => {
     const fewer = createPlacement({ nodes: nodeNames(6).filter((node) => node !== "n3"), replication: 3 });
     for (const key of KEYS.slice(0, 2000)) {
       const expected = all.ownersOf(key).filter((node) => node !== "n3");
-      expect(fewer.ownersOf(key)).toEqual(expected.slice(0, 3));
+      assert.deepEqual(fewer.ownersOf(key), expected.slice(0, 3));
     }
   });
 
@@ -153,7 +154,7 @@ describe("placement with zones", () => {
           came.every((replica) => replica === `n${count + 1}`),
           true,
         );
-        expect(before.filter((replica) => !after.includes(replica)).length).toBeLessThanOrEqual(1);
+        assertOrder(before.filter((replica) => !after.includes(replica)).length, "<=", 1);
       }),
       { numRuns: 500 },
     );
@@ -174,7 +175,7 @@ describe("placement with zones", () => {
     const nodes = nodeNames(7);
     const plain = createPlacement({ nodes, replication: 3 });
     const zoned = createPlacement({ nodes, replication: 3, zones: new Map() });
-    for (const key of KEYS.slice(0, 500)) expect(zoned.ownersOf(key)).toEqual(plain.ownersOf(key));
+    for (const key of KEYS.slice(0, 500)) assert.deepEqual(zoned.ownersOf(key), plain.ownersOf(key));
   });
 });
 

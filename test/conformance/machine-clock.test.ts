@@ -5,6 +5,9 @@ import { createTripwire } from "../../sim/engine/kernel/tripwire.ts";
 import { createHardwareClock, type HardwareClock } from "../../sim/engine/world/clocks/hardware-clock.ts";
 import { createMachineClock, createMachineTimers } from "../../sim/engine/world/clocks/machine-clock.ts";
 import { Processor } from "../../sim/engine/world/machines/processor.ts";
+import { holdGuardsInFile } from "../support/held-guards.ts";
+
+holdGuardsInFile();
 
 function machineClock(disturb: (hardware: HardwareClock) => void, { uptimeUs = 0, monoStartUs = 0 } = {}) {
   const kernel = createKernel({

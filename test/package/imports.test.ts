@@ -6,6 +6,14 @@ import { describe, expect, test } from "vitest";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
+const sources = new Map<string, string>();
+
+function sourceOf(file: string): string {
+  const text = sources.get(file) ?? readFileSync(join(root, file), "utf8");
+  sources.set(file, text);
+  return text;
+}
+
 function sourceFiles(folder: string): string[] {
   return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(".ts"))
@@ -75,7 +83,7 @@ function layerOf(file: string): string | undefined {
 
 /** Imports of types, re-exports and dynamic imports count. Lint forbids `import()` in a type, which this does not see. */
 function specifiersIn(file: string): string[] {
-  const text = readFileSync(join(root, file), "utf8");
+  const text = sourceOf(file);
   const { staticImports, staticExports, dynamicImports } = parseSync(file, text).module;
   return [
     ...staticImports.map(({ moduleRequest }) => moduleRequest.value),
@@ -162,9 +170,7 @@ describe("imports run one way", () => {
 });
 
 test("every entry point draws its plans through preparePlan", () => {
-  const drawing = files.filter((file) =>
-    readFileSync(join(root, file), "utf8").includes('draw/draw-plan.ts"'),
-  );
+  const drawing = files.filter((file) => sourceOf(file).includes('draw/draw-plan.ts"'));
   expect(drawing).toEqual(["sim/engine/registry/prepare-plan.ts"]);
 });
 
@@ -177,12 +183,14 @@ describe("the cache is one system among others", () => {
       (file) => /^sim\/(?!cache|cli|services\/(init|nodejs))/.test(file) && file !== CREDITED,
     );
     expect(rooms.length).toBeGreaterThan(300);
-    const wrong = rooms.flatMap((file) =>
-      readFileSync(join(root, file), "utf8")
-        .split("\n")
-        .filter((line) => /(?<![\w"`/.-])caches?\b(?!-sim)/i.test(line))
-        .map((line) => `${file}: ${line.trim()}`),
-    );
+    const wrong = rooms
+      .filter((file) => /cache/i.test(sourceOf(file)))
+      .flatMap((file) =>
+        sourceOf(file)
+          .split("\n")
+          .filter((line) => /(?<![\w"`/.-])caches?\b(?!-sim)/i.test(line))
+          .map((line) => `${file}: ${line.trim()}`),
+      );
     expect(wrong).toEqual([]);
   });
 });
@@ -195,8 +203,8 @@ describe("code that runs in a simulation", () => {
   test("uses no power operator: its bits differ between Node versions", () => {
     const withoutComments = (text: string) => text.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*/g, "");
     const wrong = deterministic.filter((file) => {
-      const code = withoutComments(readFileSync(join(root, file), "utf8"));
-      return /[\w)\]]\s*\*\*\s*[\w(]/.test(code);
+      const code = withoutComments(sourceOf(file));
+      return code.includes("**") && /[\w)\]]\s*\*\*\s*[\w(]/.test(code);
     });
     expect(wrong).toEqual([]);
   });

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashText } from "../../../src/base/hash.ts";
@@ -43,7 +44,7 @@ describe("a Merkle tree", () => {
         const expected = [...new Set([...records.keys(), ...others.keys()])].filter(
           (name) => records.get(name) !== others.get(name),
         );
-        expect([...new Set(differing(treeOf(records), treeOf(others)))].sort()).toEqual(expected.sort());
+        assert.deepEqual([...new Set(differing(treeOf(records), treeOf(others)))].sort(), expected.sort());
       }),
       { numRuns: 60 },
     );
@@ -65,17 +66,17 @@ describe("a Merkle tree", () => {
         }
         const fresh = treeOf(held);
         const check = (path: TreePath): void => {
-          expect(grown.digestAt(path)).toBe(fresh.digestAt(path));
-          expect(grown.countAt(path)).toBe(fresh.countAt(path));
+          assert.equal(grown.digestAt(path), fresh.digestAt(path));
+          assert.equal(grown.countAt(path), fresh.countAt(path));
           const bits = (name: string) => Math.floor(hashText(name) / 16 ** (8 - path.depth));
           const inRange = [...held.keys()].filter((name) => path.depth === 0 || bits(name) === path.bits);
-          expect(keysAt(grown, path).sort()).toEqual(inRange.sort());
-          expect(grown.countAt(path)).toBe(inRange.length);
+          assert.deepEqual(keysAt(grown, path).sort(), inRange.sort());
+          assert.equal(grown.countAt(path), inRange.length);
         };
         check(ROOT);
         for (const child of childPaths(ROOT)) check(child);
         for (const child of childPaths({ depth: 1, bits: 7 })) check(child);
-        expect(grown.countAt(ROOT)).toBe(held.size);
+        assert.equal(grown.countAt(ROOT), held.size);
       }),
       { numRuns: 40 },
     );
@@ -90,7 +91,7 @@ describe("a Merkle tree", () => {
       for (const tree of [deep, flat]) tree.put(record);
       const depth = step % 4;
       const path = { depth, bits: Math.floor(hashText(record.key) / 16 ** (8 - depth)) };
-      expect([deep.digestAt(path), deep.countAt(path)]).toEqual([flat.digestAt(path), flat.countAt(path)]);
+      assert.deepEqual([deep.digestAt(path), deep.countAt(path)], [flat.digestAt(path), flat.countAt(path)]);
     }
   });
 

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { createControlledClock } from "@phyxius/clock";
 import { describe, expect } from "vitest";
@@ -8,6 +9,7 @@ import { type CacheRecord, DiskError } from "../../../src/index.ts";
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { amount } from "../../support/depth.ts";
 import { testProperty } from "../../support/property.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
 
@@ -191,12 +193,12 @@ describe("a log", () => {
             disk = disk.afterCrash(each.share);
             const found = await readLog(disk, format);
             if (before !== null) {
-              expect(found.status).toBe("whole");
+              assert.equal(found.status, "whole");
               for (const [key, record] of before.kept) {
-                expect(found.records.get(key)?.operation).toBeGreaterThanOrEqual(record.operation);
+                assertOrder(found.records.get(key)?.operation, ">=", record.operation);
               }
               const learnt = found.life?.known[0]?.incarnation ?? 0;
-              expect(learnt).toBeGreaterThanOrEqual(before.keptKnown[0]?.incarnation ?? 0);
+              assertOrder(learnt, ">=", before.keptKnown[0]?.incarnation ?? 0);
             }
             for (const record of found.records.values())
               expect(record).toEqual(written.get(record.operation));

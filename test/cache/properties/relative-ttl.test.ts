@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Instant, Millis } from "@phyxius/clock";
 import { expect, test } from "vitest";
@@ -9,6 +10,7 @@ import { createCodec } from "../../../src/wire/codec.ts";
 import { WireError } from "../../../src/wire/wire-error.ts";
 import { amount } from "../../support/depth.ts";
 import { testProperty } from "../../support/property.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 /**
  * Times to live that are relative, against the true time, which no node knows: nodes with monotonic clocks that count
@@ -195,7 +197,7 @@ function wander({ ppm, machines, sendings, writtenAtMs, ttlMs }: World) {
       } catch (thrown) {
         if (!(thrown instanceof WireError) || thrown.kind !== "clock") throw thrown;
         refused++;
-        expect(earlyMs).toBe(Number.POSITIVE_INFINITY);
+        assert.equal(earlyMs, Number.POSITIVE_INFINITY);
       }
     });
     receiver.receive(sender.self, frame);
@@ -230,12 +232,12 @@ testProperty([world], { numRuns: amount(50, 250) })(
       const { record, earlyMs, sinceMs } = node.copy;
       const isServed = (): boolean => node.ttl.isServable(record, node.ttl.nowMs());
       for (const laterMs of [0, 0.001, 0.1, 10_000]) {
-        at(Math.max(sinceMs, endMs) + laterMs, () => expect(isServed()).toBe(false));
+        at(Math.max(sinceMs, endMs) + laterMs, () => assert.equal(isServed(), false));
       }
-      expect(earlyMs).toBeLessThan(Number.POSITIVE_INFINITY);
+      assertOrder(earlyMs, "<", Number.POSITIVE_INFINITY);
       const justBeforeMs = endMs - earlyMs - TICK_MS;
       if (justBeforeMs < 0) continue;
-      at(justBeforeMs, () => expect(isServed()).toBe(true));
+      at(justBeforeMs, () => assert.equal(isServed(), true));
     }
   },
 );

@@ -68,7 +68,7 @@ test("a client that reads late, and has asked for more after its end, gets all r
   const client = await connectRaw(cluster.ports[0] as number);
   await client.ask("SET", "k", "v".repeat(1_000_000));
   client.socket.pause();
-  const more = Array.from({ length: 200_000 }, () => requestOf(["PING"]));
+  const more = Array<Buffer>(200_000).fill(requestOf(["PING"]));
   client.write(
     Buffer.concat([requestOf(["GET", "k"]), requestOf(["GET", "k"]), requestOf(["QUIT"]), ...more]),
   );

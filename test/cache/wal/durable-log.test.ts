@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test, vi } from "vitest";
@@ -8,6 +9,7 @@ import type { Disk } from "../../../src/storage/wal/disk.ts";
 import { PolicyLog } from "../../../src/storage/wal/durable-log.ts";
 import { amount } from "../../support/depth.ts";
 import { testProperty } from "../../support/property.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 async function open(disk: FakeDisk, logSlackBytes = 100_000) {
   const clock = createControlledClock(0);
@@ -110,7 +112,7 @@ testProperty(
       kept = reported = 0;
     }
     await clock.flush();
-    expect(contentsOf(log)).toBe(textOf(states.at(-1) as Model));
+    assert.equal(contentsOf(log), textOf(states.at(-1) as Model));
   }
   // Once the disk works again, all callbacks have run in order, and a sync saves everything.
   Object.assign(disk, { problem: null, isCramped: false, isPrompt: true });
@@ -118,8 +120,8 @@ testProperty(
   await clock.flush();
   clock.advanceBy(60_000);
   await clock.flush();
-  expect([await synced(log), reported]).toEqual(["kept", states.length - 1]);
-  expect(contentsOf((await open(disk.afterCrash(1))).log)).toBe(contentsOf(log));
+  assert.deepEqual([await synced(log), reported], ["kept", states.length - 1]);
+  assert.equal(contentsOf((await open(disk.afterCrash(1))).log), contentsOf(log));
 });
 
 test("an append writes only its own entries, and compaction frees a dropped prefix", async () => {
@@ -130,7 +132,7 @@ test("an append writes only its own entries, and compaction frees a dropped pref
     log.append(["x".repeat(100)], ignore);
     log.dropBefore(Math.max(0, index - 4), ignore);
     await clock.flush();
-    expect(disk.bytes.length).toBeLessThan(Math.min(before + 200, 4000));
+    assertOrder(disk.bytes.length, "<", Math.min(before + 200, 4000));
   }
   expect((await open(disk.afterCrash(1))).log).toMatchObject({ firstIndex: 196, lastIndex: 200 });
 });

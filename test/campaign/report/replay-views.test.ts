@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { beforeAll, describe, expect, test } from "vitest";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import {
@@ -63,7 +64,7 @@ describe("cause and consequence", () => {
       const after = new Set(consequences(events, index).map((event) => event.index));
       for (const other of events) {
         const led = causeChain(events, other.index).some((event) => event.index === index);
-        expect(led).toBe(other.index === index || after.has(other.index));
+        assert.equal(led, other.index === index || after.has(other.index));
       }
     }
   });

@@ -1,8 +1,10 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createHuntSeeds } from "../../../sim/campaign/search/hunt.ts";
 import { countSeeds } from "../../../sim/engine/registry/job.ts";
 import { testProperty } from "../../support/property.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 test("a hunt on one machine takes one seed after the other, and goes on after the last one", () => {
   const seeds = createHuntSeeds({ index: 1, count: 1 }, 0);
@@ -28,17 +30,17 @@ testProperty([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns:
         const seeds = createHuntSeeds({ index, count }, latest);
         for (const size of part) {
           const range = seeds.take(size);
-          expect(range.first).toBeGreaterThan(latest);
-          expect(countSeeds(range)).toBeGreaterThan(0);
-          expect(countSeeds(range)).toBeLessThanOrEqual(size);
+          assertOrder(range.first, ">", latest);
+          assertOrder(countSeeds(range), ">", 0);
+          assertOrder(countSeeds(range), "<=", size);
           for (let seed = range.first; seed <= range.last; seed++) taken.add(seed);
           total += countSeeds(range);
           latest = range.last;
-          expect(seeds.last).toBe(latest);
+          assert.equal(seeds.last, latest);
         }
       }
     }
-    expect(taken.size).toBe(total);
+    assert.equal(taken.size, total);
   },
 );
 

@@ -20,6 +20,7 @@ function shareOut(toys: readonly Toy[], forMs: number): number[] {
   );
   const seedsDone = toys.map(() => 0);
   const times = toys.map(() => 0);
+  const reported = toys.map(() => 0);
   while (times.reduce((sum, ms) => sum + ms, 0) < forMs) {
     const { jobIndex, seeds } = schedule.next().value as Batch;
     const { msPerSeed, shown } = toys[jobIndex] as Toy;
@@ -28,7 +29,10 @@ function shareOut(toys: readonly Toy[], forMs: number): number[] {
     seedsDone[jobIndex] = (seedsDone[jobIndex] ?? 0) + seedCount;
     times[jobIndex] = (times[jobIndex] ?? 0) + busyMs;
     const count = Math.floor(shown(seedsDone[jobIndex] ?? 0));
-    const transitions = Array.from({ length: count }, (_, hash) => [hash, 1] as const);
+    // A batch has the new transitions, and repeats up to 50 known ones.
+    const first = Math.max(0, (reported[jobIndex] ?? 0) - 50);
+    const transitions = Array.from({ length: count - first }, (_, at) => [first + at, 1] as const);
+    reported[jobIndex] = count;
     const tally = { ...emptyTally, seedCount, behaviour: { features: [], transitions } };
     schedule.add(jobIndex, { seeds, tally, busyMs, failedSeeds: [] });
   }

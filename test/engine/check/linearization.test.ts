@@ -1,9 +1,11 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { findLinearization } from "../../../sim/engine/check/register/linearization.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import { absences, damaged, garbage, genuine } from "./properties/histories.ts";
 import { isLinearizable } from "./properties/oracle.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 const SEED = 20260118;
 const CASES = 1000;
@@ -21,12 +23,12 @@ describe("an order of the operations on a key", () => {
       fc.property(histories, (history) => {
         const { verdict } = findLinearization(history);
         counts[verdict]++;
-        expect(verdict).toBe(isLinearizable(history) ? "order" : "stuck");
+        assert.equal(verdict, isLinearizable(history) ? "order" : "stuck");
       }),
       { seed: SEED, numRuns: CASES },
     );
-    expect(counts.order).toBeGreaterThan(200);
-    expect(counts.stuck).toBeGreaterThan(100);
+    assertOrder(counts.order, ">", 200);
+    assertOrder(counts.stuck, ">", 100);
   });
 
   test("has every operation within its interval, once, and in the order of the moments", () => {
@@ -34,17 +36,24 @@ describe("an order of the operations on a key", () => {
       fc.property(histories, (history) => {
         const { verdict, points, blocked } = findLinearization(history);
         const moments = points.map(({ atUs }) => atUs);
-        expect(moments).toEqual(moments.toSorted((a, b) => a - b));
+        assert.deepEqual(
+          moments,
+          moments.toSorted((a, b) => a - b),
+        );
         for (const { operation, atUs } of points) {
-          expect(atUs).toBeGreaterThanOrEqual(operation.callUs);
-          if (operation.result === "ok") expect(atUs).toBeLessThanOrEqual(operation.returnUs);
+          assertOrder(atUs, ">=", operation.callUs);
+          if (operation.result === "ok") assertOrder(atUs, "<=", operation.returnUs);
         }
         const placed = new Set(points.map(({ operation }) => operation.id));
-        expect(placed.size).toBe(points.length);
-        for (const { id } of blocked) expect(placed.has(id)).toBe(false);
+        assert.equal(placed.size, points.length);
+        for (const { id } of blocked) assert.equal(placed.has(id), false);
         const mustBePlaced = history.filter(({ result }) => result === "ok");
-        if (verdict === "order") expect(mustBePlaced.every(({ id }) => placed.has(id))).toBe(true);
-        else expect(blocked.length).toBeGreaterThan(0);
+        if (verdict === "order")
+          assert.equal(
+            mustBePlaced.every(({ id }) => placed.has(id)),
+            true,
+          );
+        else assertOrder(blocked.length, ">", 0);
       }),
       { seed: SEED, numRuns: CASES },
     );

@@ -1,9 +1,11 @@
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { type Scenario, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { inputOf } from "../../../sim/cache/workload/cache-input.ts";
 import { plainCache } from "../../support/plain-cache.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 function scenario(fields: object = {}): Scenario {
   return scenarioSchema.parse({ name: "x", story: "y", ...fields });
@@ -73,7 +75,7 @@ describe("a drawn plan", () => {
       const operations = operationsOf(plan, client);
       expect(operations.map(({ id }) => id)).toEqual(operations.map((_, i) => `${client}#${i + 1}`));
       for (const { id, f, input } of operations) {
-        expect(inputOf({ input }).value).toBe(f === "set" ? id.replace("#", ":") : undefined);
+        assert.equal(inputOf({ input }).value, f === "set" ? id.replace("#", ":") : undefined);
       }
     }
     const values = plan.operations.flatMap((operation) => inputOf(operation).value ?? []);
@@ -217,21 +219,24 @@ describe("faults", () => {
       const { faults } = draw(scenario({ faults: [spec] }), seed);
       counts.add(faults.length);
       for (const fault of faults) {
-        expect(fault.startMs).toBeGreaterThanOrEqual(2000);
-        expect(fault.endMs).toBeLessThanOrEqual(6000);
-        expect(fault.endMs - fault.startMs).toBeGreaterThan(299.99);
-        expect(fault.endMs - fault.startMs).toBeLessThan(1000.01);
+        assertOrder(fault.startMs, ">=", 2000);
+        assertOrder(fault.endMs, "<=", 6000);
+        assertOrder(fault.endMs - fault.startMs, ">", 299.99);
+        assertOrder(fault.endMs - fault.startMs, "<", 1000.01);
       }
-      expect(faults).toEqual(faults.toSorted((a, b) => a.startMs - b.startMs));
+      assert.deepEqual(
+        faults,
+        faults.toSorted((a, b) => a.startMs - b.startMs),
+      );
     }
-    expect(counts).toEqual(new Set([2, 3, 4]));
+    assert.deepEqual(counts, new Set([2, 3, 4]));
   });
 
   test("of one kind may have several entries, drawn apart", () => {
     const window = (between: string): object => ({ kind: "partition", count: 1, lasts: "1s", between });
     const { faults } = draw(scenario({ faults: [window("0s..3s"), window("3s..6s"), window("6s..9s")] }));
     expect(faults).toHaveLength(3);
-    expect(new Set(faults.map(({ startMs }) => startMs % 3000)).size).toBe(3);
+    assert.equal(new Set(faults.map(({ startMs }) => startMs % 3000)).size, 3);
   });
 
   test("begin, half of them, while all clients act", () => {
@@ -243,19 +248,19 @@ describe("faults", () => {
         operations.some(({ atMs }) => atMs >= startMs && atMs <= startMs + 8);
       return faults.filter(isAmid).length / faults.length;
     };
-    expect(startShare("30%")).toBeGreaterThan(0.25);
-    expect(startShare("0%")).toBeLessThan(0.1);
+    assertOrder(startShare("30%"), ">", 0.25);
+    assertOrder(startShare("0%"), "<", 0.1);
   });
 
   test("leave time to catch up before another machine forgets", () => {
     const { faults } = draw(scenario({ faults: crashes, budget: { catchUp: "3s" } }));
-    expect(faults.length).toBeGreaterThan(1);
-    expect(faults.length).toBeLessThan(20);
+    assertOrder(faults.length, ">", 1);
+    assertOrder(faults.length, "<", 20);
     for (const [i, fault] of faults.entries()) {
       const next = faults[i + 1];
       if (fault.kind !== "crash" || next?.kind !== "crash") continue;
       const pauseMs = next.startMs - fault.endMs;
-      expect(pauseMs).toBeGreaterThan(next.machine === fault.machine ? 0 : 3000);
+      assertOrder(pauseMs, ">", next.machine === fault.machine ? 0 : 3000);
     }
   });
 

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { createSeededChooser } from "../../../sim/engine/kernel/choices.ts";
 import { operationCause } from "../../../sim/engine/kernel/cause.ts";
@@ -65,7 +66,7 @@ describe("corruption", () => {
     const hits = new Map<number, number>();
     for (let i = 0; i < 6000; i++) {
       const bits = chooseBits(sites, 4, chooser, operationCause(`c#${i}`), 0);
-      expect(new Set(bits).size).toBe(bits.length);
+      assert.equal(new Set(bits).size, bits.length);
       for (const bit of bits) hits.set(bit, (hits.get(bit) ?? 0) + 1);
     }
     expect([...hits.keys()].sort((a, b) => a - b)).toEqual([...Array(32).keys()]);

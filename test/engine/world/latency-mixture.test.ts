@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type LatencyModel, latencySampler } from "../../../sim/engine/world/network/latency.ts";
 import { normalTail } from "../../../sim/engine/world/network/normal.ts";
+import { assertOrder } from "../../support/assert-order.ts";
 
 type Mixture = Extract<LatencyModel, { kind: "mixture" }>;
 
@@ -151,8 +153,8 @@ describe("a mixture", () => {
           const tail = 1 - k / 4_294_967_296;
           const ms = sample(k / 4_294_967_296);
           // Less is exceeded too often, more too seldom; in a step or a gap both at once.
-          expect(survival(model, ms * (1 - 1e-9))).toBeGreaterThanOrEqual(tail * (1 - 1e-9) - 1e-15);
-          expect(survival(model, ms * (1 + 1e-9))).toBeLessThanOrEqual(tail * (1 + 1e-9) + 1e-15);
+          assertOrder(survival(model, ms * (1 - 1e-9)), ">=", tail * (1 - 1e-9) - 1e-15);
+          assertOrder(survival(model, ms * (1 + 1e-9)), "<=", tail * (1 + 1e-9) + 1e-15);
         }
       }),
       { seed: 1, numRuns: 200 },
@@ -173,9 +175,9 @@ describe("a mixture", () => {
           const sample = latencySampler(model);
           for (const one of ones) {
             const next = Math.min(one + 1 / 4_294_967_296, 1 - 1 / 4_294_967_296);
-            expect(sample(one)).toBeLessThanOrEqual(sample(Math.max(one, next)));
-            expect(sample(Math.min(one, other))).toBeLessThanOrEqual(sample(Math.max(one, other)));
-            expect(Number.isFinite(sample(one))).toBe(true);
+            assertOrder(sample(one), "<=", sample(Math.max(one, next)));
+            assertOrder(sample(Math.min(one, other)), "<=", sample(Math.max(one, other)));
+            assert.equal(Number.isFinite(sample(one)), true);
           }
         },
       ),

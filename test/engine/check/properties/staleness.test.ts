@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -9,6 +10,7 @@ import type { History, Operation } from "../../../../sim/engine/contract/history
 import { history } from "../history-builder.ts";
 import { damaged, garbage, genuine } from "./histories.ts";
 import { isLinearizable } from "./oracle.ts";
+import { assertOrder } from "../../../support/assert-order.ts";
 
 const SEED = 20260127;
 const options = { hasTtl: false, operationsMax: 8 };
@@ -70,18 +72,18 @@ test("Δ is the least by which gets must be earlier for the history to be linear
   const property = fc.property(wild, (operations) => {
     const measured = staleness(operations);
     if (measured === null) {
-      expect(isLinearizable(earlier(operations, 1_000_000))).toBe(false);
+      assert.equal(isLinearizable(earlier(operations, 1_000_000)), false);
       return;
     }
     const { deltaUs, oldest } = measured;
-    expect(isLinearizable(earlier(operations, deltaUs))).toBe(true);
-    if (deltaUs > 0) expect(isLinearizable(earlier(operations, deltaUs - 1))).toBe(false);
+    assert.equal(isLinearizable(earlier(operations, deltaUs)), true);
+    if (deltaUs > 0) assert.equal(isLinearizable(earlier(operations, deltaUs - 1)), false);
     if (oldest === null) return;
-    expect(oldest.byUs).toBeLessThanOrEqual(deltaUs);
+    assertOrder(oldest.byUs, "<=", deltaUs);
     if (deltaUs > 0) staleCount++;
   });
   fc.assert(property, { seed: SEED, numRuns: 1500 });
-  expect(staleCount).toBeGreaterThan(100);
+  assertOrder(staleCount, ">", 100);
 });
 
 test("the versions of a stale get are the writes that were called and had ended in between", () => {
@@ -94,7 +96,7 @@ test("the versions of a stale get are the writes that were called and had ended 
       if (read.kind !== "get" || read.result !== "ok" || write === undefined) return 0;
       return writes.filter((other) => other.callUs > endUs(write) && endUs(other) < read.callUs).length;
     });
-    if (staleness(operations) !== null) expect(most?.versions ?? 0).toBe(Math.max(0, ...behind));
+    if (staleness(operations) !== null) assert.equal(most?.versions ?? 0, Math.max(0, ...behind));
     if (most !== null) staleCount++;
   });
   fc.assert(property, { seed: SEED, numRuns: 1500 });

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { checkHistory } from "../../../../sim/engine/check/check-history.ts";
@@ -39,7 +40,7 @@ test("an unordered queue is judged as if each dequeue without an answer had take
     );
     const { verdict } = checkHistory({ operations }, { model: unorderedQueue, dialect });
     counts[verdict]++;
-    expect(verdict).toBe(isRight ? "linearizable" : "violation");
+    assert.equal(verdict, isRight ? "linearizable" : "violation");
   });
   fc.assert(property, { seed: 20261219, numRuns: amount(750, 3000) });
   expect(counts.linearizable).toBeGreaterThan(300);

@@ -1,0 +1,30 @@
+import { relative, sep } from "node:path";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+
+/** These start many processes or force garbage collections. Both cost more as the heap grows. */
+const EARLY =
+  /^test\/(?:package\/|docs\/|cli\/(?:ci-|install-|platforms|recorded-)|cache\/simulated\/shared-in-run)/;
+
+/** Some of these load a user's module. On Node.js 20, every later import then goes through the thread of the module hooks. */
+const LATE = /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|verdicts)\//;
+
+function stageOf(path: string): number {
+  if (EARLY.test(path)) return 0;
+  return LATE.test(path) ? 2 : 1;
+}
+
+/**
+ * Runs the short test files folder by folder. Neighbours use the same functions, whose optimized code V8 would discard if
+ * unrelated files ran in between. The order only saves time, and no test may depend on it.
+ */
+export class FolderSequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isShort = ({ project }: TestSpecification): boolean => project.name === "together";
+    const short = files
+      .filter(isShort)
+      .map((file) => ({ file, path: relative(this.ctx.config.root, file.moduleId).replaceAll(sep, "/") }))
+      .toSorted((a, b) => stageOf(a.path) - stageOf(b.path) || (a.path < b.path ? -1 : 1))
+      .map(({ file }) => file);
+    return [...(await super.sort(files.filter((file) => !isShort(file)))), ...short];
+  }
+}
