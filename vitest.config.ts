@@ -32,7 +32,7 @@ const ENTRIES = join(CACHE, "cache-sim/entries");
 process.env["CACHE_SIM_CACHE"] = CACHE;
 try {
   // The batches of a release check run at the same time, and share the cache.
-  for (const name of process.env["KEEP_TEST_CACHE"] === "1" ? [] : readdirSync(ENTRIES))
+  for (const name of process.env["TEST_BATCH"] === "1" ? [] : readdirSync(ENTRIES))
     if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true });
 } catch {
   // There is none yet, or another run of the tests is writing to it.

@@ -6,8 +6,8 @@ import { isFull } from "./depth.ts";
 export function setup(project: TestProject): void {
   // Every project inherits this file, and one build serves them all.
   if (!project.isRootProject()) return;
-  // A test that starts Vitest itself must not replace the build that other tests are using.
-  if (process.env["VITEST_WORKER_ID"] !== undefined) return;
+  // A test that starts Vitest itself, or a batch of `.ci/release`, must not replace the build that other tests are using.
+  if (process.env["VITEST_WORKER_ID"] !== undefined || process.env["TEST_BATCH"] === "1") return;
   const purpose = process.env["npm_lifecycle_event"] === "test" && !isFull ? "test" : "all";
   const build = (): void => {
     execFileSync(process.execPath, ["build/ready.js", purpose], {
