@@ -18,11 +18,18 @@ const BYTES_MAX = 2e9;
 os.availableParallelism = () => 1;
 syncBuiltinESMExports();
 
+// A command takes this clock for its own age, and spends a share of that on shrinking. So it starts from zero for each command.
+const prototype = Object.getPrototypeOf(performance);
+const processAgeMs = performance.now.bind(performance);
+let commandStartMs = 0;
+prototype.now = () => processAgeMs() - commandStartMs;
+
 register("./hooks.js", import.meta.url);
 const loading = import("../../../dist/bundle/cli.js");
 
 process.on("disconnect", () => process.exit());
 process.on("message", async ({ args, cwd, env, project }) => {
+  commandStartMs = processAgeMs();
   const { main } = await loading;
   await enterProject(project);
   process.chdir(cwd);
