@@ -26,4 +26,4 @@ test("one command finds the five defects of the shop, and none in the repaired o
     expect(/Likely cause: [^]*/.exec(text)?.[0] ?? text, invariant).toMatch(repairedLines(invariant));
   }
   expect(code).toBe(1);
-}, 1_200_000);
+});
