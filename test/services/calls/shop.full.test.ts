@@ -5,6 +5,7 @@ import { describeCalls } from "../../../sim/services/explain/described-calls.ts"
 import { findingStory } from "../../../sim/services/explain/finding-story.ts";
 import { cli } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";
+import { hasManySeeds } from "../../support/depth.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 import { repairedLines, runsWithShopBugs, SHOP_INVARIANTS } from "../../support/shop-bugs.ts";
 
@@ -37,7 +38,8 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
     }
   });
 
-  test("so do shrink and explain", async () => {
+  // Shrinking takes minutes for each bug. One shows that both commands print the story, and the scheduled checks try all.
+  test.runIf(hasManySeeds || invariant === "nobody pays twice")("so do shrink and explain", async () => {
     const whole = fileOf("whole.plan.json", JSON.stringify(runOf(invariant).plan));
     const plan = fileOf("shrunk.plan.json", "");
     const shrunk = await cli(["shrink", whole, "--invariant", invariant, "--out", plan]);
