@@ -11,7 +11,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 300
     container:
       # The scripts install Debian's packages as root, and some tests mount file systems.
       image: node:20.20.2-bookworm
