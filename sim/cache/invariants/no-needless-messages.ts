@@ -53,6 +53,7 @@ export const noNeedlessMessages = defineInvariant({
       if (lastUs === undefined) needed += others * set;
       readUs.set(read.key, read.returnUs);
     }
+    needed += Math.min(sentWhenSettled.get("store") ?? 0, pendingHintsMax(run));
     const counts = REQUESTS.map((kind) => ({ kind, count: sentWhenSettled.get(kind) ?? 0 }));
     const sent = counts.reduce((sum, { count }) => sum + count, 0);
     if (sent <= needed) return [];
@@ -63,6 +64,15 @@ export const noNeedlessMessages = defineInvariant({
     return [{ summary, notes: [`They sent ${listed(kinds)}.`] }];
   },
 });
+
+/** Hinted handoff takes two rounds after the faults end. Until then, each writer of a key may owe each other replica one record. */
+function pendingHintsMax(run: RunRecord): number {
+  const { faults, phases } = run.plan;
+  if (faults.length === 0 || phases.settleMs - phases.healMs >= 2 * DEFAULT_TIMING.repairMs) return 0;
+  const writes = run.history.filter(({ kind }) => kind !== "get");
+  const distinct = new Map(writes.map((write) => [`${write.machine} ${write.key}`, write]));
+  return [...distinct.values()].reduce((sum, write) => sum + (othersOf(write, run) ?? 0), 0);
+}
 
 /** Whether a node's last ping before that time got no answer from a machine that is up. */
 function isAnyMissed({ health = [], machines }: RunRecord, untilUs: number): boolean {

@@ -127,6 +127,29 @@ describe("when a run has settled", () => {
     expect([isBroken([1, null]), isBroken([null, 1]), isBroken([1, null], 2)]).toEqual([false, true, true]);
   });
 
+  test("soon after a fault, a writer may still hand each other replica one hint", () => {
+    function isBroken(readCount: number, storeCount: number, healMs: number): boolean {
+      const run = runOf(
+        ["c1 set a 1..2", "c1 set b 3..4", "c1 get b 3020..3022"],
+        { owners },
+        {
+          faults: [{ kind: "loss", startMs: 0, endMs: 5, share: 0.5 }],
+          phases: { healMs, settleMs: 3000, endMs: 4000 },
+        },
+      );
+      const sentWhenSettled = new Map([
+        ["read", readCount],
+        ["store", storeCount],
+      ]);
+      return noNeedlessMessages.check({ ...run, sentWhenSettled }).length > 0;
+    }
+    // The read may send 6 requests, and the writer owes 2 hints at most.
+    expect(isBroken(6, 2, 2600)).toBe(false);
+    expect(isBroken(6, 3, 2600)).toBe(true);
+    expect(isBroken(7, 0, 2600)).toBe(true);
+    expect(isBroken(6, 1, 1000)).toBe(true);
+  });
+
   test("readers at the same time may have more to do", () => {
     expect(found(100, ["c1 get a 20..25", "c2 get a 24..26"])).toEqual([]);
   });
