@@ -4,9 +4,9 @@ import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../sim/engine/plan/draw/draw-plan.ts";
 import { minorityOf } from "../../sim/engine/plan/scenario/scenario.ts";
+import { skipReason } from "../../sim/engine/registry/policy-scenarios.ts";
 import { run } from "../../sim/engine/run/run.ts";
-import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
-import { cacheSystem } from "../../sim/cache/cache.ts";
+import { createCacheSystem } from "../../sim/cache/cache.ts";
 import { type Durability, policies, type Policy } from "../../src/index.ts";
 import { plainCache } from "./plain-cache.ts";
 import { loadedScenario, scenarioNames } from "./scenario-files.ts";
@@ -18,10 +18,9 @@ export interface Way {
   readonly durability: Durability;
 }
 
-/** The example is a policy like the others: whoever writes one has a suite to pass. */
+/** The example must pass the same suite. Loaded as a file, it would throw the bundle's error classes, which tests do not load. */
 const EXAMPLE = "./examples/read-one-write-all.ts";
-const registry = await withSubjectFiles({ systems: [cacheSystem], invariants }, [EXAMPLE]);
-const system = registry.systems[0] ?? cacheSystem;
+const system = createCacheSystem([...policies, { ...readOneWriteAll, name: EXAMPLE }]);
 
 export const ways: readonly Way[] = [...presentSubjects(policies), readOneWriteAll].flatMap((policy) =>
   policy.durability.map((durability) => ({ name: policy.name, policy, durability })),
@@ -53,6 +52,9 @@ export function testKeptPromises(
     const meant = scenarios.filter(
       ({ loaded }, index) =>
         isMeant(place, index) &&
+        // As in a campaign: the fault budget of such a scenario assumes that a node keeps its data in a crash.
+        (policy !== readOneWriteAll ||
+          skipReason({ ...loaded, isShipped: true }, policy) !== 'durability lacks "journal"') &&
         (loaded.cluster.transport !== "connections" || ON_CONNECTIONS.has(policy.name)),
     );
     test.each(meant.slice(0, scenariosMax))("$name", async ({ name, loaded }) => {

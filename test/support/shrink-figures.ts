@@ -1,4 +1,4 @@
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { knownInvariants } from "../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
@@ -6,7 +6,7 @@ import { type Registry, optionsFor, planOf } from "../../sim/engine/registry/reg
 import { shrink } from "../../sim/engine/shrink/shrink.ts";
 import { systems } from "../../sim/cache/index.ts";
 
-const registry: Registry = { systems, invariants };
+const registry: Registry = { systems, invariants: knownInvariants };
 const SEEDS_MAX = 30;
 
 /** A plan that fails, and one of the invariants that it breaks. */
