@@ -29,6 +29,8 @@ export interface Hit {
   /** Its index in the plan. */
   readonly fault: number;
   readonly target: string;
+  /** The machine of the step, or the busiest one if the fault aims at that. */
+  readonly machine: string;
   readonly atUs: number;
   /** A fault that waits from `startUs` for the `number`-th such step hits the same one. */
   readonly startUs: number;

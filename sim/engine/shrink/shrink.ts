@@ -25,6 +25,7 @@ import { removeMachines } from "./remove-machines.ts";
 import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
 import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { matching, runTrial, type TrialRunner } from "./trial.ts";
+import { untangleFaults } from "./untangle-faults.ts";
 import { weakenFaults } from "./weaken-faults.ts";
 import { type Mismatch, runToItsEnd, runTwice, type Twice } from "../trace/determinism.ts";
 import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
@@ -95,6 +96,8 @@ export type Shrinking =
   | { readonly kind: "unfinished"; readonly error: Error };
 
 const CANDIDATES_MAX = 5000;
+/** A plan with no more operations and faults keeps its aimed faults, which tolerate changes of the code better than fixed times do. */
+const READABLE_PARTS = 10;
 const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };
 
 /**
@@ -203,6 +206,8 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     await milderChoices(attempts, registry);
     await weakenFaults(attempts);
     await earlierTimes(attempts);
+    if (attempts.plan === plan && plan.operations.length + plan.faults.length > READABLE_PARTS)
+      await untangleFaults(attempts, registry);
     if (attempts.plan === plan) return;
   }
 }

@@ -113,7 +113,7 @@ export function aimFaults(simulation: Simulation): void {
       };
       const crashesNode = nameOf !== undefined && CRASHING.includes(fault.effect);
       if (crashesNode && !mayCrash(simulation, victimsOf(simulation, fault, injection), untilUs)) continue;
-      hits.push(hitOf(index, kind, startUs));
+      hits.push(hitOf(index, injection.machine, kind, startUs));
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
       if (isOfNode || named.has(name))
         behaviour.happened(watchFeature("step", isOfNode ? fault.target : name, true));
@@ -142,9 +142,9 @@ function noteFileSteps({ system, world }: Simulation): void {
 }
 
 /** Half way from the step before, so that it is still hit when shrinking has moved it a little. */
-function hitOf(fault: number, { name, timesUs }: StepKind, fromUs: number): Hit {
+function hitOf(fault: number, machine: string, { name, timesUs }: StepKind, fromUs: number): Hit {
   const atUs = timesUs.at(-1) as number;
   const first = timesUs.indexOf(atUs);
   const startUs = Math.max(fromUs, Math.ceil(((timesUs[first - 1] ?? 0) + atUs) / 2));
-  return { fault, target: name, atUs, startUs, number: timesUs.length - first };
+  return { fault, target: name, machine, atUs, startUs, number: timesUs.length - first };
 }

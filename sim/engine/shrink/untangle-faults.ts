@@ -1,0 +1,55 @@
+/** Rewrites aimed faults in a plan from which nothing more can be removed, but which is still too long to read. */
+import type { Plan } from "../contract/plan.ts";
+import type { Hit } from "../contract/program-steps.ts";
+import { optionsFor, type Registry } from "../registry/registry.ts";
+import { run } from "../run/run.ts";
+import { type AimedFault, isNamed } from "../world/faults/aimed.ts";
+import type { Fault } from "../world/faults/index.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import type { Attempts } from "./attempts.ts";
+
+export async function untangleFaults(attempts: Attempts, registry: Registry): Promise<void> {
+  const { plan } = attempts;
+  if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
+  const { hits = [] } = (await run(plan, optionsFor(registry, plan))).record;
+  const replace = (old: readonly Fault[], next: Fault): Promise<boolean> => {
+    const faults = attempts.plan.faults.flatMap((fault) =>
+      fault === old[0] ? next : old.includes(fault) ? [] : fault,
+    );
+    return attempts.attempt({ ...attempts.plan, faults });
+  };
+
+  /** By effect and target, the fault that the next hit of the same kind may join. */
+  const latest = new Map<string, AimedFault>();
+  for (const hit of hits) {
+    const fault = plan.faults[hit.fault];
+    // Each fault is handled once, at its last hit.
+    if (fault?.kind !== "aimed" || hit !== hits.findLast((each) => each.fault === hit.fault)) continue;
+    const timed = atFixedTime(fault, hit, plan);
+    if (timed !== null) await replace([fault], timed);
+    else if (isNamed(fault.target)) {
+      const kind = `${fault.effect} ${fault.target}`;
+      const earlier = latest.get(kind);
+      const joined = earlier && { ...earlier, persists: true, endMs: endOf(fault, hit) };
+      latest.set(kind, earlier && joined && (await replace([earlier, fault], joined)) ? joined : fault);
+    }
+  }
+}
+
+const justAfterMs = ({ atUs }: Hit): number => wholeMicros((atUs + 1) / 1000);
+
+const endOf = ({ endMs, lastsMs }: AimedFault, hit: Hit): number =>
+  Math.min(endMs, wholeMicros(justAfterMs(hit) + lastsMs));
+
+/** The same effect without a trigger, so that the operations that only triggered it can be removed. Null if there is no such fault. */
+function atFixedTime(fault: AimedFault, hit: Hit, { cluster }: Plan): Fault | null {
+  const { effect, on, persists } = fault;
+  if (persists === true || on === "receiver" || on === "replicas") return null;
+  const { machine } = hit;
+  const window = { startMs: justAfterMs(hit), endMs: endOf(fault, hit) };
+  if (effect === "power-cut") return { kind: "crash", ...window, machine, keepsDisk: true };
+  if (effect === "pause") return { kind: "pause", ...window, machine };
+  if (effect !== "isolate") return null;
+  const right = cluster.machines.filter((other) => other !== machine);
+  return { kind: "partition", ...window, shape: "isolate-one", left: [machine], right };
+}
