@@ -1,11 +1,11 @@
 import { relative, sep } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** These start many processes or force garbage collections. Both cost more as the heap grows. */
+/** These tests start many processes or force garbage collections. Both cost more as the heap grows. */
 const EARLY =
   /^test\/(?:package\/|docs\/|cli\/(?:ci-|install-|platforms|recorded-)|cache\/simulated\/shared-in-run)/;
 
-/** Some of these load a user's module. On Node.js 20, every later import then goes through the thread of the module hooks. */
+/** Some tests in these folders load a user's module. On Node.js 20, every later import then goes through the thread of the module hooks. */
 const LATE = /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|verdicts)\//;
 
 function stageOf(path: string): number {

@@ -52,7 +52,7 @@ export function testKeptPromises(
     const meant = scenarios.filter(
       ({ loaded }, index) =>
         isMeant(place, index) &&
-        // As in a campaign: the fault budget of such a scenario assumes that a node keeps its data in a crash.
+        // The example policy has no journal, so campaigns skip the scenarios in which a crashed node must keep its data.
         (policy !== readOneWriteAll ||
           skipReason({ ...loaded, isShipped: true }, policy) !== 'durability lacks "journal"') &&
         (loaded.cluster.transport !== "connections" || ON_CONNECTIONS.has(policy.name)),

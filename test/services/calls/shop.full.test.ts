@@ -38,7 +38,7 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
     }
   });
 
-  // Shrinking takes minutes for each bug. One shows that both commands print the story, and the scheduled checks try all.
+  // Shrinking takes minutes for each bug. A release check shrinks only one bug, and the scheduled checks shrink all five.
   test.runIf(hasManySeeds || invariant === "nobody pays twice")("so do shrink and explain", async () => {
     const whole = fileOf("whole.plan.json", JSON.stringify(runOf(invariant).plan));
     const plan = fileOf("shrunk.plan.json", "");
