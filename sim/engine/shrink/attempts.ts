@@ -8,6 +8,7 @@ import type { Fingerprint } from "./signature.ts";
 import { type Registry, namesOf, systemOf } from "../registry/registry.ts";
 import { planText } from "../plan/plan-text.ts";
 import { isFair } from "./fair.ts";
+import { partCount } from "./plan-size.ts";
 import { limitMsAfter, matching, type TrialResult, type TrialRunner } from "./trial.ts";
 
 /** What became of the smaller plans that were tried. */
@@ -61,6 +62,8 @@ export interface Attempts {
    * recover, and what `work` made of it is dropped unless a whole run confirms it.
    */
   withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void>;
+  /** Goes back to an earlier plan for `work`, whose result is dropped unless it has fewer operations and faults than the present plan. */
+  retryFrom(earlier: Pick<Attempts, "plan" | "violation">, work: () => Promise<void>): Promise<void>;
 }
 
 export interface AttemptOptions {
@@ -103,6 +106,7 @@ export function createAttempts(first: Outcome, options: AttemptOptions, earlier?
   let violation = earlier?.violation ?? (matching(first, fingerprint) as Violation);
   const seen = new Set([planText(plan)]);
   let toRun = whole;
+  let isRetrying = false;
 
   const attempts: Attempts = {
     get plan() {
@@ -143,8 +147,20 @@ export function createAttempts(first: Outcome, options: AttemptOptions, earlier?
       counts.kept++;
       plan = candidate;
       violation = found;
-      onKept(attempts);
+      if (!isRetrying) onKept(attempts);
       return true;
+    },
+    async retryFrom(start, work) {
+      const best = { plan, violation };
+      ({ plan, violation } = start);
+      isRetrying = true;
+      try {
+        await work();
+      } finally {
+        isRetrying = false;
+        if (partCount(plan) < partCount(best.plan)) onKept(attempts);
+        else ({ plan, violation } = best);
+      }
     },
     async withShortRuns(shorten, work) {
       const before = { plan, violation };

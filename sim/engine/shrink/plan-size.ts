@@ -29,3 +29,5 @@ export function planSize(plan: Plan): PlanSize {
     choices: plan.otherChoices === "mildest" ? Object.keys(plan.choices ?? {}).length : null,
   };
 }
+
+export const partCount = ({ operations, faults }: Plan): number => operations.length + faults.length;

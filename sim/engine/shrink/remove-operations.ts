@@ -2,6 +2,7 @@ import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { type Registry, systemOf } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
+import { partCount } from "./plan-size.ts";
 
 /**
  * Removes operations: first all those that the certificate is unlikely to need, then as many others as
@@ -53,7 +54,6 @@ const PARTS_MAX = 16;
  * before it, so that neither can be removed alone.
  */
 export async function removePairs(attempts: Attempts): Promise<void> {
-  const partCount = ({ operations, faults }: Plan): number => operations.length + faults.length;
   for (let second = partCount(attempts.plan) - 1; second > 0; second--) {
     if (partCount(attempts.plan) > PARTS_MAX) return;
     for (let first = second - 1; first >= 0; first--) {

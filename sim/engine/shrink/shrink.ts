@@ -18,6 +18,7 @@ import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices, withAppliedChoices } from "./milder-choices.ts";
 import { pinTargets, pinTimes } from "./pin.ts";
+import { partCount } from "./plan-size.ts";
 import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { quickSearch } from "./quick-search.ts";
 import { removeFaults } from "./remove-faults.ts";
@@ -196,8 +197,7 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     const { plan } = attempts;
     await endEarly(attempts, registry);
     await shortenQuorumPhase(attempts);
-    await removeOperations(attempts);
-    await removeFaults(attempts);
+    await removeParts(attempts, registry);
     await removeMachines(attempts);
     await simplifyWorld(attempts);
     await usualSettings(attempts);
@@ -206,10 +206,23 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     await milderChoices(attempts, registry);
     await weakenFaults(attempts);
     await earlierTimes(attempts);
-    if (attempts.plan === plan && plan.operations.length + plan.faults.length > READABLE_PARTS)
-      await untangleFaults(attempts, registry);
     if (attempts.plan === plan) return;
   }
+}
+
+/** If too many parts remain, it starts again with simpler faults. Later steps tighten the timing, and then faults can rarely be rewritten. */
+async function removeParts(attempts: Attempts, registry: Registry): Promise<void> {
+  const { plan, violation } = attempts;
+  await removeOperations(attempts);
+  await removeFaults(attempts);
+  if (partCount(attempts.plan) <= READABLE_PARTS) return;
+  await attempts.retryFrom({ plan, violation }, async () => {
+    await untangleFaults(attempts, registry);
+    if (attempts.plan === plan) return;
+    await removeFaults(attempts);
+    await removeOperations(attempts);
+    await removeFaults(attempts);
+  });
 }
 
 type CheckedRun = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;

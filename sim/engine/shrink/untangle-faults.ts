@@ -1,4 +1,5 @@
-/** Rewrites aimed faults in a plan from which nothing more can be removed, but which is still too long to read. */
+/** Rewrites the faults of a plan as fewer or simpler ones with the same effect. */
+import { isDeepStrictEqual } from "node:util";
 import type { Plan } from "../contract/plan.ts";
 import type { Hit } from "../contract/program-steps.ts";
 import { optionsFor, type Registry } from "../registry/registry.ts";
@@ -9,16 +10,37 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Attempts } from "./attempts.ts";
 
 export async function untangleFaults(attempts: Attempts, registry: Registry): Promise<void> {
+  await rewriteAimed(attempts, registry);
+  await joinOverlapping(attempts);
+}
+
+function replace(attempts: Attempts, old: readonly Fault[], next: Fault): Promise<boolean> {
+  const faults = attempts.plan.faults.flatMap((fault) =>
+    fault === old[0] ? next : old.includes(fault) ? [] : fault,
+  );
+  return attempts.attempt({ ...attempts.plan, faults });
+}
+
+/** Joins faults that differ only in their periods, if those overlap. */
+async function joinOverlapping(attempts: Attempts): Promise<void> {
+  for (const fault of attempts.plan.faults.toSorted((a, b) => a.startMs - b.startMs)) {
+    const { startMs, endMs } = fault;
+    const earlier = attempts.plan.faults.find(
+      (other) =>
+        other.startMs < startMs &&
+        startMs <= other.endMs &&
+        isDeepStrictEqual({ ...other, startMs, endMs }, fault),
+    );
+    if (earlier !== undefined)
+      await replace(attempts, [earlier, fault], { ...earlier, endMs: Math.max(earlier.endMs, endMs) });
+  }
+}
+
+/** Gives an aimed fault a fixed time, or else joins it with the previous one that has the same effect and target. */
+async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
   const { hits = [] } = (await run(plan, optionsFor(registry, plan))).record;
-  const replace = (old: readonly Fault[], next: Fault): Promise<boolean> => {
-    const faults = attempts.plan.faults.flatMap((fault) =>
-      fault === old[0] ? next : old.includes(fault) ? [] : fault,
-    );
-    return attempts.attempt({ ...attempts.plan, faults });
-  };
-
   /** By effect and target, the fault that the next hit of the same kind may join. */
   const latest = new Map<string, AimedFault>();
   for (const hit of hits) {
@@ -26,12 +48,15 @@ export async function untangleFaults(attempts: Attempts, registry: Registry): Pr
     // Each fault is handled once, at its last hit.
     if (fault?.kind !== "aimed" || hit !== hits.findLast((each) => each.fault === hit.fault)) continue;
     const timed = atFixedTime(fault, hit, plan);
-    if (timed !== null) await replace([fault], timed);
+    if (timed !== null) await replace(attempts, [fault], timed);
     else if (isNamed(fault.target)) {
       const kind = `${fault.effect} ${fault.target}`;
       const earlier = latest.get(kind);
       const joined = earlier && { ...earlier, persists: true, endMs: endOf(fault, hit) };
-      latest.set(kind, earlier && joined && (await replace([earlier, fault], joined)) ? joined : fault);
+      latest.set(
+        kind,
+        earlier && joined && (await replace(attempts, [earlier, fault], joined)) ? joined : fault,
+      );
     }
   }
 }

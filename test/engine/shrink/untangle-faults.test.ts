@@ -7,7 +7,7 @@ import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import type { Attempts } from "../../../sim/engine/shrink/attempts.ts";
 import { untangleFaults } from "../../../sim/engine/shrink/untangle-faults.ts";
-import type { AimedFault } from "../../../sim/engine/world/faults/aimed.ts";
+import type { Fault } from "../../../sim/engine/world/faults/index.ts";
 import { defined } from "../../support/defined.ts";
 
 const registry = { systems, invariants };
@@ -22,7 +22,7 @@ const scenario = scenarioSchema.parse({
 });
 const AIMED = { kind: "aimed", startMs: 0, endMs: 2000, number: 1, lastsMs: 0 } as const;
 
-const planWith = (...faults: AimedFault[]): Plan => ({
+const planWith = (...faults: Fault[]): Plan => ({
   ...planOf(registry, { scenario, policy: "abd" }, 1),
   faults,
 });
@@ -65,4 +65,16 @@ test("losses in a row become one fault that loses the same messages", async () =
   const joined = await untangled(plan);
   expect(joined.faults).toMatchObject([{ persists: true }]);
   expect(await hitsOf(joined)).toEqual(await hitsOf(plan));
+});
+
+test("overlapping faults are joined, but not across a gap or across machines", async () => {
+  const pause = (machine: string, startMs: number, endMs: number): Fault => ({
+    kind: "pause",
+    machine,
+    startMs,
+    endMs,
+  });
+  const separate = [pause("n1", 51, 60), pause("n2", 20, 55)];
+  const plan = planWith(pause("n1", 25, 50), pause("n1", 10, 30), pause("n1", 15, 20), ...separate);
+  expect((await untangled(plan)).faults).toEqual([pause("n1", 10, 50), ...separate]);
 });

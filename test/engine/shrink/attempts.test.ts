@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { systems } from "../../../sim/cache/index.ts";
+import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
+import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import { AttemptsOver, createAttempts } from "../../../sim/engine/shrink/attempts.ts";
+import { fingerprintOf } from "../../../sim/engine/shrink/signature.ts";
+import { defined } from "../../support/defined.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
+
+const registry = { systems, invariants: knownInvariants };
+const plan = planOf(registry, { scenario: loadedScenario("partition-heal"), policy: "naive" }, 17);
+const outcome = await run(plan, optionsFor(registry, plan));
+const violation = defined(outcome.violations[0]);
+
+test.each([
+  { name: "keeps a smaller plan", sizes: [8, 3], reported: [5, 3] },
+  { name: "drops a larger plan", sizes: [8, 6], reported: [5] },
+  { name: "drops a larger plan when it runs out of attempts", sizes: [8, 6, 3], reported: [5] },
+])("a retry from an earlier plan $name", async ({ sizes, reported }) => {
+  const progress: number[] = [];
+  const attempts = createAttempts(outcome, {
+    registry,
+    fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
+    candidatesMax: 3,
+    runner: async () => ({ kind: "ran", found: violation, hasPassed: false }),
+    firstRunsMs: 0,
+    isOver: () => null,
+    onKept: (kept) => progress.push(kept.plan.operations.length),
+  });
+  const keepFirst = (count: number) =>
+    attempts.attempt({ ...attempts.plan, operations: attempts.plan.operations.slice(0, count) });
+
+  await keepFirst(5);
+  const retry = attempts.retryFrom({ plan, violation }, async () => {
+    for (const size of sizes) await keepFirst(size);
+  });
+  await (sizes.length > 2 ? expect(retry).rejects.toThrow(AttemptsOver) : retry);
+
+  expect(progress).toEqual(reported);
+  expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
+});
