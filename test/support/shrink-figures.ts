@@ -29,6 +29,8 @@ export interface ShrinkFigures extends FailingPlan {
 export async function firstFailures(scenarios: readonly Scenario[]): Promise<FailingPlan[]> {
   const found: FailingPlan[] = [];
   for (const [place, scenario] of scenarios.entries()) {
+    // The foreign disk comes from a working cluster, which nodes with the policy `naive` cannot form by discovery.
+    if (scenario.faults.some(({ kind }) => kind === "foreign-disk")) continue;
     const failing = await firstFailure(scenario, place);
     if (failing !== null) found.push(failing);
   }
