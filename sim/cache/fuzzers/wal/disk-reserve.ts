@@ -47,6 +47,8 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
     [roomBytes, nowUs] = [0, nowUs + 1];
     const { error } = await endOf(disk.append(new Uint8Array(START_BYTES)));
     must(isDiskFull(error), `the write ended with ${String(error)}`);
+    // Undoing that write has freed some bytes. Others take them too, so that only the reserve is left.
+    nowUs++;
     must((await start(RESERVE_BYTES - pick(START_BYTES))) === null, "the start found no room");
     const again = await start(2 * START_BYTES);
     must(isDiskFull(again), `one more start ended with ${String(again)}`);
