@@ -66,6 +66,7 @@ test("redis() replies from its primary", async () => {
     await answers(`redis({ password: "pw", replica: true })`, work, ...queries, `replyOf(run, "bd", "PING")`),
   ).toEqual([
     ["é", ""],
+    300_000,
     null,
     expect.stringContaining("db: WRONGTYPE"),
     'expected the name of a redis() machine (db), got "bd"',
