@@ -32,12 +32,12 @@ function busyCache(everyMs: number, act: () => void, count = 1): System {
 }
 
 /** The same run, but cut off in the middle of everything. */
-const cutOff: Readonly<Record<string, (plan: Plan) => Promise<unknown>>> = {
+const cutOff: Readonly<Record<string, (plan: Plan, lengthMs: number) => Promise<unknown>>> = {
   byAnError(plan) {
     return expect(run(plan, { ...optionsOf(plan), eventsMax: 50 })).rejects.toThrow(RunawayError);
   },
-  byTouchingTheRealWorld(plan) {
-    const system = busyCache(Math.floor(plan.phases.endMs / 4), () => void Math.random());
+  byTouchingTheRealWorld(plan, lengthMs) {
+    const system = busyCache(Math.floor(lengthMs / 4), () => void Math.random());
     return expect(run(plan, { ...optionsOf(plan), system })).rejects.toThrow(NondeterminismError);
   },
   byWhoeverWaitsForIt(plan) {
@@ -57,8 +57,9 @@ describe.each(pairs)("$scenario $policy", (pair) => {
 
   test("has the same trace hash first, and after its neighbour and runs that were cut off", async () => {
     const before = await hashOf(plan);
-    await run(neighbour, optionsOf(neighbour));
-    for (const cut of Object.values(cutOff)) await cut(neighbour);
+    // A run with terms ends long before the time that its plan allows.
+    const { virtualMs } = (await run(neighbour, optionsOf(neighbour))).statistics;
+    for (const cut of Object.values(cutOff)) await cut(neighbour, virtualMs);
     expect(await hashOf(plan)).toBe(before);
   });
 });
