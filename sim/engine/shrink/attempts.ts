@@ -62,7 +62,7 @@ export interface Attempts {
    * recover, and what `work` made of it is dropped unless a whole run confirms it.
    */
   withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void>;
-  /** Goes back to an earlier plan for `work`, whose result is dropped unless it has fewer operations and faults than the present plan. */
+  /** Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and faults. */
   retryFrom(earlier: Pick<Attempts, "plan" | "violation">, work: () => Promise<void>): Promise<void>;
 }
 

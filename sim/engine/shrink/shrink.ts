@@ -210,7 +210,10 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
   }
 }
 
-/** If too many parts remain, it starts again with simpler faults. Later steps tighten the timing, and then faults can rarely be rewritten. */
+/**
+ * Removes operations and faults. If too many remain, it simplifies the faults and removes again. This must happen before
+ * `weakenFaults` and `earlierTimes`, because after them even a small change of a fault tends to hide the failure.
+ */
 async function removeParts(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;
   await removeOperations(attempts);
