@@ -41,7 +41,7 @@ describe("a register of unique values", () => {
         "yet get c3#1 on n1 (5.000 to 6.000 ms) still found it",
       notes: [
         'The key held "a" from 1.000 ms to 5.000 ms: from the end of set c1#1 to the call of get c3#1.',
-        'At some moment between 3.000 ms and 4.000 ms, set c1#2 wrote "b".',
+        'At some moment between 3.000 ms and 4.000 ms, the key held "b", which get c2#1 read.',
       ],
     });
   });
@@ -49,6 +49,17 @@ describe("a register of unique values", () => {
   test("reports a single time for an instantaneous write", () => {
     const [violation] = violationsOf(linearizable, "c1 set a 0..1", "c1 set b 6..6", "c2 get a 7..8");
     expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2 wrote "b".');
+  });
+
+  test("does not give the time of a read as the time of the write that it saw", () => {
+    const [violation] = violationsOf(
+      linearizable,
+      "c1 set a 0..1",
+      "c1 set b 2..9",
+      "c3 get b 6..6",
+      "c2 get a 7..8",
+    );
+    expect(violation?.notes[1]).toBe('At 6.000 ms, the key held "b", which get c3#1 read.');
   });
 
   test("must not return a value that was overwritten before the read began", () => {

@@ -158,10 +158,15 @@ function describeZone(cluster: Cluster): string {
       `to the call of ${named(latestCall)}.`
     );
   }
-  if (latestCallUs === earliestEndUs) return `At ${time(latestCallUs)}, ${named(write)} ${effect(write)}.`;
+  // If the interval begins with the call of a read, the write itself may have taken effect earlier.
+  const event =
+    cluster.links === undefined && latestCallUs > write.callUs
+      ? `the key held ${content(write)}, which ${named(latestCall)} read`
+      : `${named(write)} ${effect(write)}`;
+  if (latestCallUs === earliestEndUs) return `At ${time(latestCallUs)}, ${event}.`;
   const moment =
     earliestEndUs === Number.POSITIVE_INFINITY
       ? `after ${time(latestCallUs)}`
       : `between ${time(latestCallUs)} and ${time(earliestEndUs)}`;
-  return `At some moment ${moment}, ${named(write)} ${effect(write)}.`;
+  return `At some moment ${moment}, ${event}.`;
 }
