@@ -32,7 +32,7 @@ import { consensusHooks } from "./consensus-hooks.ts";
 import { createEnding } from "./ending.ts";
 import { wireFormatsOf } from "./cache-frames.ts";
 import { createPerformers } from "./performers.ts";
-import { announces, forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
+import { announces, awaitsCatchUp, forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
 import {
   type Incarnation,
   incarnationOf,
@@ -183,6 +183,9 @@ function contentsOf(
   return {
     // Not every policy can change its members.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache, changes) : null),
+    hasRecovered: awaitsCatchUp(plan, policy)
+      ? (cache) => cache.getStateSnapshot().catchUp.isDone
+      : () => true,
     replicas: (cache) =>
       ownCopiesOf(policyNode(), plan, values) ??
       replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprintOf, values),

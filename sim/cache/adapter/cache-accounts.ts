@@ -163,7 +163,14 @@ export function leftoversOf(
   cache: Cache,
   holdings: Holdings,
   timers: MachineTimers,
-  { forgetsSoon, replication, fillsDisks, addresses = [], countsBackgroundWork = true }: Keeping,
+  {
+    forgetsSoon,
+    replication,
+    fillsDisks,
+    addresses = [],
+    countsBackgroundWork = true,
+    awaitsCatchUp = true,
+  }: Keeping,
 ): Gauge[] {
   const stats = cache.getStats();
   const { nodeCount } = stats;
@@ -179,7 +186,11 @@ export function leftoversOf(
   return [
     ...(countsBackgroundWork ? backgroundWork : []),
     { name: "nodes last heard of at no time of day", level: heardAtNoTime(cache), max: 0 },
-    { name: "restarts after which it has not caught up", level: isBehind(cache) ? 1 : 0, max: 0 },
+    {
+      name: "restarts after which it has not caught up",
+      level: awaitsCatchUp && isBehind(cache) ? 1 : 0,
+      max: 0,
+    },
     ...(fillsDisks
       ? []
       : [{ name: "writes that a full disk refused", level: stats.disk?.refused ?? 0, max: 0 }]),

@@ -26,6 +26,7 @@ const MISTAKES = [CacheError, ProblemError, TypeError, RangeError, ReferenceErro
 /** What the harness finds in a cache. */
 export interface Contents {
   readonly members: (cache: Cache) => KnownMembers | null;
+  readonly hasRecovered: (cache: Cache) => boolean;
   readonly changes: ChangeWatch;
   readonly replicas: (cache: Cache) => ReplicaEntry[];
   readonly gauges: (cache: Cache) => Gauge[];
@@ -118,7 +119,7 @@ function talliesIn(cache: Cache, plan: Plan): Tally[] {
 /** @param present returns null while the cache has not started */
 export function nodeOf(
   plan: Plan,
-  { members, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode }: Contents,
+  { members, hasRecovered, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode }: Contents,
   present: () => Cache | null,
   perform: SystemNode["perform"],
 ): SystemNode {
@@ -134,7 +135,7 @@ export function nodeOf(
     members: () => ask(members, null),
     processes: () => ask((cache) => cache.background.names, []),
     kill: (process) => present()?.background.fail(process),
-    hasRecovered: () => ask((cache) => cache.getStateSnapshot().catchUp.isDone, false),
+    hasRecovered: () => ask(hasRecovered, false),
     isFull: () => ask((cache) => isFull(cache, plan), false),
     isStartingOver: () => ask(isStartingOver, false),
     replicas: () => ask(replicas, []),

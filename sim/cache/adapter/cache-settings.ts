@@ -13,6 +13,7 @@ import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
 
@@ -255,18 +256,28 @@ export interface Keeping {
   readonly addresses?: readonly string[];
   /** Whether timers and open requests are compared with the numbers that the built-in background tasks need. Default: true. */
   readonly countsBackgroundWork?: boolean;
+  /** Whether every node must have caught up. Default: true. */
+  readonly awaitsCatchUp?: boolean;
 }
 
-export function keepingOf(
-  { cluster, disk, faults, timing, thresholds, monitors, rules }: Plan,
-  { endsWithOperations = false, hasFixedOwners }: Pick<Policy, "endsWithOperations" | "hasFixedOwners">,
-): Keeping {
+/** A policy file that does not ask for `repair` has no process that refills a node, so the simulator must not wait for one. */
+export function awaitsCatchUp(
+  plan: Pick<Plan, "policy" | "system">,
+  { background }: Pick<Policy, "background">,
+): boolean {
+  return !isOfPolicyFile(plan) || background.includes("repair");
+}
+
+export function keepingOf(plan: Plan, policy: Policy): Keeping {
+  const { cluster, disk, faults, timing, thresholds } = plan;
+  const { endsWithOperations = false, hasFixedOwners } = policy;
   const { replication } = cluster;
   const { shortPercent = 0 } = thresholds ?? {};
   const { expiryMs = Infinity } = timing ?? {};
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
-    countsBackgroundWork: checksAccounting({ monitors, rules }),
+    countsBackgroundWork: checksAccounting(plan),
+    awaitsCatchUp: awaitsCatchUp(plan, policy),
     replication: hasFixedOwners ? replication : null,
     fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),

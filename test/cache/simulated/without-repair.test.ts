@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { policy as example } from "../../../examples/my-policy.ts";
+import { createCacheSystem } from "../../../sim/cache/cache.ts";
+import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
+import type { Policy } from "../../../src/index.ts";
+
+/** Runs a policy file that has fixed owners and no repair, and that keeps only one copy of each key. */
+async function violatedBy(faults: object[], declarations: Partial<Policy> = {}) {
+  const policy = { ...example, name: "./own.ts", hasFixedOwners: true, ...declarations };
+  const workload = { clients: 3, operations: 30 };
+  const plan = drawPlan(
+    { name: "no-repair", story: "One copy.", workload, swarm: false, faults },
+    { policy: "abd", seed: 1 },
+  );
+  const { violations } = await run(
+    { ...plan, policy: policy.name, progress: { limitMs: 3000, keepMs: 100 } },
+    { system: createCacheSystem([policy]) },
+  );
+  return violations.map(({ invariant }) => invariant);
+}
+
+test("a policy file without repair is not expected to catch up", async () => {
+  expect(await violatedBy([])).not.toContain("no-leftovers");
+});
+
+test("crashes that wait for a message reveal the lost writes of a policy file without repair", async () => {
+  const crash = { kind: "crash", count: 6, lasts: "10ms", when: { sends: "store-reply", within: "2s" } };
+  expect(await violatedBy([])).not.toContain("linearizable");
+  expect(await violatedBy([crash])).toContain("linearizable");
+});
+
+test("a policy file without repair must make progress without the replica that it claims to spare", async () => {
+  const faults = [{ kind: "partition", count: 1, shape: ["isolate-one"] }];
+  const faultBudget = { summary: "any one replica", ownersLost: () => 1 };
+  expect(await violatedBy(faults)).not.toContain("operations-end");
+  expect(await violatedBy(faults, { faultBudget })).toContain("operations-end");
+});
