@@ -6,7 +6,7 @@ import { campaignWarnings } from "../../sim/campaign/report/campaign/warnings.ts
 import { untestedFindings } from "../../sim/campaign/search/findings.ts";
 import { emptyTally, mergeTallies } from "../../sim/campaign/search/tally.ts";
 import { checkScenario } from "../../sim/campaign/testing/check-scenario.ts";
-import { simulate } from "../../sim/cli/entries/index.ts";
+import { drawPlan, run as runPlan, simulate } from "../../sim/cli/entries/index.ts";
 import { registry } from "../../sim/cli/library/registry.ts";
 import type { RunRecord } from "../../sim/engine/contract/invariant.ts";
 import { type RunEvidence, withRequested } from "../../sim/engine/contract/run-evidence.ts";
@@ -138,6 +138,20 @@ describe("the verdict of a campaign", () => {
     expect(untestedFindings(rows).map(({ policy, name }) => `${policy} ${name}`)).toEqual(expected);
   });
 
+  test("warns of a kind of fault whose trigger fired in no run of the user's scenario", () => {
+    const runOf = (triggered: Record<string, number>, isShipped = false) =>
+      defined(
+        withRequested({ ...counts(1, 0), faults: { planned: 4, happened: 2, triggered } }, { isShipped }),
+      );
+    const rows = [
+      rowOf("a", runOf({ crash: 0, pause: 0 }), runOf({ pause: 1 }), faults(1)),
+      rowOf("b", runOf({ crash: 0 }, true)),
+    ];
+    expect(campaignWarnings(rows)).toEqual([
+      expect.stringContaining('No crash with "when" happened under a in any.'),
+    ]);
+  });
+
   test("warns of each scenario whose faults never happened", () => {
     const rows = [
       { ...rowOf("a", faults(0)), scenario: "idle" },
@@ -168,6 +182,18 @@ describe("a fault that waits for a message which only abd sends", () => {
       checkScenario(registry, "unused", scenario, { policy, seeds: 1, failingPlans: "never" });
     expect(await check("paxos")).toContain("No planned fault happened");
     expect(await check("abd")).toBeNull();
+  });
+
+  test("is counted apart from the faults that wait for nothing", async () => {
+    const mixed = {
+      ...scenario,
+      swarm: false,
+      faults: [...scenario.faults!, { kind: "pause", lasts: "5ms" }],
+    };
+    const faultsUnder = async (policy: string) =>
+      (await runPlan(drawPlan(mixed, { policy }))).evidence!.faults!;
+    expect(await faultsUnder("paxos")).toMatchObject({ happened: 1, triggered: { pause: 0 } });
+    expect((await faultsUnder("abd")).triggered!.pause).toBeGreaterThan(0);
   });
 
   test("leaves paxos untested in a script", async () => {

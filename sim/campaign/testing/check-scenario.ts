@@ -4,6 +4,7 @@ import {
   missedFaultsText,
   missingEvidence,
   type RunEvidence,
+  untriggeredTexts,
   withRequested,
 } from "../../engine/contract/run-evidence.ts";
 import { basename, join } from "node:path";
@@ -230,11 +231,11 @@ export async function checkScenario(
       `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
     );
   const { name, invariants = [], isShipped } = job.scenario;
-  const missing = missingEvidence(
-    withRequested(evidence, { invariants: [...invariants, ...added.names], isShipped }),
-  );
+  const requested = withRequested(evidence, { invariants: [...invariants, ...added.names], isShipped });
+  const missing = missingEvidence(requested);
   if (missing.length > 0) return missingEvidenceText(name, job.policy, missing);
   if (hasMissedAllFaults(evidence)) warnOnce(missedFaultsText(job.policy, [name]));
+  for (const text of untriggeredTexts(job.policy, name, requested)) warnOnce(text);
   return null;
 }
 

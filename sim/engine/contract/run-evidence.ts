@@ -12,6 +12,8 @@ export interface FaultEvidence {
   readonly planned: number;
   /** The others waited in vain for their trigger, or the fault budget held them back. */
   readonly happened: number;
+  /** For each kind of fault that was planned with `when`, how many of those happened. Campaigns omit it for the package's scenarios. */
+  readonly triggered?: Readonly<Record<string, number>> | undefined;
   /** Set if the user's own scenario has planned them. */
   readonly isRequested?: true | undefined;
 }
@@ -50,7 +52,11 @@ export function withRequested(
   return {
     ...evidence,
     guarantees,
-    ...(faults && !isShipped && { faults: { ...faults, isRequested: true } }),
+    ...(faults && {
+      faults: isShipped
+        ? { planned: faults.planned, happened: faults.happened }
+        : { ...faults, isRequested: true },
+    }),
   };
 }
 
@@ -74,9 +80,12 @@ export function mergeEvidence(
 
 function addFaults(a: FaultEvidence | undefined, b: FaultEvidence | undefined): FaultEvidence | undefined {
   if (a === undefined || b === undefined) return a ?? b;
+  const kinds = Object.keys({ ...a.triggered, ...b.triggered }).sort(compareTexts);
+  const sums = kinds.map((kind) => [kind, (a.triggered?.[kind] ?? 0) + (b.triggered?.[kind] ?? 0)] as const);
   return {
     planned: a.planned + b.planned,
     happened: a.happened + b.happened,
+    ...(sums.length > 0 && { triggered: Object.fromEntries(sums) }),
     ...((a.isRequested ?? b.isRequested) && { isRequested: true }),
   };
 }
@@ -88,6 +97,21 @@ export function hasMissedAllFaults(evidence: RunEvidence | undefined): boolean {
 /** The warning for scenarios whose runs have missed all their faults. */
 export function missedFaultsText(policy: string, scenarios: readonly string[]): string {
   return `No planned fault happened under ${policy} in: ${scenarios.join(", ")}`;
+}
+
+/** The warnings for the kinds of faults whose `when` never fired, in a scenario whose other faults did happen. */
+export function untriggeredTexts(
+  policy: string,
+  scenario: string,
+  evidence: RunEvidence | undefined,
+): string[] {
+  if (hasMissedAllFaults(evidence)) return [];
+  return Object.entries(evidence?.faults?.triggered ?? {})
+    .filter(([, count]) => count === 0)
+    .map(
+      ([kind]) =>
+        `No ${kind} with "when" happened under ${policy} in ${scenario}. Check that the policy takes that step and that the fault budget allows the fault`,
+    );
 }
 
 function addCounts(a: GuaranteeEvidence, b: GuaranteeEvidence | undefined): GuaranteeEvidence {

@@ -1,4 +1,4 @@
-import type { RunEvidence } from "../contract/run-evidence.ts";
+import type { FaultEvidence, RunEvidence } from "../contract/run-evidence.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import type { Evidence, Invariant, RunRecord } from "../contract/invariant.ts";
 import { parseSubject, promisesOf } from "../contract/subject-text.ts";
@@ -39,10 +39,25 @@ export function collectEvidence(
         ...evidenceOf(invariant, record, waivedFromUs(invariant)),
       }))
       .sort((a, b) => compareTexts(a.name, b.name)),
-    ...(plannedFaults > 0 && {
-      faults: { planned: plannedFaults, happened: plannedFaults - (record.missedFaults?.length ?? 0) },
-    }),
+    ...(plannedFaults > 0 && { faults: faultEvidence(record, plannedFaults) }),
   };
+}
+
+function faultEvidence({ plan, missedFaults = [] }: RunRecord, planned: number): FaultEvidence {
+  const triggered: Record<string, number> = {};
+  const missed = waitingKinds(missedFaults);
+  const waiting = waitingKinds(plan.faults);
+  for (const kind of waiting) triggered[kind] = (triggered[kind] ?? 0) + 1;
+  for (const kind of missed) triggered[kind] = Math.max(0, (triggered[kind] ?? 0) - 1);
+  return {
+    planned,
+    happened: planned - missedFaults.length,
+    ...(waiting.length + missed.length > 0 && { triggered }),
+  };
+}
+
+function waitingKinds(faults: RunRecord["plan"]["faults"]): string[] {
+  return faults.flatMap(({ kind, when }) => (when === undefined ? [] : kind)).sort(compareTexts);
 }
 
 function promisedIn({ plan }: RunRecord, guarantees: SubjectGuarantees): string[] {

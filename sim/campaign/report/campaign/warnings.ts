@@ -12,6 +12,7 @@ import { wrap } from "../text/wrap.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { renderCheckWarnings } from "./check-warnings.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
+import { untriggeredTexts } from "../../../engine/contract/run-evidence.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
 import { alwaysWaivedTexts, missedFaultTexts } from "./evidence.ts";
 
@@ -48,6 +49,9 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
     ),
     ...alwaysWaivedTexts(rows),
     ...missedFaultTexts(rows),
+    ...rows.flatMap(({ policy, scenario, tally }) =>
+      untriggeredTexts(subjectName(policy), scenario, tally.evidence),
+    ),
     ...assertionWarnings(rows),
     ...unreachable.map((text) => `Unreachable: ${text}`),
     ...codeCoverageLines(all),

@@ -176,6 +176,12 @@ export const evidenceSchema = z.strictObject({
       happened: count.describe(
         "The others waited in vain for their trigger, or the fault budget held them back.",
       ),
+      triggered: z
+        .record(z.string(), count)
+        .optional()
+        .describe(
+          "For each kind of fault that the user's scenario plans with `when`, how many of those happened.",
+        ),
       isRequested: z.literal(true).optional().describe("The user's own scenario has planned them."),
     })
     .optional()

@@ -1,7 +1,11 @@
 import type { Conduct } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import type { Arrivals } from "../../study/arrivals.ts";
-import { hasMissedAllFaults, missedFaultsText } from "../../../engine/contract/run-evidence.ts";
+import {
+  hasMissedAllFaults,
+  missedFaultsText,
+  untriggeredTexts,
+} from "../../../engine/contract/run-evidence.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { dropReasonText } from "../../../campaign/report/campaign/dropped-faults.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
@@ -77,6 +81,9 @@ function faultTexts({ rows, seeds }: StudyReport): string[] {
           policy,
           own.map(({ condition }) => condition),
         )}.`,
+    ),
+    ...rows.flatMap(({ policy, condition, evidence }) =>
+      untriggeredTexts(policy, condition, evidence).map((text) => `${text}.`),
     ),
     ...(overBudget === 0
       ? []
