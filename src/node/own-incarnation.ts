@@ -50,6 +50,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const { self, state, store, membership, incarnations, catchUp } = knowledge;
   const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
+  // A policy without repair may acknowledge records before the node has caught up, and nothing would restore them.
+  const hasRepair = policy.background.includes("repair");
 
   function report(reason: keyof typeof DISCARDS, records: number): void {
     if (records > 0) reportDiscard({ state, emit }, { reason, records, detail: DISCARDS[reason] });
@@ -96,15 +98,17 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     // With a journal, a node that is down may hold what the others have lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
-    silentMax: replication - Math.max(quorum, majorityOf(replication)),
+    // A silent node that is declared over drops its records when it returns.
+    silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
     silenceMs: timing.deadlineMs * SILENCE,
     retryMs: timing.retryMs,
     // A policy that keeps what is left gains nothing by the longer wait.
     patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A policy that would rather go on with what is left does so.
-    bury: isBestEffort ? () => {} : bury,
-    clear: isBestEffort ? () => {} : () => clear("lost-majority", (key) => catchUp.mayVote(key)),
+    bury: isBestEffort || !hasRepair ? () => {} : bury,
+    clear:
+      isBestEffort || !hasRepair ? () => {} : () => clear("lost-majority", (key) => catchUp.mayVote(key)),
   });
 
   incarnations.onOvertaken((later) => {

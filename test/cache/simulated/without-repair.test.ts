@@ -3,6 +3,7 @@ import { policy as example } from "../../../examples/my-policy.ts";
 import { createCacheSystem } from "../../../sim/cache/cache.ts";
 import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
 import type { Policy } from "../../../src/index.ts";
+import { majority } from "../../support/majority-policy.ts";
 
 /** Runs a policy file that has fixed owners and no repair, and that keeps only one copy of each key. */
 async function violatedBy(faults: object[], declarations: Partial<Policy> = {}) {
@@ -34,4 +35,15 @@ test("a policy file without repair must make progress without the replica that i
   const faultBudget = { summary: "any one replica", ownersLost: () => 1 };
   expect(await violatedBy(faults)).not.toContain("operations-end");
   expect(await violatedBy(faults, { faultBudget })).toContain("operations-end");
+});
+
+test.each([
+  ["was cut off while the cluster started", 1],
+  ["has acknowledged writes before the cluster finished starting", 67],
+])("without repair, a node that %s keeps its records", async (_title, seed) => {
+  const system = createCacheSystem([majority]);
+  const plan = drawPlan("scenarios/protocol-races.yaml", { system, policy: majority.name, seed });
+  const { violations, evidence } = await run(plan, { system });
+  expect(violations.map(({ invariant }) => invariant)).not.toContain("linearizable");
+  expect(evidence?.hits).toBeGreaterThan(10);
 });
