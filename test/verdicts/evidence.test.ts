@@ -148,7 +148,7 @@ describe("the verdict of a campaign", () => {
       rowOf("b", runOf({ crash: 0 }, true)),
     ];
     expect(campaignWarnings(rows)).toEqual([
-      expect.stringContaining('No crash with "when" happened under a in any.'),
+      expect.stringContaining("The fault crash was never triggered under a in any."),
     ]);
   });
 
@@ -201,6 +201,28 @@ describe("a fault that waits for a message which only abd sends", () => {
       simulate({ scenario, policy: "paxos", seeds: 1 }, (sim) => sim.node("n1").set("k", "a")),
     ).rejects.toThrow("No planned fault happened");
   });
+});
+
+test.each([
+  { kind: "crash-point", point: "before-confirm", hits: 1, lasts: "2s", between: "0s..2s" },
+  { kind: "kill-process", process: "repair" },
+  { kind: "kill-process" },
+])("the fault %o counts only under a policy that it can hit", async (fault) => {
+  const scenario = {
+    name: "one",
+    story: "One fault.",
+    workload: { clients: 2, operations: 10 },
+    phases: { safety: "2s" },
+    swarm: false,
+    faults: [fault],
+  };
+  for (const [policy, happened] of [
+    ["naive", 0],
+    ["abd", 1],
+  ] as const) {
+    const { evidence } = await runPlan(drawPlan(scenario, { policy }));
+    expect(evidence?.faults).toEqual({ planned: 1, happened, triggered: { [fault.kind]: happened } });
+  }
 });
 
 describe("replicas-converge under a policy with its own storage", () => {

@@ -216,7 +216,7 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly hits?: readonly Hit[];
   /** The steps of programs until all faults end. Only if the plan has an aimed fault. */
   readonly steps?: readonly StepKind[];
-  /** The faults of the plan that waited for a step in vain, and the operator faults that the budget held back. Left out if there are none. */
+  /** The faults of the plan that waited in vain for a step, a crash point or a process, and the operator faults that the budget held back. Left out if there are none. */
   readonly missedFaults?: Plan["faults"];
   /** What machines contradicted each other about. Left out if nobody has compared them. */
   readonly contradictions?: readonly string[];

@@ -12,7 +12,7 @@ export interface FaultEvidence {
   readonly planned: number;
   /** The others waited in vain for their trigger, or the fault budget held them back. */
   readonly happened: number;
-  /** For each kind of fault that was planned with `when`, how many of those happened. Campaigns omit it for the package's scenarios. */
+  /** For each kind of fault that waits for a step, a crash point or a process, how many of those happened. Campaigns omit it for the package's scenarios. */
   readonly triggered?: Readonly<Record<string, number>> | undefined;
   /** Set if the user's own scenario has planned them. */
   readonly isRequested?: true | undefined;
@@ -94,12 +94,15 @@ export function hasMissedAllFaults(evidence: RunEvidence | undefined): boolean {
   return evidence?.faults?.happened === 0;
 }
 
+const TRIGGER_ADVICE =
+  "Check that the policy has the step, crash point or process that the fault names and that the fault budget allows the fault, or run more seeds";
+
 /** The warning for scenarios whose runs have missed all their faults. */
 export function missedFaultsText(policy: string, scenarios: readonly string[]): string {
   return `No planned fault happened under ${policy} in: ${scenarios.join(", ")}`;
 }
 
-/** The warnings for the kinds of faults whose `when` never fired, in a scenario whose other faults did happen. */
+/** The warnings for the kinds of faults whose trigger never fired, in a scenario whose other faults did happen. */
 export function untriggeredTexts(
   policy: string,
   scenario: string,
@@ -109,8 +112,7 @@ export function untriggeredTexts(
   return Object.entries(evidence?.faults?.triggered ?? {})
     .filter(([, count]) => count === 0)
     .map(
-      ([kind]) =>
-        `No ${kind} with "when" happened under ${policy} in ${scenario}. Check that the policy takes that step and that the fault budget allows the fault`,
+      ([kind]) => `The fault ${kind} was never triggered under ${policy} in ${scenario}. ${TRIGGER_ADVICE}`,
     );
 }
 
@@ -161,9 +163,7 @@ function missingReports({ guarantees }: RunEvidence): MissingEvidence[] {
 
 function missingFaults({ faults }: RunEvidence): MissingEvidence[] {
   if (faults?.isRequested !== true || faults.happened > 0) return [];
-  const summary =
-    `No planned fault happened (0 of ${faults.planned}). Check that the policy takes the step that "when" or "target" ` +
-    "names and that the fault budget allows the fault, or run more seeds";
+  const summary = `No planned fault happened (0 of ${faults.planned}). ${TRIGGER_ADVICE}`;
   return [{ reason: "no-fault", summary }];
 }
 

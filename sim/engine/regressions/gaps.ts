@@ -87,6 +87,8 @@ export function untestedText({ phrases }: Gaps): string {
 function missedText(fault: Fault): string {
   if (fault.kind === "aimed") return `the fault ${fault.effect} never met its step "${fault.target}"`;
   if (fault.kind === "term") return `the term ${fault.id} never began`;
+  if (fault.kind === "crash-point") return `no machine crashed at the point "${fault.point}"`;
+  if (fault.kind === "kill-process") return `the fault kill-process found no process "${fault.process}"`;
   if (fault.when === undefined) return `the fault ${fault.kind} would have exceeded the fault budget`;
   const step = stepOf(fault.when);
   return `the fault ${fault.kind} never met its step "${step?.machine} ${step?.verb} ${step?.names.join(" or ")}"`;

@@ -6,6 +6,7 @@ import type { SubjectGuarantees } from "../contract/system.ts";
 import { compareTexts } from "../kernel/collections.ts";
 import { clocksBeyondSkew } from "../plan/clock-band.ts";
 import { waiversIn } from "./judge.ts";
+import { hasTrigger } from "./missed-faults.ts";
 import type { RunOptions } from "./run-options.ts";
 
 /**
@@ -57,7 +58,10 @@ function faultEvidence({ plan, missedFaults = [] }: RunRecord, planned: number):
 }
 
 function waitingKinds(faults: RunRecord["plan"]["faults"]): string[] {
-  return faults.flatMap(({ kind, when }) => (when === undefined ? [] : kind)).sort(compareTexts);
+  return faults
+    .filter(hasTrigger)
+    .map(({ kind }) => kind)
+    .sort(compareTexts);
 }
 
 function promisedIn({ plan }: RunRecord, guarantees: SubjectGuarantees): string[] {

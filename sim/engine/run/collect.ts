@@ -12,6 +12,7 @@ import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunStatistics } from "./outcome.ts";
 import type { QuorumPhase } from "./quorum-phase.ts";
 import { lookAtMachines } from "./rest.ts";
+import { missedFaultsOf } from "./missed-faults.ts";
 import type { Simulation } from "./simulation.ts";
 
 /** What the phases of a run have shown. */
@@ -105,12 +106,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const made = withMembers(plan, latestMembers(machines));
   const ownersByKey = new Map<string, ReturnType<RunRecord["owners"]>>();
   const history = phases.performed?.history ?? clients.history();
-  const { hits, steps, triggered, heldBack, leadership } = simulation.observed;
-  const missedFaults = plan.faults.filter((fault, index) =>
-    fault.kind === "aimed"
-      ? !hits.some((hit) => hit.fault === index)
-      : heldBack.has(fault) || ((fault.when !== undefined || fault.kind === "term") && !triggered.has(fault)),
-  );
+  const { hits, steps, leadership } = simulation.observed;
+  const missedFaults = missedFaultsOf(simulation);
   return {
     plan: simulation.budget.settled(
       withLeadersNamed(phases.performed?.plan ?? extendedPlan(simulation, phases), simulation),

@@ -60,6 +60,8 @@ export interface Observations {
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
+  /** The names of the background processes that a fault has killed. */
+  readonly killedProcesses: Set<string>;
   /** Maps each fault that aimed at the leader to the same fault with the machine that it hit, and each term to what happened in it. */
   readonly atLeader: Map<Fault, Fault>;
   leadership?: RunRecord["leadership"];
@@ -154,7 +156,10 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
       terminate: (machine) => host?.terminate(machine) ?? mover.terminate(machine),
       processes: (machine) => nodes.get(machine)?.processes?.() ?? [],
       allProcesses: system.processes ?? [],
-      kill: (machine, process) => nodes.get(machine)?.kill?.(process),
+      kill(machine, process) {
+        observed.killedProcesses.add(process);
+        nodes.get(machine)?.kill?.(process);
+      },
       journal(machine, incarnation, note: SystemNote) {
         if (observed.reports?.note({ machine, incarnation, atUs: kernel.nowUs }, note) === false) return;
         const { type, operation, edge, data } = note;
@@ -308,6 +313,7 @@ function createObservations(host: Host | undefined): Observations {
     steps: new Map(),
     triggered: new Set(),
     heldBack: new Set(),
+    killedProcesses: new Set(),
     atLeader: new Map(),
     behaviour: createBehaviour(),
     reports: host === undefined ? null : new ReportCollector(),

@@ -180,7 +180,7 @@ export const evidenceSchema = z.strictObject({
         .record(z.string(), count)
         .optional()
         .describe(
-          "For each kind of fault that the user's scenario plans with `when`, how many of those happened.",
+          "For each kind of fault in the user's scenario that waits for a step, a crash point or a process, how many of those happened.",
         ),
       isRequested: z.literal(true).optional().describe("The user's own scenario has planned them."),
     })

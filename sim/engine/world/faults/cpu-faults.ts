@@ -44,7 +44,7 @@ export const slowCpu = machineFault({
   stop: (world, fault) => world.machine(fault.machine).processor.lift(fault),
 });
 
-const ANY = "any";
+export const ANY_PROCESS = "any";
 const processName = z.string().min(1).max(64);
 
 export const killProcess = machineFault({
@@ -54,7 +54,7 @@ export const killProcess = machineFault({
   specShape: {
     ...amongShape,
     process: processName
-      .prefault(ANY)
+      .prefault(ANY_PROCESS)
       .describe(
         'The name of a background process, such as "repair". Default: one chosen at random each time.',
       ),
@@ -67,6 +67,6 @@ export const killProcess = machineFault({
   impairsNetwork: true,
   draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>
-    world.machine(fault.machine).killProcess(fault.process === ANY ? null : fault.process),
+    world.machine(fault.machine).killProcess(fault.process === ANY_PROCESS ? null : fault.process),
   stop: () => {},
 });
