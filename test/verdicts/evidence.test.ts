@@ -193,7 +193,7 @@ describe("a fault that waits for a message which only abd sends", () => {
     const faultsUnder = async (policy: string) =>
       (await runPlan(drawPlan(mixed, { policy }))).evidence!.faults!;
     expect(await faultsUnder("paxos")).toMatchObject({ happened: 1, triggered: { pause: 0 } });
-    expect((await faultsUnder("abd")).triggered!.pause).toBeGreaterThan(0);
+    expect((await faultsUnder("abd")).triggered!["pause"]).toBeGreaterThan(0);
   });
 
   test("leaves paxos untested in a script", async () => {
