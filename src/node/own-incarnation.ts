@@ -98,7 +98,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     // With a journal, a node that is down may hold what the others have lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
-    // A silent node that is declared over drops its records when it returns.
+    // If the others start without an unreachable node, that node discards its records when it reconnects.
     silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
     silenceMs: timing.deadlineMs * SILENCE,
     retryMs: timing.retryMs,

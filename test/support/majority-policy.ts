@@ -19,7 +19,7 @@ function create(kit: PolicyKit): PolicyNode {
   const { self, incarnation, store, ttl } = kit;
   let counter = 0;
 
-  /** Sends the record to a majority, or without one returns the newest record of a majority. */
+  /** Stores `record` on a majority of the replicas. If it is null, reads a majority and returns the newest record. */
   async function ask(operation: Operation, record: CacheRecord | null) {
     const { key } = operation;
     const kind = record === null ? "peek" : "put";

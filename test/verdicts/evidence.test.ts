@@ -225,6 +225,21 @@ test.each([
   }
 });
 
+test("of two faults at the same crash point, only the one that crashed a machine counts", async () => {
+  const plan = drawPlan(
+    { name: "two", story: "Two crash points.", phases: { safety: "2s" } },
+    { policy: "abd" },
+  );
+  const fault = { kind: "crash-point" as const, point: "before-confirm", startMs: 0, endMs: 2000 };
+  const faults = [
+    { ...fault, machine: "n1", hits: 1 },
+    { ...fault, machine: "n2", hits: 500 },
+  ];
+  const { record, evidence } = await runPlan({ ...plan, faults });
+  expect(record.missedFaults).toMatchObject([{ machine: "n2" }]);
+  expect(evidence?.faults?.happened).toBe(1);
+});
+
 describe("replicas-converge under a policy with its own storage", () => {
   /** @param shared true if all nodes use one map, which is perfect replication */
   function ownStorage(shared: boolean, show?: (value: string, node: string) => unknown): Policy {

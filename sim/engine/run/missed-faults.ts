@@ -9,7 +9,10 @@ export function missedFaultsOf({ plan, observed, world }: Simulation): Fault[] {
     if (fault.kind === "aimed") return !hits.some((hit) => hit.fault === index);
     if (heldBack.has(fault)) return true;
     if ((fault.when !== undefined || fault.kind === "term") && !triggered.has(fault)) return true;
-    if (fault.kind === "crash-point") return !world.hooks.sprung.has(fault.point);
+    if (fault.kind === "crash-point")
+      return (
+        world.hooks.isUnreached(observed.atLeader.get(fault) ?? fault) || !world.hooks.sprung.has(fault.point)
+      );
     if (fault.kind !== "kill-process") return false;
     return fault.process === ANY_PROCESS ? killedProcesses.size === 0 : !killedProcesses.has(fault.process);
   });

@@ -30,7 +30,7 @@ test("crashes that wait for a message reveal the lost writes of a policy file wi
   expect(await violatedBy([crash])).toContain("linearizable");
 });
 
-test("a policy file without repair must make progress without the replica that it claims to spare", async () => {
+test("a policy file without repair fails the liveness check if it wrongly claims to tolerate a lost replica", async () => {
   const faults = [{ kind: "partition", count: 1, shape: ["isolate-one"] }];
   const faultBudget = { summary: "any one replica", ownersLost: () => 1 };
   expect(await violatedBy(faults)).not.toContain("operations-end");

@@ -114,8 +114,10 @@ function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, wid
 
 /** A plan lists the faults that wait for a step, whether that step comes or not. */
 function waitedLines({ outcome, events }: Replay, { style, width }: Page): string[] {
-  const waiting = outcome.plan.faults.filter(waitsForStep);
-  const inVain = waiting.filter((fault) => faultTimes(fault, events) === null);
+  const waiting = outcome.plan.faults.filter((fault) => waitsForStep(fault) || fault.kind === "crash-point");
+  const inVain = waiting.filter(
+    (fault) => faultTimes(fault, events) === null || outcome.record.missedFaults?.includes(fault) === true,
+  );
   if (inVain.length === 0) return [];
   const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} waiting for a protocol step did not happen:`;
   const names = inVain.map(({ kind, startMs }) => `${kind} from ${exactSpan(startMs)}`);

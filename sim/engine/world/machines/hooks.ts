@@ -64,6 +64,8 @@ export interface HookBoard {
    */
   arm(owner: object, trap: Ambush): void;
   disarm(owner: object): void;
+  /** Whether this owner has armed a crash point that has not crashed its machine. */
+  isUnreached(owner: object): boolean;
 }
 
 export interface Ambush {
@@ -95,12 +97,16 @@ export function createHookBoard(
   const keyEvents: KeyEvent[] = [];
   const claims = new Map<ClaimKind, ClaimLedger>();
   const traps = new Map<object, Trap>();
+  const unreached = new Set<object>();
 
   function sprungAt(machine: string, point: string): Ambush | null {
     let sprung: Ambush | null = null;
-    for (const trap of traps.values()) {
+    for (const [owner, trap] of traps) {
       const { ambush } = trap;
-      if (ambush.machine === machine && ambush.point === point && --trap.hitsLeft === 0) sprung = ambush;
+      if (ambush.machine === machine && ambush.point === point && --trap.hitsLeft === 0) {
+        sprung = ambush;
+        unreached.delete(owner);
+      }
     }
     return sprung;
   }
@@ -168,7 +174,11 @@ export function createHookBoard(
         },
       };
     },
-    arm: (owner, ambush) => void traps.set(owner, { ambush, hitsLeft: ambush.hits }),
+    arm(owner, ambush) {
+      traps.set(owner, { ambush, hitsLeft: ambush.hits });
+      unreached.add(owner);
+    },
+    isUnreached: (owner) => unreached.has(owner),
     disarm: (owner) => void traps.delete(owner),
   };
 }
