@@ -183,7 +183,7 @@ function contentsOf(
   return {
     // Not every policy can change its members.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache, changes) : null),
-    hasRecovered: awaitsCatchUp(plan, policy)
+    hasRecovered: awaitsCatchUp(policy.background)
       ? (cache) => cache.getStateSnapshot().catchUp.isDone
       : () => true,
     replicas: (cache) =>

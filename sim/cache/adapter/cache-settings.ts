@@ -13,7 +13,6 @@ import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
-import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
 
@@ -260,24 +259,22 @@ export interface Keeping {
   readonly awaitsCatchUp?: boolean;
 }
 
-/** A policy file that does not ask for `repair` has no process that refills a node, so the simulator must not wait for one. */
-export function awaitsCatchUp(
-  plan: Pick<Plan, "policy" | "system">,
-  { background }: Pick<Policy, "background">,
-): boolean {
-  return !isOfPolicyFile(plan) || background.includes("repair");
+/** Only the `repair` process refills a restarted node, so the simulator waits for a node to catch up only if the policy runs it. */
+export function awaitsCatchUp(background: Policy["background"]): boolean {
+  return background.includes("repair");
 }
 
-export function keepingOf(plan: Plan, policy: Policy): Keeping {
-  const { cluster, disk, faults, timing, thresholds } = plan;
-  const { endsWithOperations = false, hasFixedOwners } = policy;
+export function keepingOf(
+  { cluster, disk, faults, timing, thresholds, monitors, rules }: Plan,
+  { endsWithOperations = false, hasFixedOwners, background }: Policy,
+): Keeping {
   const { replication } = cluster;
   const { shortPercent = 0 } = thresholds ?? {};
   const { expiryMs = Infinity } = timing ?? {};
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
-    countsBackgroundWork: checksAccounting(plan),
-    awaitsCatchUp: awaitsCatchUp(plan, policy),
+    countsBackgroundWork: checksAccounting({ monitors, rules }),
+    awaitsCatchUp: awaitsCatchUp(background),
     replication: hasFixedOwners ? replication : null,
     fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),

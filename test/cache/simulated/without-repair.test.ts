@@ -5,9 +5,9 @@ import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
 import type { Policy } from "../../../src/index.ts";
 import { majority } from "../../support/majority-policy.ts";
 
-/** Runs a policy file that has fixed owners and no repair, and that keeps only one copy of each key. */
+/** Runs a policy that has fixed owners and no repair, and that keeps only one copy of each key. */
 async function violatedBy(faults: object[], declarations: Partial<Policy> = {}) {
-  const policy = { ...example, name: "./own.ts", hasFixedOwners: true, ...declarations };
+  const policy = { ...example, hasFixedOwners: true, ...declarations };
   const workload = { clients: 3, operations: 30 };
   const plan = drawPlan(
     { name: "no-repair", story: "One copy.", workload, swarm: false, faults },
@@ -20,17 +20,17 @@ async function violatedBy(faults: object[], declarations: Partial<Policy> = {}) 
   return violations.map(({ invariant }) => invariant);
 }
 
-test("a policy file without repair is not expected to catch up", async () => {
+test("a policy without repair is not expected to catch up", async () => {
   expect(await violatedBy([])).not.toContain("no-leftovers");
 });
 
-test("crashes that wait for a message reveal the lost writes of a policy file without repair", async () => {
+test("crashes that wait for a message reveal the lost writes of a policy without repair", async () => {
   const crash = { kind: "crash", count: 6, lasts: "10ms", when: { sends: "store-reply", within: "2s" } };
   expect(await violatedBy([])).not.toContain("linearizable");
   expect(await violatedBy([crash])).toContain("linearizable");
 });
 
-test("a policy file without repair fails the liveness check if it wrongly claims to tolerate a lost replica", async () => {
+test("a policy without repair fails the liveness check if it wrongly claims to tolerate a lost replica", async () => {
   const faults = [{ kind: "partition", count: 1, shape: ["isolate-one"] }];
   const faultBudget = { summary: "any one replica", ownersLost: () => 1 };
   expect(await violatedBy(faults)).not.toContain("operations-end");
