@@ -1,26 +1,21 @@
 /**
  * A multi-writer atomic register for each key.
  *
- * H. Attiya, A. Bar-Noy, D. Dolev, "Sharing memory robustly in message-passing systems" (Journal of the ACM, 1995);
- * with several writers: N. Lynch, A. Shvartsman, "Robust emulation of shared memory using dynamic
- * quorum-acknowledged broadcasts" (FTCS 1997).
+ * H. Attiya, A. Bar-Noy, D. Dolev, "Sharing memory robustly in message-passing systems" (Journal of the ACM, 1995); with several
+ * writers: N. Lynch, A. Shvartsman, "Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts" (FTCS 1997).
  *
- * Any node coordinates. Two majorities of a key's replicas always share one, so whoever asks a majority hears of
- * every write that was acknowledged before:
+ * Any node can coordinate. Two majorities of a key's replicas always overlap, so a majority read sees every acknowledged write.
  *
- * - set asks a majority for its versions, then stores under a higher one at a majority;
- * - get asks a majority, and when the answers differ stores the newest at a majority before it returns it, so that
- *   no later get can find an older one;
- * - delete is a set of a tombstone;
- * - fill and touch store under a revision of the version that they have met: newer than that write, and older than every
- *   other one that is. A touch also stays below every other fill that is newer than the one that it has met. A set that
- *   begins when they have ended finds their counter or a higher one, and takes a higher one.
+ * - set reads the versions of a majority, then stores the value on a majority under a higher version.
+ * - get reads a majority. If the responses differ, it writes the newest back, so that no later get can find an older record.
+ * - delete writes a tombstone.
+ * - fill and touch store a revision of the version that they read. A revision sorts after that write and before every later one.
+ *   A touch also sorts before every newer fill. A set that starts after they have ended takes a higher counter.
  *
- * Gotchas. An expired record is still the newest: it reads as a miss and must not uncover an older one, so it is
- * kept, as tombstones are, until every replica has held it (see `tombstone-collection.ts`). While members change, a
- * majority means one of the old replicas and one of the new, which is the business of `QuorumCall`. A full replica refuses new keys: evicting one would forget an acknowledgement; with
- * eviction, only its value goes (see `eviction.ts`). A replica that restarted empty does not vote before it has caught
- * up (see `CatchUpWatch`).
+ * An expired record is still the newest and must not uncover an older one, so it is kept like a tombstone until every replica has
+ * held it (`tombstone-collection.ts`). During a membership change, `QuorumCall` needs majorities of both the old and the new
+ * replicas. A full replica rejects new keys, because dropping a record would forget an acknowledgement; eviction removes only the
+ * value (`eviction.ts`). A replica that restarted empty does not vote until it has caught up (`CatchUpWatch`).
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
@@ -50,7 +45,7 @@ export const abd: Policy = {
   promises: REGISTER_PROMISES,
   parameters: [HEDGE],
   faultBudget: MAJORITY_BUDGET,
-  // Whoever writes first asks for the newest version, or already knows it from its read.
+  // A write first reads the newest version. A fill already knows it from the preceding get.
   roundTrips: { get: 1, set: 2, delete: 2, touch: 2, fill: 1 },
   reach: [...QUORUM_REACH, "answers-differ", "read-again", "skip-counters", "write-back"],
   background: ["expiry", "health", "statistics", "repair"],
@@ -63,10 +58,10 @@ function createAbd(kit: PolicyKit): PolicyNode {
   const { self, ttl, incarnation, incarnations } = kit;
   const { catchUp, placement, rpc, store, hooks } = kit;
   const majority = majorityOf(placement.replication);
-  /** The highest counter that this incarnation has issued: two concurrent sets must not issue the same version. */
+  /** The highest counter that this incarnation has issued. Two concurrent sets must not get the same version. */
   let lastCounter = 0;
   const revisions = createRevisions(self, incarnation);
-  /** A replica had no room lately. Then a load asks for room before it stores, as a set does. */
+  /** True if a replica recently reported that it is full. A fill then checks capacity before storing, as a set does. */
   let isShortOfRoom = false;
 
   function askReplicas(operation: Operation, wants: "record" | "version"): QuorumCall {
@@ -77,7 +72,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     });
   }
 
-  /** @param holders replies of the replicas that are known to hold the record already */
+  /** @param holders responses of the replicas that already hold the record */
   async function storeAtMajority(
     operation: Operation,
     record: CacheRecord,
@@ -125,7 +120,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     await storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
   }
 
-  /** @param seen the version that it is to follow, and no set that came since */
+  /** Stores a revision of the version `seen`. The revision sorts before any set that has happened since. */
   async function revise(
     operation: Operation,
     reason: Reason,
@@ -152,14 +147,14 @@ function createAbd(kit: PolicyKit): PolicyNode {
         await revise(operation, "touch", newest.version, value, endOf(newest));
         return true;
       }
-      // That there is nothing is an answer as a get gives it: no later one may find what is older.
+      // Reporting a miss counts as a read, so write back first: no later read may find an older value.
       await agree(operation, quorumCall, newest);
       if (!isValue(value) || !ttl.isServable(newest, askedMs)) return false;
       hooks.sometimes("read-again");
     }
   }
 
-  /** Stores what was read at a majority, unless all who answered hold it. An evicted value gets a tombstone. */
+  /** Writes the record back to a majority, unless every responding replica holds it. An evicted value gets a tombstone. */
   async function agree(operation: Operation, quorumCall: QuorumCall, newest: CacheRecord): Promise<void> {
     const tombstone = tombstoneForMiss(store, revisions, operation, newest);
     if (tombstone !== null) return storeAtMajority(operation, tombstone);
@@ -171,7 +166,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     }
   }
 
-  /** Better to refuse before anything was sent than to leave the outcome open. What was sent, replicas keep. */
+  /** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
   function requireRoom(operation: Operation, versions: QuorumCall, value: string | null): void {
     if (value === null) return;
     const isUseless = (reply: ReplyMessage): boolean => {
@@ -212,13 +207,13 @@ function createAbd(kit: PolicyKit): PolicyNode {
       }
       const isHeldHere =
         compareMaybeVersions(store.get(operation.key)?.version ?? null, newest.version) === 0;
-      // Also when it has expired, or is a tombstone: a later get must not find what is older.
+      // Write back expired records and tombstones too, so that a later get cannot find an older value.
       await agree(operation, quorumCall, newest);
       if (newest.value === null) {
         hooks.sometimes("deleted-read");
         return null;
       }
-      // After the last wait: from here on the value is on its way to the client.
+      // Check expiry after the last await, just before the value is returned to the client.
       if (ttl.isServable(newest, ttl.nowMs())) {
         return {
           value: newest.value,
@@ -229,7 +224,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(newest, askedMs)) return null;
-      // It expired while it was read, and may have been replaced before it did: then nothing was never there.
+      // The value expired during the read. It may have been replaced before that, so reporting a miss could be wrong.
       hooks.sometimes("read-again");
     }
   }
@@ -243,11 +238,11 @@ function createAbd(kit: PolicyKit): PolicyNode {
     const isFull = store.isFull(record);
     const wantsRecord = wants === "record";
     const held = record?.version ?? null;
-    // A load that found nothing follows what was forgotten then. The next write must come after it, whatever was stored meanwhile.
+    // A fill after a miss is versioned after the forgotten counter of that time. The next write must exceed any such counter.
     const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
     const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
     const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
-    // A writer learns from the record that there is no room for a larger one. A message has only one version, which is the record's.
+    // A full replica sends its record, so the writer can compare sizes. A message carries only one version: that of the record.
     const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
     return {
       type: "read-reply",
@@ -261,7 +256,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     };
   }
 
-  /** Keeps the record in any case; confirms it only with a vote. */
+  /** Always stores the record, but acknowledges it only if this replica may vote. */
   function answerStore(
     from: string,
     { request, incarnation: requester, record }: StoreRequest,
@@ -298,7 +293,7 @@ function newestVersion(replies: readonly (ReplyMessage | null)[]): Version | nul
   return newest;
 }
 
-/** What a replica that was asked for its version holds, if it has no room for more than that; undefined if it has. */
+/** Returns undefined if the replica has free capacity. Otherwise returns its record of the key, or null if it has none. */
 function fullWith(reply: ReplyMessage | null): CacheRecord | null | undefined {
   return reply?.type === "read-reply" && (reply.isFull || reply.record !== null) ? reply.record : undefined;
 }

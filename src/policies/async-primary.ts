@@ -1,33 +1,25 @@
 /**
- * One replica of each key orders its writes, acknowledges them when it has stored them itself, and sends them to the
- * other replicas afterwards.
+ * Asynchronous primary-backup replication. One replica of each key orders its writes, acknowledges them once it has stored them,
+ * and replicates them afterwards. Epochs that belong to one node each follow L. Lamport, "The part-time parliament" (TOCS 1998).
  *
- * Any node takes a request and hands it to the key's primary, the first of its replicas that it does not suspect: one
- * round trip for a get or a write. For each write the primary sends N - 1 messages in the background, and gets as many
- * confirmations. A replica that missed a write gets it again, or with the next repair.
+ * Any node forwards a request to the key's primary, the first replica that it does not suspect, so an operation takes one round
+ * trip. Each write costs N - 1 background messages and as many acknowledgements. A missed write is resent or repaired.
  *
- * What may be lost, and when. While every leader of a key hands it over to the next, every get and every write goes
- * through one node and the key is linearizable. When two pings in a row to it fail, the next replica takes over (see
- * `Leadership`); unless the leader before can be asked, a write that was acknowledged and had not reached any replica that
- * could is lost, or found again later and then older than what was written meanwhile. A primary that was suspected
- * wrongly and cannot be asked goes on to acknowledge until it hears of its successor: gets that it answers meanwhile may
- * be stale, and its writes may be lost. It counts them when it hears of him (`cache.failover.deposed`). A replica that
- * comes back with an empty memory may have been the only one to know of a write. Whatever happens, copies converge: they
- * are compared by epoch and sequence, and nothing newer is ever overwritten.
+ * A key is linearizable as long as each primary hands it over to the next. After two failed pings in a row, the next replica
+ * takes over (see `Leadership`). If it cannot reach the old primary, an acknowledged write that no reachable replica has is lost,
+ * or reappears later as older than the writes since. A wrongly suspected, unreachable primary keeps serving until it learns of
+ * its successor: its reads may be stale and its writes lost, which it then counts (`cache.failover.deposed`). A replica that
+ * restarts empty may have held the only copy of a write. Replicas always converge, because versions compare by epoch and
+ * sequence, and a newer record is never overwritten.
  *
- * When members change, the new first replica of a key takes it over from the old one: when it is first asked for it, or
- * with all there is, before the change is complete (see `Rights`). A change waits for every member that is not suspected
- * to be gone; what such a one alone had acknowledged may be lost.
+ * On a membership change, a key's new first replica takes it over, on the first request or in bulk before the change completes
+ * (see `Rights`). The change does not wait for suspected members, so writes that only they hold may be lost.
  *
- * With a journal a write is acknowledged when it is on the primary's disk. A primary that crashes and is back before it
- * is suspected takes its keys over from the others, as any other replica would, and goes on from what it had acknowledged:
- * its epoch and its sequence stand in the versions of what it holds. So a crash, even of all at once, loses nothing.
+ * With a write-ahead log, a write is acknowledged once it is on the primary's disk. A primary that restarts before it is
+ * suspected takes its keys over like any replica, and continues from the epoch and sequence in its records. So a crash loses
+ * nothing, even if all nodes crash at once.
  *
- * A request that comes twice is carried out once (see `asking.ts`), so a node may ask again. After a failover it may be
- * carried out again: part of the same loss of order.
- *
- * After L. Lamport, "The part-time parliament" (TOCS 1998) for epochs that belong to one node each; the rest is what
- * databases call asynchronous replication.
+ * Duplicate requests are executed once (see `asking.ts`), so nodes may retry. After a failover, a request may be executed again.
  */
 import { StoreFullError } from "../base/errors.ts";
 import type { Operation } from "../replication/operation.ts";
@@ -51,7 +43,7 @@ import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import { createTouches } from "./touches.ts";
 
-/** What holds as long as nobody leads a key without the word of the leader before. */
+/** Guarantees that hold as long as every new primary has reached the previous one. */
 const WHILE_HANDED_OVER: readonly PolicyPromise[] = ["linearizable", "acknowledged-writes-survive"];
 
 export const asyncPrimary: Policy = {
@@ -73,7 +65,7 @@ export const asyncPrimary: Policy = {
       "converge; with a write-ahead log it may crash as well, even all at once, if it is back before it is suspected and its " +
       "disk keeps what it synced",
     lossMax: 0.02,
-    // A key changes its primary when pings say so: first away from the silent one, and then back.
+    // Health checks move the primary twice: away from the unresponsive node, and later back to it.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
     needs: "primary",
@@ -97,14 +89,14 @@ export const asyncPrimary: Policy = {
   ],
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
-  // Who leads it. Up to as many entries again are of keys that are gone.
+  // The leadership state of a key. Up to as many entries again may belong to keys that were removed.
   heapBytesPerKey: 512,
-  // The primary alone, and whoever that is, it is one of the replicas: all of them back a near copy.
+  // Only the primary acknowledges, and any replica can be the primary, so a near copy must watch all replicas.
   acknowledgedBy: () => 1,
   create: createAsyncPrimary,
 };
 
-/** What came of a write; if another version was there than it expected, with what is held instead. */
+/** The result of a write. If the expected version did not match, `held` is the current record. */
 type Written = Extract<PrimaryReply, { readonly version: string | null }> & {
   readonly held: CacheRecord | null;
 };
@@ -145,14 +137,14 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       operation.seen = record === null ? null : record.version;
       if (record === null || record.value === null) return null;
       const { value, version, expireAtMs } = record;
-      // After the last wait: from here on the value is on its way to the client.
+      // Check expiry after the last await, just before the value is returned to the client.
       if (ttl.isServable(record, ttl.nowMs())) {
         const source = from === self ? "local" : "remote";
         return { value, source, version: formatVersion(version), expireAtMs };
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(record, askedMs)) return null;
-      // It expired while it was read, and may have been replaced before it did: then nothing was never there.
+      // The value expired during the read. It may have been replaced before that, so reporting a miss could be wrong.
       hooks.sometimes("read-again");
     }
   }
@@ -167,7 +159,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     const { key, number } = operation;
     hooks.crashpoint("before-store");
     operation.mayHaveHappened = true;
-    // The primary gives it its place in the order.
+    // This version is a placeholder. The primary assigns the real one.
     const version = { counter: 0, node: self, incarnation };
     const record: CacheRecord = { key, version, value, expireAtMs, operation: number };
     const { answer, from, record: held } = await ask(operation, kind, record, expected);
@@ -177,7 +169,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     );
   }
 
-  /** Answers a replica who wants to lead the key. */
+  /** Responds to a replica that wants to become the key's primary. */
   function follow(from: string, request: PolicyRequest, epoch: number): PolicyReply {
     const { key } = request;
     const isFollowing = leadership.follow(key, epoch);
@@ -188,7 +180,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     return replyTo(kit, request, body, store.get(key) ?? null);
   }
 
-  /** Keeps what the primary of the key sends. */
+  /** Stores a record that the key's primary has replicated to this node. */
   function append(from: string, request: PolicyRequest, record: CacheRecord): PolicyReply | null {
     const { key } = record;
     const epoch = epochOf(record.version.counter);
@@ -238,11 +230,11 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     termLed: (key) => leadership.leadOf(key)?.first ?? null,
     bury: buryByFill(get, fill),
     async touch(operation, ttlMs) {
-      // The value is the one that the primary holds.
+      // A touch sends no value, because the primary keeps the one that it holds.
       const answer = await write(operation, "touch", null, ttl.endMs(operation, ttlMs));
       return answer.outcome === "done";
     },
-    // Primaries of earlier releases know no touch that shortens.
+    // Primaries of earlier releases cannot shorten a TTL with a touch, so use compare-and-set.
     expire: createTouches(ttl, async (operation, endOf) => {
       for (;;) {
         const found = await get(operation);

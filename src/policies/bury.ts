@@ -19,8 +19,8 @@ export function tombstoneForMiss(
 }
 
 /**
- * `PolicyNode.bury` for a policy without atomic updates: a read, and then a fill without a value, which every newer write or load replaces. Two nodes
- * that read at the same time may both succeed.
+ * Implements `PolicyNode.bury` for a policy without atomic updates. It reads, then fills in a tombstone that any newer write or
+ * load replaces. Two nodes that read at the same time may both succeed.
  */
 export function buryByFill(
   get: PolicyNode["get"],

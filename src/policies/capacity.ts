@@ -1,11 +1,11 @@
-/** What clients are notified when replicas have no room. */
+/** Errors that clients receive when replicas are full. */
 import { type CacheError, IndeterminateError, StoreFullError, UnavailableError } from "../base/errors.ts";
 import type { Store } from "../storage/store/store.ts";
 import type { Operation } from "../replication/operation.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
 import { keyText } from "../base/key-names.ts";
 
-/** Refuses a value that is larger than all the room: it would evict every other one, and then itself. */
+/** Rejects a value that exceeds the store's whole capacity. Storing it would evict every other value, and then itself. */
 export function requireFit(
   { fits }: Pick<Store, "fits">,
   operation: Pick<Operation, "key" | "mayHaveHappened">,
@@ -18,14 +18,14 @@ export function requireFit(
   );
 }
 
-/** Nothing was sent yet. */
+/** The error for a write that was rejected before anything was sent to the replicas. */
 export function noRoomError({ key }: Pick<Operation, "key">): StoreFullError {
   return new StoreFullError(
     `too many owners of ${keyText(key)} have no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit`,
   );
 }
 
-/** Too many have refused the record itself. */
+/** The error for a write that was sent, and that too many replicas rejected because they are full. */
 export function fullError({ key, mayHaveHappened }: Operation, quorumCall: QuorumCall): CacheError {
   const problem = `too many owners of ${keyText(key)} have no room for it; drop keys, raise recordsMax or bytesMax, or make room on their disks`;
   return mayHaveHappened

@@ -37,7 +37,7 @@ export const chain: Policy = {
       "a key takes no writes while one of its replicas is down, cut off or catching up; nothing is lost while a majority " +
       "of them keeps its data; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
     lossMax: 0.01,
-    // Its lease has ended meanwhile, and it may just have asked for a new one in vain.
+    // A returning replica has lost its lease, and its latest lease request may just have failed.
     recoveryMs: ({ timing }) => timing.retryMs,
     // A member that has accepted a change grants no lease.
     waitsForUndecidedChange: true,

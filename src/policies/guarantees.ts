@@ -29,7 +29,7 @@ export const REGISTER_PROMISES: readonly PolicyPromise[] = [
   ...NODE_PROMISES,
 ];
 
-/** For a leaderless policy that needs any majority of a key's replicas. */
+/** The fault budget of a leaderless policy that needs any majority of a key's replicas. */
 export const MAJORITY_BUDGET: Policy["faultBudget"] = {
   summary:
     "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
@@ -37,7 +37,7 @@ export const MAJORITY_BUDGET: Policy["faultBudget"] = {
     "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
     "of the minority until it has caught up",
   lossMax: 0.15,
-  // Any quorum serves at once.
+  // No failover is needed, because any quorum can serve immediately.
   recoveryMs: () => 0,
   ownersLost: (replication) => Math.ceil(replication / 2) - 1,
 };

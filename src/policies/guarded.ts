@@ -4,11 +4,11 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 import { notePolicyError } from "./policy-errors.ts";
 
 /**
- * A node outlives the bugs of its policy: a question that the policy throws at stays unanswered, as if it had been
- * lost, and is counted. (What it throws in an operation fails that operation: see `explainEnd`.)
+ * Wraps a policy so that its bugs do not crash the node. If the policy throws while handling a request, the error is counted and
+ * the request is treated as lost. An error thrown in an operation fails that operation (see `explainEnd`).
  */
 export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
-  /** How a simulation ends the incarnation of a node inside its code; nobody may hold that up. */
+  /** The error that the simulator throws at a crashpoint to kill the node. It must be rethrown. */
   let death: unknown;
   const hooks: Hooks = {
     sizes: kit.hooks.sizes,

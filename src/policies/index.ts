@@ -9,32 +9,32 @@ import { quorum } from "./quorum.ts";
 
 const present = [naive, abd, quorum, asyncPrimary, paxos, multiPaxos, chain];
 
-/** Policies that had another name first. Programs, settings, plans and earlier releases still use it. */
+/** Renamed policies. Programs, settings, plans and earlier releases still use the original names. */
 const RENAMED = [
   { policy: naive, firstName: "seed" },
   { policy: multiPaxos, firstName: "raft" },
 ];
 
-/** Those to choose from. */
+/** The current names of the built-in policies. */
 export const policyNames: readonly string[] = present.map(({ name }) => name);
 
-/** Every policy that comes with the cache, the baseline first; last, what is there under a name that it had before. */
+/** All built-in policies, starting with the baseline, followed by aliases under their former names. */
 export const policies: readonly Policy[] = [
   ...present,
   ...RENAMED.map(({ policy, firstName }) => ({ ...policy, name: firstName })),
 ];
 
-/** The policy of that name, if it is one of those. */
+/** Looks up a built-in policy by its current or former name. */
 export function policyNamed(name: string): Policy | undefined {
   return policies.find((policy) => policy.name === name);
 }
 
-/** `multi-paxos` for `raft`. Any other name stays. */
+/** Maps a former policy name to the current one, such as `raft` to `multi-paxos`. Other names are unchanged. */
 export function presentNameOf(name: string): string {
   return RENAMED.find(({ firstName }) => firstName === name)?.policy.name ?? name;
 }
 
-/** A policy and its parameters as every release knows them: `raft(reads=lease)` for `multi-paxos(reads=lease)`. */
+/** Rewrites a policy spec with the name that all releases know: `multi-paxos(reads=lease)` becomes `raft(reads=lease)`. */
 export function withFirstName(text: string): string {
   return text.replace(/^[\w-]+/, (name) => {
     return RENAMED.find(({ policy }) => policy.name === name.toLowerCase())?.firstName ?? name;

@@ -72,7 +72,7 @@ export const multiPaxos: Policy = {
     // Followers replace a silent leader after the election timeout. A slow one has renewed its lease until they stop following it.
     recoveryMs: ({ timing: { retryMs }, parameters }) =>
       Math.max(ELECTION_TIMEOUT * retryMs, STALLED_AFTER * retryMs + leaseMsOf(parameters)),
-    // Each of the two steps waits for the leases of the epoch before.
+    // Each of the two steps of a membership change waits for the previous epoch's leases to expire.
     changeMs: ({ parameters }) => 2 * leaseMsOf(parameters),
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },

@@ -1,12 +1,12 @@
 /**
- * The cache as it was first written: the baseline that every other policy is compared with. It is kept as it was,
- * defects included, and each defect is named where it is. It promises nothing.
+ * The cache as it was first written, kept as the baseline for all other policies. Its defects are deliberate, and each is marked
+ * where it occurs. It guarantees nothing.
  *
- * Where the original could not run, this does what it evidently meant:
- * - it added a ttl to an `Instant` and compared instants with numbers; here both are the wall's milliseconds;
- * - asking, storing at and pinging a node were stubs; here they are messages. An error is a connection that is
- *   reset or refused, which is all that a sender ever learns; silence is waited for;
- * - it had no delete; this is the naive one: forget the key here, and notify the peers that a set would notify.
+ * Where the original could not run, this version does what was evidently intended:
+ * - The original mixed `Instant` values and numbers. Here both are wall clock milliseconds.
+ * - Reads, stores and pings to a peer were stubs. Here they are messages, which fail only if the connection is reset or refused.
+ *   A silent peer is waited for indefinitely.
+ * - The original had no delete. This one drops the key locally and notifies the peers that a set would notify.
  */
 import { createSupervisor } from "@phyxius/process";
 import { CacheError } from "../base/errors.ts";
@@ -28,10 +28,10 @@ export const naive: Policy = {
     summary: "none: this policy returns wrong results even without faults",
     ownersLost: () => 0,
   },
-  // Defect: nothing ever schedules the three processes below.
+  // Defect: no background work runs, because nothing schedules the processes of `spawnBackgroundProcesses`.
   reach: ["read", "read-reply", "store", "store-reply", "erase"],
   background: [],
-  // It answers before it could know that anything was kept, so a journal would promise what it does not hold.
+  // This policy acknowledges before anything is known to be stored, so a write-ahead log would guarantee nothing.
   durability: ["memory"],
   honoursDeadlines: false,
   hasFixedOwners: false,
@@ -44,7 +44,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
   const { clock, state, rpc, incarnation } = kit;
   spawnBackgroundProcesses(kit);
 
-  // Defect: copies have no versions, so whichever write arrives last wins, in another order on every node.
+  // Defect: records have no versions, so the last write to arrive wins, and the order can differ between nodes.
   function recordOf(operation: Operation, value: string, expireAtMs: number): CacheRecord {
     const version = { counter: 0, node: kit.self, incarnation };
     return { key: operation.key, version, value, expireAtMs, operation: operation.number };
@@ -59,15 +59,15 @@ function createNaive(kit: PolicyKit): PolicyNode {
     const value = await getFromRemoteNodes(operation);
     // Defect: when every node failed, this is a miss, as if nobody had the value.
     if (value === null) return null;
-    // Defect: the copy lives for five minutes from now, however soon the value itself expires.
-    // Defect: and it overwrites whatever was set here while the answer was under way.
+    // Defect: the copy lives for five minutes from now, even if the value expires sooner.
+    // Defect: the copy overwrites anything that was set here while the response was in flight.
     updateLocal(kit, recordOf(operation, value, clock.now().wallMs + FILL_TTL_MS));
     return { value, source: "remote", version: null };
   }
 
   async function getFromRemoteNodes(operation: Operation): Promise<string | null> {
     const nodes = healthyNodes(state.deref()).sort((a, b) => a.lastLatencyMs - b.lastLatencyMs);
-    // Defect: one after the other, each for as long as it takes. A node that hangs stops the search.
+    // Defect: peers are read one at a time and without a timeout, so a node that hangs blocks the read.
     for (const { id } of nodes) {
       try {
         const startedMs = clock.now().monoMs;
@@ -79,7 +79,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
           wants: "record",
         });
         updateNodeLatency(kit, id, clock.now().monoMs - startedMs);
-        // Defect: the first that answers is believed.
+        // Defect: the first value found is returned, even if it is stale.
         const value = reply.type === "read-reply" ? reply.record?.value : null;
         if (typeof value === "string") return value;
       } catch (error) {
@@ -91,7 +91,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
 
   async function set(operation: Operation, value: string, ttlMs: number): Promise<void> {
     const record = recordOf(operation, value, operation.startedMs + ttlMs);
-    // Defect: written here before anybody else agreed, and left here when nobody does.
+    // Defect: the value is stored locally before any peer has acknowledged it, and stays if none does.
     updateLocal(kit, record);
     operation.mayHaveHappened = true;
     await replicate(operation, (request) => ({ type: "store", incarnation, request, record }));
@@ -106,12 +106,12 @@ function createNaive(kit: PolicyKit): PolicyNode {
   }
 
   async function replicate(operation: Operation, requestOf: (request: number) => DataRequest): Promise<void> {
-    // Defect: the targets are the first that look healthy from here, in the order of the list; two nodes that
-    // see different nodes healthy write to different places.
+    // Defect: the targets are the first nodes that look healthy from here, so nodes with different views write to different
+    // places.
     const healthy = healthyNodes(state.deref());
     const targetCount = Math.min(state.deref().replicationFactor, healthy.length);
     const targets = healthy.slice(0, targetCount);
-    // Defect: waits for all of them, without a limit.
+    // Defect: waits for every target, without a timeout.
     const results = await Promise.allSettled(
       targets.map(async ({ id }) => {
         try {
@@ -129,9 +129,9 @@ function createNaive(kit: PolicyKit): PolicyNode {
       }),
     );
     const successes = results.filter(({ status }) => status === "fulfilled").length;
-    // Defect: half of whoever looks healthy is no majority of anything; of none it is zero, which succeeds.
+    // Defect: half of the healthy-looking nodes is not a majority. With no healthy node, zero acknowledgements succeed.
     if (successes < Math.ceil(targetCount / 2)) {
-      // Defect: an error, yet what has been stored stays stored.
+      // Defect: the write is reported as failed, but the stored copies remain.
       throw new CacheError(
         "replication-failed",
         `Replication failed: only ${successes}/${targetCount} nodes succeeded`,
@@ -174,11 +174,11 @@ function createNaive(kit: PolicyKit): PolicyNode {
 }
 
 function healthyNodes(state: CacheState): NodeInfo[] {
-  // Defect: one error is enough to be left out of all reads and writes, for good (see `recordNodeError`).
+  // Defect: a single error excludes a node from all reads and writes forever (see `recordNodeError`).
   return [...state.nodes.values()].filter((node) => node.status === "healthy");
 }
 
-/** Defect: without a bound. */
+/** Defect: the store grows without a limit. */
 function updateLocal({ state }: PolicyKit, record: CacheRecord): void {
   state.swap((current) => withParts(current, { records: current.records.set(record.key, record) }));
 }
@@ -190,7 +190,7 @@ function updateNodeLatency({ state, clock }: PolicyKit, nodeId: string, latencyM
     const nodes = current.nodes.set(nodeId, {
       ...node,
       lastLatencyMs: latencyMs,
-      // Defect: the first mean is taken with undefined, so it is NaN for ever.
+      // Defect: the first average is computed from undefined, so it stays NaN forever.
       avgLatencyMs: ((node.avgLatencyMs as number) + latencyMs) / 2,
       lastSeenMs: clock.now().wallMs,
     });
@@ -198,7 +198,7 @@ function updateNodeLatency({ state, clock }: PolicyKit, nodeId: string, latencyM
   });
 }
 
-/** Defect: no success on the way of the data ever takes an error back. */
+/** Defect: a successful read or write never resets the error count. */
 function recordNodeError({ state, clock, health }: PolicyKit, nodeId: string, error: string): void {
   state.swap((current) => {
     const node = current.nodes.get(nodeId);
@@ -220,7 +220,7 @@ interface MaintenanceMessage {
   readonly type: string;
 }
 
-/** What the handlers below believe `this` to be. */
+/** The type that the handlers below wrongly assume `this` has. */
 interface Handler {
   cleanupExpiredEntries(): Promise<void>;
   performHealthChecks(): Promise<void>;
@@ -228,8 +228,8 @@ interface Handler {
 }
 
 /**
- * Defect: nobody ever sends these processes a message, so expired entries, dead nodes and statistics stay as they
- * are. Defect: if somebody did, `this` would be the handler, which has no such method, and the process would fail.
+ * Defect: these processes never receive a message, so expired entries, dead nodes and statistics are never updated.
+ * Defect: a message would crash them, because `this` is the handler object, which lacks the called method.
  */
 function spawnBackgroundProcesses(kit: PolicyKit): void {
   const supervisor = createSupervisor({ clock: kit.clock });

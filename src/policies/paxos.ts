@@ -1,17 +1,17 @@
 /**
- * One register for each key, on whose changes its replicas decide by Paxos. No leader, and no log.
+ * One register per key, whose replicas agree on each change by Paxos. There is no leader and no log.
  *
- * L. Lamport, "The part-time parliament" (TOCS 1998); with a change in the place of a value: D. Rystsov, "CASPaxos: Replicated
- * State Machines without logs" (2018). What is special here, and why, is explained in `docs/decisions/0023-paxos.md`.
+ * L. Lamport, "The part-time parliament" (TOCS 1998); for changes instead of values, D. Rystsov, "CASPaxos: Replicated State
+ * Machines without logs" (2018). `docs/decisions/0023-paxos.md` explains the differences.
  *
- * - set, delete, touch, compare-and-set and the storing of a loaded value are changes: functions of what is held. The first
- *   takes two round trips, and the next one of the same node, if nobody else came meanwhile, one.
- * - get asks a majority. If all of them have voted for the same record it was decided on, and that is all. Otherwise it helps the
- *   record to the votes that it lacks, and only if somebody has prepared another ballot does it take one of its own.
+ * - set, delete, touch, compare-and-set and fill are changes: functions of the current record. A change takes two round trips,
+ *   or one if the same node made the key's previous change.
+ * - get reads a majority. If all of it has voted for the same record, that record is decided. Otherwise the reader collects the
+ *   missing votes, and starts a ballot of its own only if another ballot has been prepared.
  *
- * Whether the time of a value is over is decided by the clock of whoever changes the key, when it does: what follows from that
- * is part of the change, and does not depend on other clocks any more. So who finds nothing, since a value has ended, first
- * has it deleted.
+ * The clock of the node that changes a key decides whether its value has expired. That decision is part of the change, so other
+ * clocks do not matter afterwards. For the same reason, a reader commits a tombstone before it reports an expired value as a
+ * miss.
  */
 import { sizeOf } from "../base/hooks.ts";
 import { compareMaybeVersions } from "../base/version.ts";
@@ -39,7 +39,8 @@ export const paxos: Policy = {
     "compare-and-set included, while a majority of the key's replicas is up",
   promises: REGISTER_PROMISES,
   faultBudget: MAJORITY_BUDGET,
-  // The first ballot of a change may be too low. The answers say so, then the second one is prepared and accepted.
+  // A change's first ballot may be rejected as too low. The second ballot is then prepared and accepted, making three round
+  // trips.
   roundTrips: { get: 1, set: 3, delete: 3, touch: 3, fill: 3, compareAndSet: 3, again: 1, help: 4 },
   reach: [
     ...REPLICAS_REACH,
@@ -60,7 +61,7 @@ export const paxos: Policy = {
   create: (kit) => createPaxos(kit, PAXOS_PARTS),
 };
 
-/** The policy of these parts. */
+/** Builds the policy from the given parts, which the bug bank can replace. */
 export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const { clock, hooks, membership, store, ttl } = kit;
   const ballots = createBallots(clock);
@@ -73,7 +74,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, register.isFree, parts);
   membership.onMove(() => promises.dropAll());
   membership.onLeave((next) => {
-    // The records that a fenced node discards stand for promises too.
+    // A record also acts as a promise, so keep its counter when a fenced node discards it.
     if (membership.mayBeFencedIn(next)) store.notePromised(store.observed().counterMax);
   });
 
@@ -95,11 +96,11 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
         hooks.sometimes("deleted-read");
         return null;
       }
-      // After the last wait: from here on the value is on its way to the client.
+      // Check expiry after the last await, just before the value is returned to the client.
       if (ttl.isServable(record, ttl.nowMs())) {
         return foundIn(record, compareMaybeVersions(held, record.version) === 0 ? "local" : "remote");
       }
-      // It has ended since it was read, and others must not take it for live any more.
+      // The value expired after it was read. Read again to commit a tombstone, so that other nodes stop serving it too.
       hooks.sometimes("read-again");
     }
   }
@@ -116,11 +117,11 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   return {
     get,
     set(operation, value, ttlMs) {
-      // `put` joins writes that wait, and the register sees only the last one.
+      // Check the size here, because `put` combines waiting writes and the register sees only the last one.
       requireFit(kit.store, operation, value);
       return put(operation, () => ending(operation, value, ttlMs));
     },
-    // Also where there is nothing: what is being loaded must not come after it.
+    // Write a tombstone even if the key is absent, so that a load in progress cannot overwrite the deletion.
     delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     fill: (operation, value, ttlMs, seen) =>
       register.change(operation, filled(operation, value, ttlMs, seen)),

@@ -3,7 +3,7 @@ import { countPolicyError } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { CacheState } from "../base/state.ts";
 
-/** Counts what a policy threw that is no error of the cache, and writes it to the audit log. The node goes on. */
+/** Counts an unexpected exception from a policy, and writes it to the audit log. The node keeps running. */
 export function notePolicyError(
   { state, emit }: { readonly state: Atom<CacheState>; readonly emit: (event: CacheEvent) => void },
   nodeId: string,

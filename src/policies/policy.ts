@@ -20,7 +20,7 @@ import type { PolicyParameter, PolicyParameters } from "../base/policy-parameter
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import type { BackgroundWork } from "../replication/repair/background.ts";
 
-/** What a policy may promise: the names of the invariants that the simulator can check. */
+/** The guarantees that a policy can declare. Each is the name of an invariant that the simulator checks. */
 export type PolicyPromise =
   | "linearizable"
   | "regular"
@@ -42,46 +42,47 @@ export type PolicyPromise =
   | "bounds"
   | "no-leftovers";
 
-/** The faults that the policy tolerates. Beyond them its promises no longer hold. */
+/** The faults that the policy tolerates. Beyond them its guarantees no longer hold. */
 export interface FaultBudget {
-  /** In words, for lists and reports. */
+  /** A description of the budget, for lists and reports. */
   readonly summary: string;
   /**
-   * How many of a key's N replicas may be down, cut off or catching up at the same time. With a journal, more
-   * may be down or cut off: operations then wait, and nothing is lost. Only replicas whose disk is lost or
-   * damaged count.
+   * How many of a key's N replicas may be down, cut off or catching up at the same time. With a write-ahead log, only replicas
+   * whose disk is lost or damaged count: if more are down or cut off, operations wait and nothing is lost.
    */
   ownersLost(replication: number, parameters?: PolicyParameters): number;
   /**
-   * Which share of all messages the network may lose. Up to it, operations succeed within a second and copies
-   * converge within seconds if there is no other fault. Without it, any share. The results of successful
-   * operations do not depend on it.
+   * The share of messages that the network may lose. Up to this share, and without other faults, operations succeed within a
+   * second and replicas converge within seconds. Default: any share. The results of successful operations do not depend on it.
    */
   readonly lossMax?: number;
   /**
-   * Which nodes it needs to make progress. With `primary`, these are the first replica of the key and a majority. The simulator keeps a
-   * fault on the other nodes, and demands progress. Default: all replicas but `ownersLost`.
+   * The nodes that the policy needs to make progress; `primary` means the key's first replica and a majority. The simulator keeps
+   * a fault on the other nodes and demands progress. Default: all replicas but `ownersLost`.
    */
   readonly needs?: "one" | "majority" | "primary" | "all";
   /** How much longer than usual operations may take after the loss of a replica. For information: a scenario bounds it with `expect`. */
   readonly recoveryMs?: (settings: PolicySettings) => number;
-  /** The same for each change of members. Default: 0. */
+  /** How much longer than usual operations may take during a membership change. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
-  /** Operations may wait while a change of members is accepted and not decided. If its caller gave up, members end that after three `repairMs`. */
+  /**
+   * True if operations may wait while a membership change is accepted but undecided. If its caller has given up, the members
+   * resolve the change after three `repairMs`.
+   */
   readonly waitsForUndecidedChange?: boolean;
   /** How long operations may fail while a lost replica is replaced. For information. */
   readonly failoverMs?: number;
 }
 
-/** What the bounds of a policy may depend on. */
+/** The settings that a policy's time bounds may depend on. */
 export interface PolicySettings {
   readonly timing: Timing;
   readonly health: HealthThresholds;
-  /** All of them, with their defaults. */
+  /** All parameters of the policy, with defaults filled in. */
   readonly parameters: PolicyParameters;
 }
 
-/** How many round trips each operation needs at most. `fill` stores what a loader gave. */
+/** The maximum number of round trips for each operation. `fill` stores the result of a loader. */
 export interface RoundTrips {
   readonly get: number;
   readonly set: number;
@@ -89,45 +90,42 @@ export interface RoundTrips {
   readonly touch: number;
   readonly fill: number;
   readonly compareAndSet?: number | undefined;
-  /** What a change needs if its key was changed last through the same node. Default: as much as any other. */
+  /** Round trips for a change if the same node made the key's previous change. Default: the same as for any change. */
   readonly again?: number | undefined;
-  /** What a get may need besides, if it has to complete the write of somebody else. Default: 0. */
+  /** Extra round trips for a get that has to complete another node's write. Default: 0. */
   readonly help?: number | undefined;
-  /** How many replicas a get asks at most. Default: all of them. */
+  /** The maximum number of replicas that a get reads. Default: all of them. */
   readonly asked?: number | undefined;
 }
 
 /** The description of a policy, as data. */
 export interface PolicyCard {
   readonly name: string;
-  /** One line. */
+  /** A one-line description. */
   readonly summary: string;
-  /** The promises with the default parameters. */
+  /** The guarantees with the default parameters. */
   readonly promises: readonly PolicyPromise[];
   /**
-   * By probe: what the policy also promises in every run in which that probe does not fire. A node that takes
-   * part in whatever ends the promise must report the probe.
+   * Additional guarantees that hold in every run in which the given probe does not fire. A node that takes part in an event that
+   * voids such a guarantee must report the probe.
    */
   readonly promisesUntil?: Readonly<Partial<Record<Probe, readonly PolicyPromise[]>>>;
   /** The parameters of the policy, apart from the number of replicas. Default: none. */
   readonly parameters?: readonly PolicyParameter[];
-  /** The promises with other parameters, if they differ. */
+  /** Returns the guarantees for the given parameters, if they depend on them. */
   readonly promisesOf?: (parameters: PolicyParameters, replication: number) => readonly PolicyPromise[];
   /**
-   * A replica that lost its memory must catch up from this many of a key's N - 1 other replicas before it
-   * votes. By default enough for writes that a majority confirms. See `CatchUpWatch`.
+   * A replica that lost its memory must catch up from this many of a key's N - 1 other replicas before it votes. The default
+   * suffices for writes that a majority acknowledges. See `CatchUpWatch`.
    */
   readonly catchUpPeers?: (replication: number, parameters: PolicyParameters) => number;
   /** How many of a key's replicas must agree to a change of members. Default: majorities. See `Handover`. */
   readonly handover?: (replication: number, parameters: PolicyParameters) => Handover;
-  /**
-   * The hook points and messages that can occur under this policy. A campaign reports those that it never
-   * meets. Default: all.
-   */
+  /** The hook points and messages that can occur under this policy. A campaign reports those that it never reaches. Default: all. */
   readonly reach?: readonly Reach[];
   /**
-   * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports the kinds that no run
-   * has sent. Faults aim at undeclared kinds too.
+   * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports the kinds that no
+   * run has sent. Faults can also hit undeclared kinds.
    */
   readonly messageKinds?: readonly string[] | undefined;
   /** Each feature defaults to true. The simulator skips the shipped scenarios that need an unsupported one. Nodes do not read this. */
@@ -141,30 +139,30 @@ export interface PolicyCard {
   };
   readonly faultBudget: FaultBudget;
   /**
-   * For how many round trips an operation waits at most, while no message is lost, all replicas of its key are up and hold
-   * the same, and nobody else uses the key. With `--monitors all`, the simulator reports operations that wait longer. Default: unknown.
+   * The maximum round trips per operation when no message is lost, the key's replicas are up and agree, and the key is
+   * uncontended. With `--monitors all`, the simulator reports operations that wait longer. Default: unknown.
    */
   readonly roundTrips?: RoundTrips | undefined;
   readonly background: readonly BackgroundWork[];
   /** False if operations wait as long as necessary, whatever their deadline. */
   readonly honoursDeadlines: boolean;
-  /** Whether a node may keep a journal on disk, and vote at once after a crash. */
+  /** The supported durability modes. With `journal`, a node keeps a write-ahead log and may vote immediately after a crash. */
   readonly durability: readonly Durability[];
   /** Which clocks may decide that a value has expired. Default: only `absolute`. */
   readonly ttlModes?: readonly TtlMode[];
   /** True if the replicas of a key are always those of `Placement`. False if any node may store any key. */
   readonly hasFixedOwners: boolean;
   /**
-   * True if its nodes only ask others to store records that belong to a running operation, or to work that
-   * they have reported to `PolicyKit.underWay`. Old records may then be removed early when room is short.
+   * True if nodes send records for storage only on behalf of a running operation, or of work reported to `PolicyKit.underWay`.
+   * Old records may then be removed early when capacity is short.
    */
   readonly endsWithOperations?: boolean | undefined;
   /**
-   * True if its nodes store nothing after a flush that they read before it. `gather` and hints see to that by themselves; other work asks
-   * `Membership.isFlushed`. Otherwise `FLUSHALL` deletes each key.
+   * True if nodes never store, after a flush, a record that they read before it. `gather` and hints ensure this; other work must
+   * check `Membership.isFlushed`. If false, `FLUSHALL` deletes each key.
    */
   readonly supportsFlush?: boolean | undefined;
-  /** What the policy keeps of each key besides its record. It counts towards the store's share of the heap. Default: 0. */
+  /** The memory that the policy uses per key besides its record. It counts towards the store's share of the heap. Default: 0. */
   readonly heapBytesPerKey?: number | undefined;
   /**
    * At least this many of a key's N fixed replicas store a write when it is acknowledged. Near copies, listings and
@@ -179,7 +177,7 @@ export interface Found {
   readonly value: string;
   readonly source: HitSource;
   readonly version: string | null;
-  /** The version under which replicas store it, if it differs from `seen` of the operation. */
+  /** The version under which replicas store the value, if it differs from `Operation.seen`. */
   readonly heldAs?: Version | undefined;
   /** When the value expires according to its record. A policy with `fill` must set it. */
   readonly expireAtMs?: number | undefined;
@@ -188,17 +186,17 @@ export interface Found {
 /** The result of a compare-and-set. `Swap` is the same with the decoded value. */
 export interface PolicySwap {
   readonly isSet: boolean;
-  /** The present version. Null if there is none. */
+  /** The current version, or null if there is no value. */
   readonly version: string | null;
-  /** If another version was there: its encoded value. Null if there was none. */
+  /** The current encoded value if the comparison failed. Null if there is none. */
   readonly value: string | null;
 }
 
 /** The result of an update function. */
 export interface PolicyUpdate<Result> {
-  /** The new value. Undefined leaves the present one. */
+  /** The new value. Undefined leaves the current value unchanged. */
   readonly value: string | null | undefined;
-  /** Counted from the start of the operation. */
+  /** The time to live, counted from the start of the operation. */
   readonly ttlMs: number;
   /** True if the new value expires when the old one would have, whatever `ttlMs` says. */
   readonly keepsEnd: boolean;
@@ -206,17 +204,17 @@ export interface PolicyUpdate<Result> {
   readonly result: Result;
 }
 
-/** Leaves the present value. */
+/** Returns an update that leaves the current value unchanged. */
 export function leave<Result>(result: Result): PolicyUpdate<Result> {
   return { value: undefined, ttlMs: 0, keepsEnd: true, result };
 }
 
 /**
- * Performs operations at once if no other node owns the key; `get` also under a lease. Each does the same as in `PolicyNode`. It
- * returns undefined or false if it did nothing and other nodes must be asked.
+ * Synchronous fast paths for keys that no other node owns; `get` also works under a lease. Each behaves like its counterpart in
+ * `PolicyNode`, but returns undefined or false, having done nothing, if other nodes are needed.
  */
 export interface PolicyAlone {
-  /** Like `get`, but records nothing. Also null if it cannot tell. */
+  /** Like `get`, but without side effects. Returns null for a miss, and also if other nodes are needed. */
   readonly peek: (key: string) => Found | null;
   readonly get: (operation: PendingOperation) => Found | null | undefined;
   readonly set: (operation: PendingOperation, value: string, ttlMs: number) => boolean;
@@ -226,7 +224,7 @@ export interface PolicyAlone {
   ) => { readonly result: Result } | undefined;
 }
 
-/** See `PolicyNode.update`. */
+/** The function that computes a new value in `PolicyNode.update`. */
 export type ChangeValue<Result> = (
   value: string | null,
   counter: number,
@@ -237,7 +235,7 @@ export type ChangeValue<Result> = (
   expireAtMs?: number,
 ) => PolicyUpdate<Result>;
 
-/** A policy on one node, for one incarnation of it. */
+/** A policy's instance on one node. It lasts for one incarnation of the node. */
 export interface PolicyNode {
   /** Returns the value, or null for a miss. Rejects if neither is certain. */
   readonly get: (operation: Operation) => Promise<Found | null>;
@@ -245,9 +243,8 @@ export interface PolicyNode {
   readonly set: (operation: Operation, value: string, ttlMs: number) => Promise<void>;
   readonly delete: (operation: Operation) => Promise<void>;
   /**
-   * Stores a loaded value after a read that found `seen` or nothing. It must not replace a newer write, and
-   * returns false if it knows of one. Without `fill`, the cache uses `set`, unless the key was written
-   * through this node meanwhile.
+   * Stores a loaded value after a read that found the version `seen`, or nothing. It must not replace a newer write, and returns
+   * false if it knows of one. Without `fill`, the cache uses `set`, unless the key was written through this node meanwhile.
    */
   readonly fill?: (
     operation: Operation,
@@ -275,42 +272,38 @@ export interface PolicyNode {
     ttlMs: number,
   ) => Promise<PolicySwap>;
   /**
-   * Replaces the value by the result of the function, in one atomic step. Null stands for no value, both as
-   * argument and as result. The function may be called several times, and only the last result counts. Its
-   * second argument is higher than in every earlier change of the key, even if that was forgotten. The third
-   * is the remaining time of the value, or 0 if there is none. Leave it out if the policy does not support
-   * it.
+   * Atomically replaces the value with the result of `change`. Null means no value, both as argument and as result. `change` may
+   * be called several times, and only the last result counts. Its `counter` is higher than in every earlier change of the key,
+   * even a forgotten one, and `remainingMs` is 0 if there is no value. Omit `update` if the policy does not support it.
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   /**
-   * Replaces the write of that record by a tombstone, if it is still the key's last write and a get would not find its value: it has expired or
-   * was evicted. Returns whether this call did. The server announces such a value only then; without this function, after a get that misses.
+   * Replaces the record `lost` with a tombstone, if it is still the key's last write and its value has expired or was evicted.
+   * Returns whether this call did so. The server announces the expiry or eviction only then, or, without `bury`, after a get
+   * misses.
    */
   readonly bury?: (operation: Operation, lost: CacheRecord) => Promise<boolean>;
   readonly alone?: PolicyAlone;
   /** Lets a server run pipelines and transactions in one step. Without it, each key is changed by itself. */
   readonly transactions?: PolicyTransactions;
-  /** @deprecated It is not called. */
+  /** @deprecated The cache no longer calls this function. */
   readonly openBatch?: () => OrderedBatch | null;
-  /** While it returns false, this node does not vote for that configuration. It is asked again. Default: true. */
+  /** This node does not vote for the next configuration while this returns false. The proposer retries. Default: true. */
   readonly mayAcceptChange?: (next: Configuration) => boolean;
-  /** While it returns false, this node does not report that it has taken over in a change of members. Default: true. */
+  /** While this returns false, the node does not report its handover in a membership change as complete. Default: true. */
   readonly mayCompleteChange?: () => boolean;
-  /** Answers a request of a peer at once. Null sends no answer, or leaves it to `PolicyMessages.answerLater`. */
+  /** Handles a peer's request and returns the response. Return null to send none, or to use `PolicyMessages.answerLater`. */
   readonly answer: (from: string, request: DataRequest) => ReplyMessage | null;
-  /**
-   * Returns false for a record that must not be stored. `answer` must refuse it too. By default all records
-   * are accepted.
-   */
+  /** Returns false for a record that must not be stored. `answer` must reject it too. By default all records are accepted. */
   readonly admits?: (record: CacheRecord) => boolean;
   /**
-   * The highest counter up to which the node has promised not to vote, if no record shows it; 0 for none.
-   * Nodes that catch up from this one, or take over from it, find it in `Store.promisedUpTo`.
+   * Returns the highest counter up to which the node has promised not to vote, apart from promises that its records imply; 0 for
+   * none. Nodes that catch up or take over from this one receive it in `Store.promisedUpTo`.
    */
   readonly promised?: () => number;
   /**
-   * The node is about to end: it must not vote or acknowledge any more, and a leader can hand over. A policy with this function still
-   * gets its own messages. Without it, `answer` is not called any more.
+   * Called when the node is about to stop. It must not vote or acknowledge any more, and a leader can hand over. A policy with
+   * this function still receives its own messages afterwards. Without it, `answer` is no longer called.
    */
   readonly retire?: () => void;
   /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
@@ -327,7 +320,7 @@ export interface PolicyNode {
    * The checks `replicas-converge` and `replication-factor` read it too.
    */
   readonly copyOf?: (key: string) => unknown;
-  /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
+  /** How long a node may serve reads alone after the others have left its epoch. A flush waits this long. Default: 0. */
   readonly leaseMs?: number;
 }
 

@@ -1,4 +1,4 @@
-/** What a node does for the policy `quorum`: see `quorum.ts`. */
+/** The implementation of the `quorum` policy, which `quorum.ts` describes. */
 import { sizeOf } from "../base/hooks.ts";
 import { IN_FLIGHT } from "../base/in-flight.ts";
 import { type CacheError, IndeterminateError } from "../base/errors.ts";
@@ -50,10 +50,9 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   kit.onStop(() => lateAnswers.stop());
 
   /**
-   * Stores a value, and stores it once more if a replica held something newer, which may have been acknowledged before
-   * this operation began. Whatever is newer the second time was not: a replica would have reported it the first time. So
-   * it was written meanwhile, and comes after this. Two who write the same key at once would outbid each other for ever
-   * otherwise.
+   * Stores a value, and stores it once more if a replica held a newer version, which may have been acknowledged before this
+   * operation began. A newer version in the second round must be concurrent, or the first round would have reported it. Retrying
+   * further would let two concurrent writers outbid each other forever.
    */
   async function change(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
     requireFit(store, operation, value);
@@ -67,7 +66,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     hooks.crashpoint("before-acknowledge");
   }
 
-  /** Where this node is full, others may be. Then it is better to ask first than to leave the outcome open. */
+  /** If this node is full, the replicas may be too. Checking them first avoids a write with an indeterminate outcome. */
   async function requireRoom(operation: Operation, value: string | null): Promise<void> {
     const { key } = operation;
     const quorumCall = kit.gather(operation, {
@@ -117,10 +116,8 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /**
-   * Stores what follows from the record that was met. If a replica holds something newer, that one comes after it: there
-   * is nothing to write again.
-   *
-   * @returns whether nothing newer was met
+   * Stores a revision of the version `seen`. A newer record on a replica rightly supersedes it, so there is no second round.
+   * @returns whether no replica held a newer record
    */
   async function revise(
     operation: Operation,
@@ -157,7 +154,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       onLate() {},
       onSilent(replicas) {
         if (kit.membership.isFlushed(record.key, epoch)) return;
-        // Members may have changed since they were asked.
+        // The membership may have changed since the request was sent.
         const present = kit.placement.ownersOf(record.key);
         for (const replica of replicas) {
           if (!present.includes(replica)) continue;
@@ -167,7 +164,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     };
   }
 
-  /** The newest record of R replicas, live or not, and where it was; the others are brought up to it. */
+  /** Returns the newest record among R replicas, even if deleted or expired, and starts read repair for the others. */
   async function readNewest(operation: Operation): Promise<Newest | null> {
     const quorumCall = kit.gather(operation, {
       needed: read,
@@ -176,7 +173,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     });
     await quorumCall.ended;
     const record = newestRecord(quorumCall.replies);
-    // Before this node is brought up to it.
+    // Look up the local version before read repair updates it.
     const held = store.get(operation.key)?.version ?? null;
     lateAnswers.add(
       quorumCall,
@@ -187,17 +184,17 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       operation.forgotten = forgottenBy(quorumCall);
       return null;
     }
-    // So that what this node writes next comes after what it has read.
+    // Advance the hybrid clock, so that this node's next write sorts after the record it has read.
     stamps.observe(record.version.counter);
     return { record, source: compareMaybeVersions(held, record.version) === 0 ? "local" : "remote" };
   }
 
-  /** The same, but never a value that expired while it was read: it may have been touched, or replaced, before it did. */
+  /** Like `readNewest`, but retries if the value expired during the read, since it may have been touched or replaced before that. */
   async function readPresent(operation: Operation): Promise<Newest | null> {
     for (;;) {
       const askedMs = ttl.nowMs();
       const newest = await readNewest(operation);
-      // Where writes need more replicas than reads, the tombstone would make reads less available.
+      // Skip the tombstone if W > R, because writing it would make reads less available.
       const tombstone =
         newest !== null && write <= read
           ? tombstoneForMiss(store, revisions, operation, newest.record)
@@ -218,7 +215,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     if (newest === null) return null;
     const { record, source } = newest;
     const { value, version, expireAtMs } = record;
-    // Deleted or expired, it is still the newest: what is older must not be found.
+    // A deleted or expired record is still the newest, so report a miss rather than an older value.
     if (value === null) {
       hooks.sometimes("deleted-read");
       return null;
@@ -272,7 +269,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     };
   }
 
-  /** Keeps the record in any case, unless its stamp cannot be right; confirms it only with a vote. */
+  /** Stores the record unless its timestamp is implausibly far ahead. Acknowledges it only if this replica may vote. */
   function answerStore(
     from: string,
     { request, incarnation: requester, record }: StoreRequest,
@@ -302,14 +299,14 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /**
-   * What this node holds instead of a record. Or what it may have forgotten, if that is higher: a load that has found nothing
-   * follows that, whatever was stored meanwhile, and would come after a write with a lower stamp.
+   * Returns a version that supersedes the record: the stored one, or the highest forgotten one. The latter counts because a fill
+   * after a miss is versioned after it, and would replace a write with a lower timestamp.
    */
   function newerThan({ key, version }: CacheRecord): Version | null {
     const held = store.get(key)?.version ?? null;
     const newer = compareMaybeVersions(held, version) > 0 ? held : null;
     const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
-    // After the clocks were set back, what was forgotten before may be ahead of them for long.
+    // After the clocks are set back, the forgotten counter may stay ahead of them for a long time, so ignore it then.
     if (forgotten < (newer ?? version).counter || !stamps.observe(forgotten)) return newer;
     return forgottenVersion(forgotten, self, incarnation);
   }
@@ -318,7 +315,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return stamps.observe(version.counter);
   }
 
-  /** Nobody has asked for room before. */
+  /** Replicas check capacity on arrival, because a write in this policy usually has no earlier phase that does. */
   function hasRoomFor(record: CacheRecord): boolean {
     return !store.wants(record) || store.hasRoomFor(record);
   }
@@ -338,7 +335,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   };
 }
 
-/** The newest version that a replica held instead when it confirmed a store; null when all hold what was stored. */
+/** Returns the newest superseding version that a replica reported with its acknowledgement, or null if none did. */
 function newestHeld({ replies }: QuorumCall): Version | null {
   let newest: Version | null = null;
   for (const reply of replies) {

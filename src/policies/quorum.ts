@@ -1,27 +1,25 @@
 /**
- * Replicas by quorum, in the manner of Dynamo: N replicas of a key, of which R answer a read and W confirm a write.
+ * Dynamo-style quorum replication: a key has N replicas, of which R serve a read and W acknowledge a write.
  *
- * G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store" (SOSP 2007); the conditions on R and W are
- * those of D. Gifford, "Weighted voting for replicated data" (SOSP 1979):
+ * G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store" (SOSP 2007). The conditions on R and W come from D.
+ * Gifford, "Weighted voting for replicated data" (SOSP 1979):
  *
- * - R + W > N: a read asks a replica of every write that was acknowledged before;
- * - 2 W > N: so does a write, and so it can follow what was acknowledged before.
+ * - R + W > N: a read quorum overlaps the quorum of every acknowledged write.
+ * - 2 W > N: write quorums overlap too, so a write can order itself after every acknowledged one.
  *
- * Any node coordinates, and everything takes one round trip. A set is stored at all replicas under a stamp of a
- * hybrid logical clock and acknowledged when W have confirmed it; a get takes the newest of R answers and brings the
- * others up to it, late ones too; a delete is a set of a tombstone. Of concurrent writes the last stamp wins.
+ * Any node can coordinate, and an operation takes one round trip. A set goes to all replicas with a hybrid logical clock
+ * timestamp, and succeeds after W acknowledgements. A get returns the newest of R responses and repairs the others, including
+ * late ones. A delete writes a tombstone. Among concurrent writes, the highest timestamp wins.
  *
- * With both conditions reads are regular. The stamp alone would not do: clocks differ, so a write may get a lower
- * stamp than one that was acknowledged before it, and be lost though it was acknowledged itself. A replica that
- * holds a newer record says so when it confirms. As write quorums overlap, the coordinator then hears of every
- * acknowledged write that its own would come before, and writes again, under a stamp above it.
+ * With both conditions, reads are regular. Timestamps alone would not suffice: under clock skew, an acknowledged write could sort
+ * before an earlier one and be lost. So a replica reports any newer record with its acknowledgement, and the coordinator writes
+ * again with a higher timestamp.
  *
- * Reads are not linearizable: of two in turn the first may find a write that is under way, and the second miss it.
- * Nor do writes follow reads: one that was read while it was under way may go out again, above what its reader wrote.
+ * Reads are not linearizable: one read may see a write in progress, and the next may miss it. Nor do writes follow reads: a write
+ * that was read while in progress may be repeated above what its reader then wrote.
  *
- * A replica that does not confirm leaves a hint with the coordinator, which hands it over later and never counts it.
- * What no read and no hint repairs, the background does. The gotchas of `abd` about expired records, tombstones,
- * full replicas and fixed membership hold here too.
+ * The coordinator keeps a hint for a replica that does not acknowledge, and delivers it later. Hints never count towards W.
+ * Background repair fixes the rest. The notes in `abd.ts` on expired records, tombstones, full replicas and membership apply too.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import { HEDGE } from "../replication/quorum/hedging.ts";
@@ -31,7 +29,7 @@ import { createQuorum } from "./quorum-node.ts";
 import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 
-/** What holds whatever R and W are. */
+/** Guarantees that hold for any R and W. */
 const ALWAYS: readonly PolicyPromise[] = [
   "no-thin-air",
   "no-expired-hit",
@@ -80,7 +78,7 @@ export const quorum: Policy = {
       "is at least that many if R + W > N; clocks within their band; with a write-ahead log, any number of crashes at once, " +
       "if the disks keep what they synced",
     lossMax: 0.15,
-    // Any quorum serves at once.
+    // No failover is needed, because any quorum can serve immediately.
     recoveryMs: () => 0,
     ownersLost: (replication, parameters = {}) => {
       const usual = majorityOf(replication);
@@ -88,11 +86,11 @@ export const quorum: Policy = {
       return Math.min(replication - Math.max(read, write), write - 1);
     },
   },
-  // A write quorum without the replica itself leaves W - 1 others: all but N - W of them must be asked, and one more.
+  // A write that this replica has lost is on at least W - 1 of the N - 1 others, so any N - W + 1 of them include a copy.
   catchUpPeers: (replication, parameters) =>
     Math.min(replication - (parameters["write"] ?? majorityOf(replication)) + 1, replication - 1),
-  // A new replica meets every write if it asks all but W - 1 of the old ones, and R or W of the new ones meet one that has.
-  // R old ones that know of no change could go on to answer a read by themselves, so no more than R - 1 may be left out.
+  // A new replica sees every write if it copies from all but W - 1 old replicas, and every new quorum must include such a
+  // replica. At most R - 1 old replicas may be left out, or they could serve a read without knowing of the change.
   handover(replication, parameters) {
     const majority = majorityOf(replication);
     const { read = majority, write = majority } = parameters;
@@ -117,7 +115,7 @@ export const quorum: Policy = {
   create: createQuorum,
 };
 
-/** Gifford's conditions. The second also puts every acknowledged write beyond what a minority may forget. */
+/** Checks Gifford's conditions. The second also ensures that an acknowledged write survives data loss on a minority. */
 function hasQuorums({ read = 1, write = 1 }: PolicyParameters, replication: number): boolean {
   return read + write > replication && 2 * write > replication;
 }

@@ -1,10 +1,10 @@
 import type { Crashpoint, Detour, Probe } from "../base/hooks.ts";
 import type { Message } from "../base/messages.ts";
 
-/** A change of what a peer counts as. */
+/** A transition in a peer's health status. */
 type HealthChange = (typeof HEALTH_CHANGES)[number];
 
-/** Whoever checks its peers' health sees them get worse and better, step by step. */
+/** The health transitions that a node can observe in its peers. */
 export const HEALTH_CHANGES = [
   "health healthy>degraded",
   "health degraded>unhealthy",
@@ -12,10 +12,10 @@ export const HEALTH_CHANGES = [
   "health degraded>healthy",
 ] as const;
 
-/** A hook point in the cache's code that a policy may come to, a kind of message that its nodes send, or a change. */
+/** A coverage point: a hook in the cache's code, a message type, or a health transition. */
 export type Reach = Probe | Detour | Crashpoint | Message["type"] | HealthChange;
 
-/** What some of it needs: changes of members, times to live, or a parameter of the policy that is not 0. */
+/** Prerequisites of some coverage points, such as membership changes, TTLs, or a nonzero policy parameter. */
 export const REACH_NEEDS: Readonly<Partial<Record<Reach, string>>> = {
   "moved-on": "changes",
   "refused-vote": "changes",
@@ -42,7 +42,7 @@ export const REACH_NEEDS: Readonly<Partial<Record<Reach, string>>> = {
   "settled-late": "grace",
 };
 
-/** What fixed replicas bring along, whatever the policy does with them: repair, catching up, changes of members. */
+/** Coverage points common to all policies with fixed replicas: repair, catch-up and membership changes. */
 export const REPLICAS_REACH: readonly Reach[] = [
   "asked-again",
   "outdated-answer",
@@ -92,7 +92,7 @@ export const REPLICAS_REACH: readonly Reach[] = [
   ...HEALTH_CHANGES,
 ];
 
-/** What asking replicas for records adds. */
+/** Coverage points of the policies that read and store records with quorum calls. */
 export const QUORUM_REACH: readonly Reach[] = [
   ...REPLICAS_REACH,
   "no-vote",

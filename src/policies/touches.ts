@@ -4,10 +4,10 @@ import { decodeStored } from "../storage/store/stored-value.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { PolicyNode } from "./policy.ts";
 
-/** When a record ends after a touch. */
+/** Computes a record's expiry time after a touch. */
 export type EndOf = (held: Pick<CacheRecord, "value" | "expireAtMs">) => number;
 
-/** `touch` and `expire`, which differ only in the end that they give the record. */
+/** Builds `touch` and `expire`, which differ only in the expiry time that they give the record. */
 export function createTouches(
   ttl: TtlClock,
   retime: (operation: Operation, endOf: EndOf) => Promise<boolean>,

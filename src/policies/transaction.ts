@@ -1,22 +1,22 @@
-/** What a policy gets that reads and changes several keys in one step. The Redis server runs its commands so. */
+/** The interface for policies that read and change several keys atomically. The Redis server runs its commands through it. */
 import type { CacheRecord } from "../base/record.ts";
 import type { Operation } from "../replication/operation.ts";
 
-/** How a transaction ends that cannot run as one step. Nothing has happened. */
+/** The result of a transaction that cannot run atomically. It has had no effect. */
 export const DECLINED = Symbol.for("cache-sim.declined");
 
-/** The usual deadline and timeouts allow for a transaction with so many keys. */
+/** The default deadline and timeouts allow for a transaction with this many keys. */
 const USUAL_KEYS = 1024;
 /** A large transaction may wait behind others, and repeating it too early overloads the nodes further. */
 const LARGE_MARGIN = 8;
-/** What a key takes in a message or an entry besides its name and value, with the sessions of a few nodes. */
+/** The overhead of one key in a message or log entry, besides its name and value. It includes the sessions of a few nodes. */
 export const KEY_BYTES = 512;
 
 export function isLarge(keys: number): boolean {
   return keys > USUAL_KEYS;
 }
 
-/** How many times longer than usual a transaction with so many keys may take. */
+/** Returns the factor by which timeouts are stretched for a transaction with this many keys. */
 export function slowdownOf(keys: number): number {
   return isLarge(keys) ? LARGE_MARGIN + Math.ceil(keys / USUAL_KEYS) : 1;
 }
@@ -26,31 +26,31 @@ export interface Access {
   readonly key: string;
   /** A `write` may depend on the value and an `overwrite` does not. */
   readonly kind: "read" | "write" | "overwrite";
-  /** Names it in the audit log, as `Operation.number` does. */
+  /** Identifies the access in the audit log, like `Operation.number`. */
   readonly number: number;
-  /** The policy sets these two before `decide`. */
+  /** The policy sets `held` and `isLive` before it calls `decide`. */
   held: CacheRecord | null;
   isLive: boolean;
-  /** `decide` sets it. Null leaves the key as it is. */
+  /** The new content, which `decide` sets. Null leaves the key unchanged. */
   next: (Pick<CacheRecord, "value" | "expireAtMs"> & { readonly keepsEnd: boolean }) | null;
 }
 
 export interface PolicyTransaction {
-  /** Each key once. */
+  /** One access for each distinct key. */
   readonly accesses: readonly Access[];
   /** Whether running the accesses one after another keeps the order of the commands. */
   readonly isSerial: boolean;
-  /** As in `Operation`. */
+  /** True once the writes may have taken effect, like `Operation.mayHaveHappened`. */
   mayHaveHappened: boolean;
-  /** May be called several times, and only the last call counts. Returns false to decline. What it throws ends the transaction. */
+  /** Computes the writes, or returns false to decline. Only the last of several calls counts. An exception ends the transaction. */
   decide(operation: Operation): boolean;
-  /** @param error null when all has taken effect */
+  /** @param error null if the transaction has succeeded */
   end(error: unknown): void;
 }
 
 export interface PolicyTransactions {
   /** Whether transactions on several keys are accepted, as far as this node knows now. */
   readonly areAtomic: () => boolean;
-  /** Resolves when all have ended. No key is in two of them. */
+  /** Resolves when all transactions have ended. No two of them may share a key. */
   readonly run: (operation: Operation, transactions: readonly PolicyTransaction[]) => Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** The operations of `chain`, on the node that a client calls. */
+/** The coordinator side of `chain`: the operations on the node that a client calls. */
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isLarger } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../base/version.ts";
@@ -21,7 +21,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
   const revisions = createRevisions(self, incarnation);
   let lastCounter = 0;
 
-  /** This node if it can answer, or else the replica with the fastest pings. */
+  /** Chooses this node if it can serve the read, and otherwise the replica with the lowest ping latency. */
   const nearest =
     (key: string): Choose =>
     (chain) => {
@@ -34,21 +34,21 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
       return chain.reduce((best, replica) => (distanceMs(replica) < distanceMs(best) ? replica : best));
     };
 
-  /** The newest committed record at some time during the call. */
+  /** Returns a record that was the newest committed one at some time during the call. */
   async function read(operation: Operation): Promise<CacheRecord | null> {
     const { key } = operation;
     let held = newestOf(await ask(operation, "get", isCraq ? nearest(key) : tail));
     if (isCraq && !held.isCommitted) {
       held = newestOf(await ask(operation, "get", tail));
-      // The tail's own notice may have been lost.
+      // Notify this node's replica of the commit, in case the tail's message was lost.
       if (held.isCommitted && held.record !== null)
         kit.messages.send(self, { kind: "commit", key, body: [formatVersion(held.record.version)] });
     }
-    // A load must come before every later write, and any replica may number that one.
+    // A fill must be versioned below every later write, which any replica may number. So read all their counters.
     if (held.record === null && held.counter > 0 && operation.precedesLoad === true) {
       held = newestOf(await ask(operation, "get", "all"));
     }
-    // The tail got it by repair, or has restarted.
+    // The tail may not know that its record is committed, if it came by repair or the tail has restarted.
     if (held.record !== null && !held.isCommitted) await commit(operation, held.record);
     operation.seen = held.record?.version ?? null;
     if (held.record === null) operation.forgotten = held.counter;
@@ -71,7 +71,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
     }
   }
 
-  /** Asks what is held, which includes all that is committed. Refuses a value without room before anything is stored. */
+  /** Reads a replica's state, which includes every committed write. Rejects a value that does not fit, before anything is stored. */
   async function prepare(
     operation: Operation,
     kind: "get" | "version",
@@ -142,7 +142,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
   };
 }
 
-/** Without any record, the answer that has forgotten least. */
+/** Picks the response with the newest record. If none has a record, picks the one with the lowest forgotten counter. */
 function newestOf(answers: readonly Held[]): Held {
   return answers.reduce((best, each) => {
     if (best.record === null) return each.record !== null || each.counter < best.counter ? each : best;

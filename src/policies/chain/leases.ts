@@ -1,8 +1,8 @@
 /**
  * Leases on the configuration. Without them, a tail that was cut off and removed would go on serving old values.
  *
- * A node answers alone only if a majority of the members has said lately that it has accepted no next configuration. So no lease
- * begins after a change is decided. The new chains wait until all old members have moved on, or their leases have run out.
+ * A node serves reads alone only if a majority of the members has recently confirmed that it has accepted no next configuration.
+ * So no lease begins after a change is decided. The new chains wait until all old members have moved on, or their leases expire.
  */
 import type { TimerHandle } from "@phyxius/clock";
 import { includes } from "../../base/configuration.ts";
@@ -16,13 +16,13 @@ const LEASE_MS = 1000;
 export const EXPIRY_MS = 1.5 * LEASE_MS + 1;
 
 export interface Leases {
-  /** Whether this node has a lease. Asks for the next one in time, so an idle node sends nothing. */
+  /** Whether this node holds a lease. Calling this also renews the lease when due, so an idle node sends nothing. */
   readonly isHeld: () => boolean;
-  /** Whether nobody serves reads in an earlier configuration any more. */
+  /** Whether all leases of earlier configurations have ended, so that no node serves reads in them. */
   readonly haveOldEnded: () => boolean;
   /**
-   * Calls back when this node has had a lease at some time since now. It never calls back if that takes as long as an
-   * operation may, or in another epoch.
+   * Calls back once this node has held a lease at some time since this call. The callback is dropped if the operation deadline
+   * passes or the epoch changes first.
    */
   readonly wait: (resume: () => void) => void;
   readonly receive: (from: string, request: PolicyRequest) => void;
@@ -30,7 +30,7 @@ export interface Leases {
 
 export function createLeases(kit: PolicyKit): Leases {
   const { self, clock, membership, messages, timers, timing, rpc } = kit;
-  /** By member: when this node asked for its latest grant. */
+  /** For each member, when this node sent the latest lease request that the member granted. */
   const grantedMs = new Map<string, number>();
   let untilMs = -Infinity;
   let askedMs = -Infinity;
@@ -41,7 +41,7 @@ export function createLeases(kit: PolicyKit): Leases {
   let sweep: TimerHandle | null = null;
   kit.hooks.holds?.("requests that wait for a lease", () => waiting.length);
 
-  /** Removes the waiting requests that came before that time. */
+  /** Removes and returns the waiting requests that arrived before `monoMs`. */
   function takeBefore(monoMs: number): typeof waiting {
     const taken = waiting.filter(({ sinceMs }) => sinceMs < monoMs);
     waiting = waiting.slice(taken.length);
@@ -99,7 +99,7 @@ export function createLeases(kit: PolicyKit): Leases {
   }
 
   membership.onMove(enterEpoch);
-  // Calls begin anew in `onMove`, maybe before this hears of it.
+  // Drop the lease early: requests restart in `onMove` listeners, which may run before `enterEpoch`.
   membership.onLeave(({ previous }) => {
     untilMs = -Infinity;
     grantedMs.clear();

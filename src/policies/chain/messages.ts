@@ -10,16 +10,16 @@ export function chainOf(placement: Placement, key: string): readonly string[] {
   return groups[1]?.map((place) => nodes[place] as string) ?? nodes;
 }
 
-/** What a replica says of a key. */
+/** A replica's state of one key, as it reports it to a coordinator. */
 export interface Held {
-  /** In the answer to `version`, only if the replica is full. */
+  /** The replica's record. A response to `version` includes it only if the replica is full. */
   readonly record: CacheRecord | null;
-  /** Also true if there is no record. */
+  /** Whether the record is known to be committed. True if there is no record. */
   readonly isCommitted: boolean;
-  /** To `version`: what a write must exceed. To `get`: up to where versions are forgotten. */
+  /** For `version`, the counter that a write must exceed. For `get`, the highest counter that the replica has forgotten. */
   readonly counter: number;
   readonly isFull: boolean;
-  /** Whether the answer counts alone: see `state-transfer.ts`. */
+  /** Whether the replica has all writes of earlier epochs, so that its response suffices alone. See `state-transfer.ts`. */
   readonly isWhole: boolean;
 }
 
@@ -41,15 +41,15 @@ export function readHeld(reply: ReplyMessage | null): Held | null {
     : null;
 }
 
-/** A write on its way. */
+/** A write that is passing through the chain. */
 export interface Write {
   /** The coordinator, its incarnation, and the number of its request. */
   readonly origin: string;
   readonly incarnation: number;
   readonly request: number;
-  /** The incarnations of the replicas that it has passed. */
+  /** The incarnations of the replicas that the write has passed. */
   readonly passed: readonly number[];
-  /** Whether all of them hold at least the record that this message carries. */
+  /** Whether every replica passed so far holds this message's record or a newer one. */
   readonly isSame: boolean;
 }
 

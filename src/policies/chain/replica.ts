@@ -1,4 +1,4 @@
-/** What a replica does: it stores writes and passes them on, and says what it holds. Every message may come twice, late or never. */
+/** The replica side of `chain`: stores writes, passes them on, and serves reads. Any message may be duplicated, delayed or lost. */
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
@@ -25,7 +25,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     const held = store.get(key);
     if (held === undefined || formatVersion(held.version) !== version) return;
     committed.set(key, version);
-    // Entries of dropped records go faster than new ones come.
+    // Sweep two entries for each one added, so that entries of dropped records cannot pile up.
     const records = recordsOf(kit.state);
     for (let step = 0; step < 2; step++) {
       const { done, value } = sweep.next();
@@ -54,7 +54,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
   }
 
   function answerRead(from: string, request: PolicyRequest): PolicyReply | null {
-    // A call that outlives its epoch has asked the wrong replicas.
+    // A request from another epoch may have been sent to the wrong replicas.
     if (request.body !== membership.epoch || !mayVote(request.key)) return null;
     if (membership.configuration.previous !== null || leases.isHeld()) {
       const held = heldOf(request);
@@ -82,7 +82,7 @@ export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["o
     else kit.keep(record, kept);
   }
 
-  /** Sends what this node holds now. An older record could outlive the tombstone that has replaced it. */
+  /** Forwards this node's current record. Forwarding an older one could resurrect it after its tombstone is collected. */
   function passOn({ key, version }: CacheRecord, write: Write): void {
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);

@@ -1,4 +1,4 @@
-/** The two steps of which operations consist: ask replicas what they hold, and commit a record. Both start again in a new epoch. */
+/** The two steps that make up an operation: reading from replicas, and committing a record. Both restart in a new epoch. */
 import type { PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -18,11 +18,14 @@ type WriteEnd = "commit" | "full";
 export type Choose = (chain: readonly string[]) => string;
 
 export interface Requests {
-  /** Asks the one replica that `choose` picks, or all. A majority stands in for either during a change of members, and for the one just after it. */
+  /**
+   * Reads from the replica that `choose` picks, or from all. Uses a majority during a membership change, or if the chosen replica
+   * has not finished its state transfer.
+   */
   readonly ask: (operation: Operation, kind: "get" | "version", choose: Choose | "all") => Promise<Held[]>;
   /** Resolves when all replicas hold the record or a newer one. */
   readonly commit: (operation: Operation, record: CacheRecord) => Promise<void>;
-  /** The tail has acknowledged a write of this node, or a replica has refused it. */
+  /** Called when the tail has acknowledged a write of this node, or a full replica has rejected it. */
   readonly onEnd: (request: number, end: WriteEnd) => void;
 }
 
@@ -96,7 +99,7 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
   };
 }
 
-/** Ends the call, with null if the epoch has changed first. */
+/** Waits for `ended`, then closes the call. Returns null if the epoch changes first. */
 async function unlessMoved<End>(call: QuorumCall, ended: Promise<End>): Promise<End | null> {
   const end = await new Promise<End | null>((resolve) => {
     const giveUp = (): void => resolve(null);

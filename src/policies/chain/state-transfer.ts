@@ -1,6 +1,6 @@
 /**
- * A change of members is complete when a majority of each key's new replicas has its records, so that a node that dies meanwhile cannot
- * block it. The others may lack what was committed before. They answer only as part of a majority, until they have copied from one.
+ * A membership change completes once a majority of each key's new replicas has its records, so that a dying node cannot block it.
+ * The other replicas may lack committed writes. They count only as part of a majority until they have copied from one.
  */
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
@@ -9,7 +9,7 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 export function createStateTransfer(kit: PolicyKit): () => boolean {
   const { membership, catchUp, clock } = kit;
   const spare = membership.replication - majorityOf(membership.replication);
-  /** By peer: from when another copy may begin. */
+  /** For each peer, the earliest time at which another copy may begin. */
   const nextMs = new Map<string, number>();
   let isWhole = membership.epoch === 1;
 

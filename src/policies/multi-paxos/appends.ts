@@ -57,7 +57,7 @@ export class Appends {
     batch.characters += characters;
   }
 
-  /** Puts the records that the callback adds into one entry, which takes effect whole or not at all. */
+  /** Puts the records that the callback adds into one entry, which takes effect atomically. */
   inOneEntry(characters: number, entry: "new" | "repeated", add: () => void): void {
     const batch = this.batchWithSpaceFor(characters);
     if (batch.entry === "none") {

@@ -186,7 +186,7 @@ export class Client implements TransactionHost {
     });
   }
 
-  /** Other nodes may still serve such a value, if their clock is behind or they have not evicted it. */
+  /** Other nodes may still serve a value that is expired or evicted here, if their clock is behind or they have not evicted it. */
   private isExpiredOrEvicted(record: CacheRecord | null): boolean {
     const { store, ttl } = this.kit;
     if (record === null) return false;

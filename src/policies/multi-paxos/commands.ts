@@ -16,31 +16,34 @@ const PART = 16;
 
 export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
   readonly kind: (typeof KINDS)[number];
-  /** The node that has the client. */
+  /** The node that the client is connected to. */
   readonly node: string;
   readonly incarnation: number;
-  /** See `sessions.ts`. */
+  /** The sequence number that identifies duplicates of this write. See `sessions.ts`. */
   readonly sequence: number;
-  /** The write happens only if the key is still in this state, as `baseOf` names it, and is a `reserve` otherwise. Null: in any state. */
+  /** The state that the key must still have (see `baseOf`), or null for any state. On a mismatch, the write acts as a `reserve`. */
   readonly base: string | null;
   readonly keepsEnd: boolean;
   /** The term in which the write was sent first, if that was an earlier one. Earlier releases neither send nor read it. */
   readonly firstTerm?: number | undefined;
-  /** A transaction has a command for each key, all or none of which happen. Reads have a `base` too. The other fields are those of its first write. */
+  /**
+   * The commands of a transaction, one per key, applied atomically. Its reads have a `base` too. The enclosing command's other
+   * fields are copied from the first write.
+   */
   readonly parts?: readonly Command[] | undefined;
 }
 
 export interface Result {
   readonly outcome: (typeof OUTCOMES)[number];
-  /** With `holds`, the committed record. */
+  /** The committed record, if the outcome is `holds`. */
   readonly record: CacheRecord | null;
-  /** With `written`, the position of the write. Otherwise a position that no earlier write of the key is beyond. */
+  /** The log position of the write if the outcome is `written`. Otherwise an upper bound for the key's earlier writes. */
   readonly counter: number;
   /** For a read that finds no record, the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
   readonly forgotten?: number | undefined;
-  /** With `holds` for a transaction: the committed records that differ from its bases, by the place of their part. */
+  /** For a transaction with the outcome `holds`: the committed records that differ from its bases, with the index of their part. */
   readonly differing?: readonly (readonly [place: number, record: CacheRecord | null])[];
-  /** False if more differ than fit into a message. */
+  /** False if `differing` was truncated to fit into a message. */
   readonly isWhole?: boolean;
 }
 
@@ -61,15 +64,15 @@ export interface Job {
 /** For each part of a command, the newest record of its key. */
 export type CurrentRecords = readonly (CacheRecord | null)[];
 
-/** A part of a batch. Its record travels apart. */
+/** One row of a batch. Its record is sent separately from its fields. */
 export interface Row {
   readonly fields: readonly Json[];
   readonly record: CacheRecord | null;
-  /** These follow it in the same message. */
+  /** Further rows that must follow this one in the same message. */
   readonly more?: readonly Row[];
 }
 
-/** A batch ends with the record that reaches this. As UTF-8, the others fit into the spare room of a frame. */
+/** A batch ends with the record that reaches this size. Even as UTF-8, the records before it fit into a frame's spare capacity. */
 export const BATCH_CHARACTERS = 65_536;
 
 export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "changes"> | null): number {
@@ -78,7 +81,7 @@ export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "change
     : 128 * (record.changes?.length ?? 1) + record.key.length + (record.value?.length ?? 0);
 }
 
-/** The same estimate, with the key and the value as UTF-8. */
+/** Like `charactersOf`, but counts the key and the value in UTF-8 bytes. */
 function wireBytesOf(record: CacheRecord | null): number {
   const { key = "", value = null, changes } = record ?? {};
   return 128 * (changes?.length ?? 1) + Buffer.byteLength(key) + Buffer.byteLength(value ?? "");
@@ -88,7 +91,7 @@ export function isWrite({ kind }: Command): boolean {
   return kind === "write" || kind === "touch" || kind === "expire";
 }
 
-/** Whether it is a write of a client, which must not happen twice. */
+/** Whether the command is a client's write, which must not be applied twice. */
 export function hasSession({ kind }: Command): boolean {
   return kind === "write" || kind === "touch";
 }

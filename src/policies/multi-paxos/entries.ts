@@ -17,7 +17,7 @@ import { isLarge } from "../transaction.ts";
 import type { Json } from "../../base/messages.ts";
 import { listOf } from "./commands.ts";
 
-/** The index is counted back from the entry's position, since short numbers are faster to print. */
+/** One record of an entry. `back` is its offset from the entry's position, because short numbers serialize faster. */
 type Row = readonly [
   key: string,
   value: string | null,
@@ -30,15 +30,15 @@ type Row = readonly [
 ];
 type Content = readonly [epoch: number, sinceMs: number, rows: readonly Row[]];
 
-/** A change of members takes so many. An entry from before two changes may have been overtaken in groups that are gone. */
+/** The number of epochs in one membership change. An entry older than that may have been superseded in groups that no longer exist. */
 const CHANGE_EPOCHS = 2;
 
-/** Whether all keys are in one group, and the ends of records mean the same at every node. */
+/** Whether transaction entries are possible: all keys must be in one group, and expiry times must mean the same on every node. */
 export function hasLog({ membership, ttl }: PolicyKit): boolean {
   return membership.commonOwners !== null && !ttl.isRestated;
 }
 
-/** Its position is that of its last record. */
+/** Packs the records into one entry, whose log position is that of the last record. */
 export function entryOf(
   kit: PolicyKit,
   records: readonly CacheRecord[],
@@ -73,7 +73,7 @@ function readContent(value: string): Content {
     if (isCount(epoch) && typeof sinceMs === "number" && Array.isArray(rows) && rows.every(isRow))
       return [epoch, sinceMs, rows as Row[]];
   } catch {
-    // It is not a JSON array.
+    // The value is not a JSON array.
   }
   return [0, 0, []];
 }
@@ -96,7 +96,7 @@ export function onlyDeletes(content: string): boolean {
   return rows.every(([key, value]) => isDeletion({ key, value }));
 }
 
-/** What a voter tells a candidate: its last entry, and the position of its last record. */
+/** The log tail that a voter reports to a candidate: its last entry, and the position of its last record. */
 export function tailOf({ store }: PolicyKit): { entry: CacheRecord | null; last: number } {
   const records = store.observed();
   return { entry: records.get(LOG_KEY) ?? null, last: records.counterMax };
@@ -137,12 +137,12 @@ interface Vote {
   readonly record: CacheRecord | null;
 }
 
-/** The records that a new leader must append again before anything else. @param votes of a quorum */
+/** Returns the records that a new leader must append again before anything else, given the votes of a quorum. */
 export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, Vote>): CacheRecord[] {
   let { entry, last } = tailOf(kit);
   for (const [node, { body, record }] of votes) {
     if (node === kit.self) continue;
-    // A voter of an earlier release does not say, and may hold later writes.
+    // A voter of an earlier release does not report its last position, and may hold later writes.
     last = Math.max(last, isCount(body["last"]) ? body["last"] : Infinity);
     if (record !== null && (entry === null || isNewer(record, entry))) entry = record;
   }
@@ -156,7 +156,7 @@ export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, Vot
     .map(([key, value, afterMs, operation, back, node, incarnation, changes]) => {
       const version = { counter: counter - back, node, incarnation };
       const held = kit.store.peek(key);
-      // The store knows if the clock has been set back since.
+      // Prefer the store's expiry time, which is corrected if the clock has been set back since.
       const isHeld = held !== undefined && compareMaybeVersions(held.version, version) === 0;
       const expireAtMs = isHeld ? held.expireAtMs : sinceMs + afterMs;
       return { key, version, value, expireAtMs, operation, changes };

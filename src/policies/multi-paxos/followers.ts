@@ -71,7 +71,7 @@ export class Followers {
     return this.withoutPace.size === 0;
   }
 
-  /** Whether full followers leave no quorum that can store this. */
+  /** Whether so many followers are full that no quorum can store a new key or a larger value. */
   lackCapacityFor(growth: "new-key" | "larger-value"): boolean {
     if (this.full.size === 0) return false;
     const field = growth === "new-key" ? "isFull" : "isShort";

@@ -14,7 +14,7 @@ import { type Command, hasSession, isWrite, type Result } from "./commands.ts";
 import { type GroupKit, isQuorum, isReachable, Round, type RoundReply } from "./round.ts";
 import { startOf } from "./terms.ts";
 
-/** The least duration of a term that began on full disks, unless a deletion needs the next term. In units of `deadlineMs`. */
+/** The minimum duration of a term that began on full disks, unless a deletion needs a new term. In units of `deadlineMs`. */
 const FULL_TERM_MIN = 10;
 
 export function isDiskFull({ state }: PolicyKit): boolean {
@@ -38,7 +38,7 @@ export function storesValue(command: Command): boolean {
   return !(command.parts ?? [command]).every(isDeletion);
 }
 
-/** The command never reaches the write-ahead log, which counts all other rejections. */
+/** Counts the rejection here, because the command never reaches the write-ahead log, which counts all other rejections. */
 export function rejectForFullDisks(kit: PolicyKit, done: (result: Result) => void): void {
   if (isDiskFull(kit)) kit.state.swap((state) => countDisk(state, "refused"));
   done({ outcome: "disk-full", record: null, counter: 0 });
@@ -61,7 +61,7 @@ interface ReadOnlyLeader {
   readonly handOver: (successor: string) => void;
 }
 
-/** The rest of a term whose leader cannot commit any more. */
+/** Manages the remainder of a term once its leader can no longer commit. */
 export class ReadOnlyTerm {
   private readonly group: GroupKit;
   private readonly leader: ReadOnlyLeader;

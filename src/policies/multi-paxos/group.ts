@@ -37,7 +37,7 @@ export interface Request {
   readonly operation: Operation;
   readonly done: (result: Result, request: Request) => void;
   command: Command;
-  /** See `TtlClock.setBackMs`, as of the command's expiry. */
+  /** The value of `TtlClock.setBackMs` when the command's expiry time was computed. */
   readonly setBackMs: number;
   /** The epoch in which the write was first sent. */
   epoch: number | undefined;
@@ -58,7 +58,7 @@ export interface GroupOwner {
 
 /** This and the next two durations are in units of `retryMs`. */
 export const ELECTION_TIMEOUT = 3;
-/** How long a group needs a leader after another node's request. */
+/** How long a group keeps looking for a leader after another node's request. */
 const LEADER_DEMAND = 2.5;
 /** Sending a large transaction again is costly, so it waits until shortly before the election timeout. */
 const LARGE_RETRY = 2.5;
@@ -79,7 +79,7 @@ export class Group implements ReplicaOwner {
   private leaderNeededUntilMs = -Infinity;
   private lastLeaderQueryMs = -Infinity;
   private silentSinceMs: number | null = null;
-  /** A term whose leader last reported that it declines transactions. */
+  /** The term whose leader last reported that it declines transactions, or -1. */
   private termWithoutTransactions = -1;
   private termWithoutLargeTransactions = -1;
   private isClosed = false;

@@ -18,7 +18,7 @@ export class Groups implements GroupOwner {
   private readonly kit: PolicyKit;
   private readonly leaseMs: number;
   private readonly byName = new Map<string, Group>();
-  /** The group of all keys, if there is only one. */
+  /** The single group, if all keys have the same replicas. */
   private only: Group | null = null;
   private readonly withoutLog = new Set<string>();
   private readonly fullDisks = new Set<string>();
@@ -79,7 +79,7 @@ export class Groups implements GroupOwner {
     return group;
   }
 
-  /** See `growth.ts`. */
+  /** Whether this node may vote for the next configuration. An unfinished entry can delay that: see `growth.ts`. */
   mayAccept(next: Configuration): boolean {
     if (this.growth.mayAccept(next)) return true;
     this.of(LOG_KEY).demandLeader();
@@ -90,7 +90,7 @@ export class Groups implements GroupOwner {
     return hasLog(this.kit) && (this.only?.supportsTransactions() ?? true);
   }
 
-  /** A lease of an earlier incarnation or epoch may last until then. */
+  /** Returns the time until which a lease from an earlier incarnation or epoch may last. */
   earlierLeaseEndMs(): number {
     const { catchUp, membership } = this.kit;
     return catchUp.isFirst() && !this.hasMoved && membership.epoch === 1
@@ -98,7 +98,7 @@ export class Groups implements GroupOwner {
       : this.sinceMs + this.leaseMs;
   }
 
-  /** See `PolicyNode.promised`. */
+  /** Implements `PolicyNode.promised`: the first position of the highest term that any group has entered or campaigned for. */
   promised(): number {
     let term = 0;
     for (const { replica } of this.byName.values())
@@ -144,7 +144,7 @@ export class Groups implements GroupOwner {
 
   private tick(): void {
     const { monoMs } = this.kit.clock.now();
-    // After this process has stood still, answers wait in its sockets, and it must not take its peers for silent.
+    // After a process pause, responses may be waiting in the sockets. Skip one tick, so that peers are not taken for silent.
     this.hasSkipped = !this.hasSkipped && monoMs - this.tickedMs > this.kit.timing.retryMs;
     this.tickedMs = monoMs;
     if (this.hasSkipped) return;

@@ -10,12 +10,12 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { hasLog, tailOf } from "./entries.ts";
 
-/** In units of `deadlineMs`. A replica waits no longer, since full disks or a lost replica may keep an entry from being finished. */
+/** The longest wait for an entry to finish, in units of `deadlineMs`. Full disks or a lost replica could block it forever. */
 const PATIENCE = 3;
 
 export class Growth {
   private readonly kit: PolicyKit;
-  /** When this node was asked first and last to accept such a configuration, while it held an entry. */
+  /** The first and last time that this node, while holding an entry, was asked to accept a configuration that splits the keys. */
   private firstMs = -Infinity;
   private lastMs = -Infinity;
 
@@ -36,7 +36,7 @@ export class Growth {
   isImminent(): boolean {
     const { clock, timing } = this.kit;
     if (this.hasAccepted()) return true;
-    // Whoever proposes asks again within that time.
+    // A proposer that still wants the change retries within this time.
     return this.lastMs > -Infinity && clock.now().monoMs < this.lastMs + 2 * timing.retryMsMax;
   }
 

@@ -22,7 +22,7 @@ export class Pace {
     this.stepMs = stepMs;
   }
 
-  /** A step of the work begins. If nobody reports its end, it counts for as long as such a step may take. */
+  /** Starts a step of the work. Unless `end` is called, timeouts stay stretched for the maximum duration of such a step. */
   begin(work: Work, keys: number): void {
     if (!isLarge(keys)) return;
     const factor = slowdownOf(keys);
@@ -31,7 +31,7 @@ export class Pace {
     this.open.set(work, { factor, untilMs: monoMs + factor * this.stepMs });
   }
 
-  /** Commands that have waited behind the work get the time of one ordinary step. */
+  /** Ends the work. Timeouts stay stretched for one more ordinary step, for the commands that waited behind it. */
   end(work: Work): void {
     const found = this.open.get(work);
     if (found !== undefined) found.untilMs = Math.min(found.untilMs, this.clock.now().monoMs + this.stepMs);

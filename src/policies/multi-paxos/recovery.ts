@@ -29,7 +29,7 @@ export class Recovery {
     }
   }
 
-  /** A later term begins copies of its own. */
+  /** Cancels the running copies. A later term starts its own. */
   close(): void {
     for (const cancel of this.copying.values()) cancel();
   }

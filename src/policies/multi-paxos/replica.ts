@@ -36,7 +36,7 @@ export interface ReplicaOwner {
   createStateMachine(leader: Leader): StateMachine;
 }
 
-/** See `parts.ts`. */
+/** The classes that the bug bank can replace. See `parts.ts`. */
 export interface ReplicaParts {
   readonly Leader: typeof Leader;
   readonly Log: typeof Log;
@@ -77,7 +77,7 @@ export class Replica {
   private readonly group: GroupKit;
   private readonly owner: ReplicaOwner;
   private readonly parts: ReplicaParts;
-  /** A lease that this node granted in another incarnation or epoch may last until then. */
+  /** The time until which a lease that this node granted in another incarnation or epoch may last. */
   private readonly earlierLeaseEndMs: number;
   private campaign: Campaign | null = null;
   private lastAppend = { from: "", term: 0, atMs: -Infinity };

@@ -14,13 +14,13 @@ import type { Commits } from "./terms.ts";
 /** The state that the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
 export interface GroupKit {
   readonly kit: PolicyKit;
-  /** The same on all nodes, and unique within an epoch. */
+  /** The group's name, which is the same on all nodes and unique within an epoch. */
   readonly name: string;
   /** Any key of the group. It identifies the group in messages. */
   readonly key: string;
   readonly replicas: Owners;
   readonly commits: Commits;
-  /** For how long a follower elects nobody else after an append. 0 without leases. */
+  /** How long after an append a follower refuses to elect another leader. 0 if leases are off. */
   readonly leaseMs: number;
   /** The peers that take no entries, as far as this node knows: they run an earlier release, or the cluster is about to grow. */
   readonly withoutLog: Set<string>;
@@ -28,7 +28,7 @@ export interface GroupKit {
   readonly fullDisks: Set<string>;
   readonly growth: Growth;
   readonly pace: Pace;
-  /** Starts the ticks, which go on while the group is busy. */
+  /** Starts the group's timer, which keeps ticking while the group is busy. */
   readonly wake: () => void;
 }
 
@@ -72,7 +72,7 @@ export function failInvariant({ kit }: GroupKit, problem: string): void {
 
 export const TICKS_PER_RETRY = 4;
 
-/** Whether the next tick would be too late to send again. Pauses grow with the time that has passed. */
+/** Whether a request must be resent now rather than at the next tick. The retry interval grows with the request's age. */
 export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, nowMs: number): boolean {
   const { retryMs, retryMsMax } = kit.timing;
   return (

@@ -1,12 +1,12 @@
 /**
- * Client sessions, by which a repeated write happens once, also under a new leader (Ongaro's dissertation, section 6.3).
+ * Client sessions, which make a retried write take effect once, even under a new leader (Ongaro's dissertation, section 6.3).
  *
  * A node makes one write of a key at a time, with ascending sequence numbers. Each record lists the last write of every node, so
- * sessions are replicated, repaired and handed over with their key. They follow the first of the record's `changes`, with the
- * sequence number as their revision. The usual record lists nothing: its version and its operation say the same.
+ * sessions are replicated, repaired and handed over with their key. They are stored in `changes`, after its first element, with
+ * the sequence number as their revision. Most records need no list, because their version and operation number imply the session.
  *
- * A record cannot list every node that ever wrote it. A write whose session may have been dropped is not repeated: its client is told
- * that the outcome is unknown.
+ * A record cannot list every node that ever wrote it. If a write's session may have been dropped, the write is not repeated, and
+ * its client is told that the outcome is unknown.
  */
 import { lastChange } from "../../base/record-changes.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -14,11 +14,11 @@ import type { Version } from "../../base/version.ts";
 import type { Command } from "./commands.ts";
 import { startOf } from "./terms.ts";
 
-/** Leaves numbers for operations that write after later ones have, as loads do. */
+/** Leaves gaps in the sequence numbers for operations, such as loads, that write after later operations have. */
 const SEQUENCES_PER_OPERATION = 64;
-/** Beyond so many sessions, a record drops those of nodes that have left. */
+/** A record with more sessions than this drops the sessions of nodes that have left the cluster. */
 const SESSIONS_KEPT = 16;
-/** The node of a last entry that stands for all dropped sessions. Its counter is the position of the newest of them. */
+/** The node name of a final marker that replaces all dropped sessions. Its counter is the position of the newest one. */
 const DROPPED = "";
 
 export function sequenceAfter(last: number, operation: number): number {
@@ -34,7 +34,7 @@ function session({ counter, node, incarnation }: Version, sequence: number): Ver
   };
 }
 
-/** The newest first. */
+/** Returns the record's sessions, newest first. */
 function sessionsOf(record: CacheRecord): readonly Version[] {
   const last = lastChange(record);
   const listed = record.changes?.slice(1) ?? [];
@@ -54,8 +54,8 @@ export class Sessions {
   }
 
   /**
-   * The position at which the write has happened; `outdated` if its node has made a later one; `unknown` if either may be so, and the
-   * session was dropped; otherwise null.
+   * Looks up a write in the record's sessions. Returns its log position if it was applied, `outdated` if its node has made a
+   * later write, `unknown` if its session may have been dropped, and null if it is new.
    */
   positionOf(command: Command, record: CacheRecord | null): number | "outdated" | "unknown" | null {
     const { node, incarnation, sequence } = command;
@@ -69,7 +69,7 @@ export class Sessions {
     return last === sequence ? own.counter : "outdated";
   }
 
-  /** The `changes` of the record that a write makes. */
+  /** Builds the `changes` field for the record that a write produces. */
   changesAfter(
     before: CacheRecord | null,
     change: Version,

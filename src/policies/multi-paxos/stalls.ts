@@ -1,6 +1,6 @@
 /**
- * Detects a leader that is alive, but too slow to serve: a gray failure, which appends hide from the election timeout. A node whose
- * commands are overdue says so when it repeats them. A follower that hears this twice ignores the leader, for the time of an election.
+ * Detects a leader that is alive but too slow to serve: a gray failure, which its appends hide from the election timeout. A node
+ * flags its commands as overdue when it retries them. A follower that sees the flag twice ignores the leader for one election.
  */
 import { LOG_KEY } from "../../base/key-names.ts";
 import { isDiskFull } from "./full-disks.ts";
@@ -8,7 +8,7 @@ import type { GroupKit } from "./round.ts";
 
 /** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
 const TIMES = { overdue: 1.75, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
-/** From a command to the time when followers ignore a leader that does not answer it. */
+/** The time from sending a command until followers ignore a leader that has not responded, in units of `retryMs`. */
 export const STALLED_AFTER = TIMES.overdue + TIMES.repeatedMin;
 const ROUND_TRIPS = 4;
 
@@ -22,14 +22,14 @@ export class Stalls {
     this.group = group;
   }
 
-  /** Judged by the distance of the other replicas, since one of them would take over. */
+  /** The threshold depends on the latency to the other replicas, since one of them would take over. */
   isOverdue(waitedMs: number, leader: string | null): boolean {
     const { kit, replicas, pace } = this.group;
     const { nodes } = kit.state.deref();
     const pingsMs = replicas.nodes.map((node) =>
       node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0),
     );
-    // An entry takes two rounds, and may wait for those of the one before.
+    // An entry takes two rounds, and may also wait for the two rounds of the previous entry.
     const roundTrips = kit.store.observed().get(LOG_KEY) === undefined ? ROUND_TRIPS : 2 * ROUND_TRIPS;
     return (
       waitedMs >=
@@ -37,12 +37,12 @@ export class Stalls {
     );
   }
 
-  /** Commands to the leader of that term are overdue. */
+  /** Records a report that commands to the leader of this term are overdue. */
   note(term: number): void {
     const { kit, leaseMs } = this.group;
     const { retryMs } = kit.timing;
     const nowMs = kit.clock.now().monoMs;
-    // Commands are slow then because of the disks, and an election may be impossible.
+    // With a full disk, slow commands are not the leader's fault, and an election may be impossible.
     if (isDiskFull(kit)) return;
     if (nowMs < this.untilMs + TIMES.pause * retryMs) return;
     if (term !== this.term || nowMs > this.firstMs + TIMES.repeatedMax * retryMs) this.firstMs = nowMs;

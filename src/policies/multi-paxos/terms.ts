@@ -2,9 +2,9 @@
 import type { Json } from "../../base/messages.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
-/** A leader that has used them up starts the next term. */
+/** A leader that has used up these positions starts the next term. */
 export const ENTRIES_PER_TERM = 1_048_576;
-/** Wall clocks that show more are not followed, so that counters stay exact. */
+/** Wall clock readings are capped at this value, so that counters stay exact integers. */
 const WALL_MS_MAX = 4_000_000_000_000;
 const TERMS_MAX = 32;
 
@@ -17,7 +17,7 @@ export function termOf(counter: number): number {
   return Math.floor(counter / ENTRIES_PER_TERM);
 }
 
-/** The position before the first entry. */
+/** Returns the position just before the term's first entry. */
 export function startOf(term: number): number {
   return term * ENTRIES_PER_TERM;
 }
@@ -27,7 +27,7 @@ export function termAt(wallMs: number): number {
   return termOf(Math.min(wallMs, WALL_MS_MAX) * 1024);
 }
 
-/** The commit index of each recent term of one group, as far as this node knows. Knowing less only costs writes. */
+/** The commit index of each recent term of one group, as far as this node knows. Missing knowledge only causes extra writes. */
 export class Commits {
   private readonly byTerm = new Map<number, number>();
 

@@ -1,8 +1,8 @@
 /**
- * The transactions of one operation, at the node that has their clients. They cost no promise, effect or timer of their own.
+ * Runs the transactions of one operation, on the node that their clients use. They need no promise, effect or timer of their own.
  *
- * Each is computed from this node's records, and the leader accepts its writes only if all that it has read is unchanged. Otherwise
- * the leader returns what differs, and it is computed again. A transaction on one key is an ordinary command.
+ * A transaction is computed from this node's records, and the leader accepts its writes only if everything it read is unchanged.
+ * Otherwise the leader returns the changed records, and it is computed again. A single-key transaction is an ordinary command.
  */
 import { appended } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -27,7 +27,7 @@ export interface TransactionHost {
   readonly release: (key: string, operation: Operation) => void;
 }
 
-/** Resolves when all have ended. Those that are open when the operation is cut off are not ended here. */
+/** Resolves when all transactions have ended. If the operation is cancelled, the caller must end those that are still open. */
 export async function runTransactions(
   host: TransactionHost,
   operation: Operation,
@@ -56,13 +56,13 @@ class Run {
   private readonly operation: Operation;
   private readonly transaction: PolicyTransaction;
   private readonly onReady: (run: Run) => void;
-  /** The keys that it may change, and how many of their turns it has. */
+  /** The keys that the transaction may change. It holds the turns of the first `turnsHeld` of them. */
   private changed: string[] = [];
   private turnsHeld = 0;
   private stopWaiting: (() => void) | null = null;
   private request: Request | null = null;
   private result: Result | null = null;
-  /** What is left of a transaction that is finished one key at a time. */
+  /** The remaining commands of a transaction that is being finished one key at a time. */
   private left: Command[] | null = null;
   private isDecided = false;
   private isReserved = false;
@@ -79,7 +79,7 @@ class Run {
     this.onReady = onReady;
     for (const { key, kind } of transaction.accesses)
       if (kind !== "read") this.changed = appended(this.changed, key);
-    // Two that wait for each other's turns would wait until their deadlines.
+    // Take turns in sorted order, or two transactions could deadlock until their deadlines.
     if (this.changed.length > 1 && !this.changed.every(host.turns.isFree)) this.changed.sort();
   }
 
@@ -116,14 +116,14 @@ class Run {
       });
       return;
     }
-    // The answer to a single read has the record in any case.
+    // A single read needs no local guess, because the leader's response includes the record.
     const isGuessed = accesses.length > 1 || changed.length > 0;
     for (const access of accesses)
       if (isGuessed && access.kind !== "overwrite") access.held = host.localRecord(access.key);
     this.attempt(false);
   }
 
-  /** @param isConfirmed the leader has had just these records, all at one time */
+  /** @param isConfirmed whether the leader has confirmed that it held exactly these records at one point in time */
   private attempt(isConfirmed: boolean): void {
     const { transaction, host } = this;
     const { ttl } = host.kit;
@@ -157,7 +157,7 @@ class Run {
   private commandOf(access: Access): Command {
     const { key, held, next, number } = access;
     const { self: node, incarnation } = this.host.kit;
-    // Otherwise a node whose clock is behind could still build on a value after this one has found nothing.
+    // Commit a tombstone for an expired value, or a node with a slower clock could still use it after this one reported a miss.
     const kind =
       next !== null ? "write" : this.isDecided && needsTombstone(access, this.host.kit) ? "expire" : "read";
     const isCompared =
@@ -217,7 +217,10 @@ class Run {
     else this.attempt(isWhole !== false);
   }
 
-  /** A leader of an earlier release answers a transaction as a read. @param isInDoubt an earlier leader may have executed it */
+  /**
+   * Handles a transaction that the leader did not execute. A leader of an earlier release responds as if it were a read.
+   * @param isInDoubt whether an earlier leader may have executed the transaction
+   */
   private refuse({ outcome }: Result, request: Request, isInDoubt: boolean): void {
     const { key, parts } = request.command;
     this.transaction.mayHaveHappened = isInDoubt;
@@ -228,7 +231,7 @@ class Run {
     this.submit(this.left.shift() as Command, request);
   }
 
-  /** Sessions keep a write from happening twice. The results are right only if each key is as it was assumed. */
+  /** Handles the result for one key. Sessions prevent duplicate writes, but the outcome is valid only if no key has changed. */
   private takePart({ outcome, record }: Result, request: Request): void {
     const { kind, key, base } = request.command;
     const isAsAssumed = kind === "read" ? base === null || base === baseOf(record) : outcome === "written";

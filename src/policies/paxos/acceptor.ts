@@ -1,8 +1,8 @@
 /**
- * A replica's side: promises, votes, and reports what it holds.
+ * The Paxos acceptor: makes promises, votes, and reports its records.
  *
- * With a journal a promise and a vote are notified when they cannot be lost any more. What was promised meanwhile counts: a
- * record whose ballot has been outbid on its way to the disk is kept, as a copy, and not confirmed.
+ * With a write-ahead log, a promise or vote is acknowledged only once it is durable. If a higher ballot is promised while a
+ * record is being written, the record is kept as a copy but not acknowledged.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
@@ -13,10 +13,10 @@ import type { PaxosReply } from "./messages.ts";
 import type { Promises } from "./promises.ts";
 import { createSameEnds } from "./same-ends.ts";
 
-/** Answers at once, or later by `kit.reply`; null says nothing, or nothing yet. */
+/** Handles a proposer's request. Returns the response, or null if there is none or it will be sent later with `kit.reply`. */
 export type Accept = (from: string, request: PolicyRequest) => PolicyReply | null;
 
-/** @param onBallot notified of every ballot that somebody uses */
+/** @param onBallot called with the counter of every ballot that this acceptor sees */
 export function createAcceptor(
   kit: PolicyKit,
   promises: Promises,
@@ -33,7 +33,7 @@ export function createAcceptor(
     return replyTo(kit, request, { ...answer }, record);
   }
 
-  /** What holds now, or nothing if the node may not vote. */
+  /** Responds with the key's current state, or returns null if this node may not vote. */
   function answerHeld(request: PolicyRequest): PolicyReply | null {
     const { key } = request;
     if (!mayVote(key)) return null;
@@ -55,8 +55,8 @@ export function createAcceptor(
   }
 
   /**
-   * Answers when something is kept: by what is returned if that is at once.
-   * @param keep begins to keep it, and calls back with the answer of then
+   * Responds once a write is durable: through the return value if that is immediate, and otherwise with `kit.reply`.
+   * @param keep starts the write, and calls back with a function that builds the response
    */
   function whenKept(
     from: string,
@@ -66,7 +66,7 @@ export function createAcceptor(
     let reply: PolicyReply | null = null;
     let isLate = false;
     keep((answer) => {
-      // As if it came only now: members may have changed.
+      // Drop the response if the membership changed during the write.
       const message = membership.epoch === epoch ? answer() : null;
       if (!isLate) reply = message;
       else if (message !== null) kit.reply(from, message);
@@ -107,7 +107,7 @@ export function createAcceptor(
     return mayVote(request.key) ? answerWith(request, { outcome: "full" }) : null;
   }
 
-  /** The record was to be stored, and is, unless there was something newer. */
+  /** Acknowledges a stored record, unless a newer record or a higher promise has arrived meanwhile. */
   function confirm(request: PolicyRequest, { key, version }: CacheRecord): PolicyReply | null {
     if (!mayVote(key)) return null;
     const held = store.get(key);

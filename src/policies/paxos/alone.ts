@@ -1,9 +1,8 @@
 /**
- * Keys that no other node owns, as in a cluster of one: a majority of their replicas is this node, so it reads and changes them in
- * the moment in which it is asked, without a question to anybody.
+ * The fast path for a single-node cluster. This node alone is a majority, so it reads and changes keys synchronously.
  *
- * Nothing here is another algorithm: a ballot is prepared and accepted in one go, and nobody can come in between. Where anything
- * is unusual it does nothing, and the register goes its usual way. Not with a journal: a write is confirmed when it is on disk.
+ * The algorithm is the same, but a ballot is prepared and accepted in one step. In any unusual case the fast path does nothing,
+ * and the caller falls back to the register. It is off with a write-ahead log, because writes must then wait for the disk.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
@@ -14,16 +13,16 @@ import type { Promises } from "./promises.ts";
 import type { Decide } from "../register/changes.ts";
 
 export interface Alone {
-  /** What is held and was decided on; undefined if others have to be asked. */
+  /** Returns the decided record, null if there is none, or undefined if the fast path does not apply. */
   read(key: string): CacheRecord | null | undefined;
-  /** Undefined if nothing was done. */
+  /** Applies the change. Returns undefined, having done nothing, if the fast path does not apply. */
   change<Result>(
     operation: Pick<Operation, "key" | "number">,
     decide: Decide<Result>,
   ): { readonly result: Result } | undefined;
 }
 
-/** @param isFree whether nobody is changing that key */
+/** @param isFree whether no operation is changing the key */
 export function createAlone(
   { self, catchUp, hooks, incarnation, isDurable, keep, membership, onStop, store }: PolicyKit,
   ballots: Ballots,

@@ -1,18 +1,18 @@
 import type { Clock } from "@phyxius/clock";
 import { createHybridClock } from "../../replication/quorum/hybrid-clock.ts";
 
-/** Wall clocks that show more are not followed: counters must stay far from what a number can count. */
+/** Wall clock readings are capped at this value, so that counters stay exact integers. */
 const WALL_MS_MAX = 4_000_000_000_000;
 
 export interface Ballots {
-  /** Above all that this node has given or heard of. */
+  /** Returns a counter above all that this node has issued or seen. */
   next(): number;
   readonly note: (counter: number) => void;
 }
 
 /**
- * Counters of ballots follow the wall clock, so that whoever comes later has the higher one most of the time and need not be
- * refused first. Nothing but that depends on any clock.
+ * Ballot counters follow the wall clock, so a later proposer usually has the higher ballot and avoids a rejection. Safety does
+ * not depend on the clock.
  */
 export function createBallots(clock: Clock): Ballots {
   const stamps = createHybridClock({

@@ -5,7 +5,7 @@ import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 import { readAnswer } from "./messages.ts";
 
-/** Better to refuse before anything was sent than to leave the outcome open. What was sent, replicas keep. */
+/** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
 export function requireRoom(operation: Operation, quorumCall: QuorumCall, value: Content["value"]): void {
   if (operation.mayHaveHappened || value === null) return;
   const isUseless = (reply: ReplyMessage): boolean => {
@@ -18,7 +18,7 @@ export function requireRoom(operation: Operation, quorumCall: QuorumCall, value:
   if (quorumCall.isBlockedBy(isUseless)) throw noRoomError(operation);
 }
 
-/** Whether the replicas that have just voted for a record may have no room for a larger one: then the next change asks them first. */
+/** Whether the replicas that just voted may be too full for a larger record. If so, the next change must prepare first. */
 export function isShortOfRoom({ gather }: Pick<Operation, "gather">): boolean {
   const isShort = (reply: ReplyMessage): boolean => {
     const answer = readAnswer(reply);

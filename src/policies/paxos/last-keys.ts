@@ -1,13 +1,13 @@
 /**
- * A value for each of the keys that came last; the one that came first makes way. Every step is O(1), which the first key of a `Map`
- * is not: where many were deleted, it is looked for among all of them.
+ * A bounded map that evicts the oldest key. It uses a ring of keys to stay O(1), because finding the first key of a `Map` is slow
+ * after many deletions.
  */
 export class LastKeys<Value> {
   private readonly countMax: number;
-  /** Undefined where the value was taken. */
+  /** A key maps to undefined once its value has been taken. */
   private readonly values = new Map<string, Value | undefined>();
   private keys: string[] = [];
-  /** Of the first one among the keys, once there are as many as there may be. */
+  /** The index of the oldest key, once the ring is full. */
   private firstPlace = 0;
 
   constructor(countMax: number) {
@@ -19,19 +19,18 @@ export class LastKeys<Value> {
     this.values.set(key, value);
   }
 
-  /** Whoever asks again finds nothing. */
+  /** Returns the key's value and removes it. */
   take(key: string): Value | undefined {
     const value = this.values.get(key);
     if (value !== undefined) this.values.set(key, undefined);
     return value;
   }
 
-  /** How many there are beyond what there may be. */
+  /** Returns the number of keys in excess of the limit, which should be 0. */
   countOver(): number {
     return Math.max(0, this.values.size - this.countMax);
   }
 
-  /** How many of the values meet the condition. */
   countOf(meets: (value: Value) => boolean): number {
     return [...this.values.values()].filter((value) => value !== undefined && meets(value)).length;
   }

@@ -1,7 +1,4 @@
-/**
- * What a proposer and the replicas of a key say to each other, as bodies of policy messages. What arrives is checked: null
- * stands for what no node of this policy says.
- */
+/** The bodies of the messages between proposers and acceptors. Incoming bodies are validated, and read as null if malformed. */
 import type { ReplicaAnswer } from "../../base/errors.ts";
 import { formatVersion } from "../../base/version.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
@@ -9,33 +6,33 @@ import type { ReplyMessage } from "../../base/messages.ts";
 import { lastChange } from "../../base/record-changes.ts";
 
 /**
- * - `look`: what do you hold?
- * - `prepare`: the same, and vote for no ballot below the one in the body from now on.
- * - `accept`: vote for the record, whose version is its ballot. If there is a version in the body, the record ends when that would
- *   have: whoever holds it may know better when that is.
+ * - `look`: report the current record.
+ * - `prepare`: report the current record, and promise to vote for no ballot below the one in the body.
+ * - `accept`: vote for the record, whose version is its ballot. If the body has a version, the record keeps that version's expiry
+ *   time, which the acceptor may know more precisely.
  */
 export type AskKind = "look" | "prepare" | "accept";
 
 export type PaxosReply =
-  /** To a look, and to a prepare that is promised: with the record, if there is one. */
+  /** The response to a `look` or a successful `prepare`. The message carries the record, if there is one. */
   | {
       readonly outcome: "holds";
-      /** It has voted for the record, and not only been given a copy. */
+      /** True if the acceptor voted for the record, and false if it only received a copy. */
       readonly isVoted: boolean;
-      /** Where nothing is held: what had a ballot up to this counter was dropped, or nothing had, and nothing gets one any more. */
+      /** If there is no record: records up to this counter may have been dropped, and no ballot up to it is accepted any more. */
       readonly forgotten: number;
-      /** It has no room for the key. */
+      /** The acceptor is too full to add the key. */
       readonly isFull: boolean;
-      /** It has no room for a larger record than the one that it holds. */
+      /** The acceptor is too full for a larger record than the one that it holds. */
       readonly isShort?: boolean;
     }
   | {
       readonly outcome: "accepts";
-      /** It has no room for a larger record than this one. */
+      /** The acceptor is too full for a larger record than the accepted one. */
       readonly isShort?: boolean;
     }
   | { readonly outcome: "full" }
-  /** It has promised not to vote for this ballot; one above this counter may do. */
+  /** The acceptor has promised a higher ballot. A ballot above `counter` may succeed. */
   | { readonly outcome: "refuses"; readonly counter: number };
 
 export function readAnswer(reply: ReplyMessage | null): PaxosReply | null {
@@ -56,7 +53,7 @@ export function readAnswer(reply: ReplyMessage | null): PaxosReply | null {
   return outcome === "full" ? { outcome } : null;
 }
 
-/** What a replica has said, as errors describe it. Null if it has promised a higher ballot. */
+/** Summarizes a replica's response for error reports. Returns null if the replica has promised a higher ballot. */
 export function saidIn(reply: ReplyMessage): ReplicaAnswer["said"] {
   const answer = readAnswer(reply);
   if (answer?.outcome === "accepts") return "stored";

@@ -6,12 +6,12 @@ import { LastKeys } from "./last-keys.ts";
 import { nextBallot } from "./promises.ts";
 
 /**
- * What was decided on last by a ballot of this node: from there it may go on with the next one, without preparing it. Others may
- * have come since; then they are notified of by whoever refuses.
+ * The last record of each key that was decided in one of this node's ballots. The node can propose the next change from there
+ * without a prepare phase. If another proposer has come in between, the acceptors reject that proposal.
  */
 export interface OwnRecords {
   put(record: CacheRecord): void;
-  /** The next ballot and what it starts from, once; null where this node does not know, or knows of somebody else. */
+  /** Removes and returns the next ballot and its base record. Null if there is none, or a higher ballot is known. */
   take(key: string): Next | null;
   clear(): void;
 }
@@ -19,16 +19,16 @@ export interface OwnRecords {
 export interface Next {
   readonly ballot: Version;
   readonly record: CacheRecord;
-  /** Nobody has said that it is still the newest. */
+  /** Always false, because no majority has confirmed that the record is still the newest. */
   readonly isDecided: boolean;
 }
 
-/** Wall clocks are corrected by so little all the time. */
+/** Backward steps of the wall clock up to this size are routine corrections, and are ignored. */
 const STEP_BACK_MS = 10;
 
 /**
- * @param lowest a counter below which ballots are refused, as far as this node knows
- * @param held what this node's own store has
+ * @param lowest returns a counter below which ballots are rejected, as far as this node knows
+ * @param held returns the record in this node's store
  */
 export function createOwnRecords(
   clock: Clock,
@@ -36,17 +36,17 @@ export function createOwnRecords(
   held: (key: string) => CacheRecord | undefined,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): OwnRecords {
-  /** Of keys that this node does not own: it holds their records for nothing else. */
+  /** Whole records, for keys that this node does not store as a replica. */
   const records = new LastKeys<CacheRecord>(sizeOf(hooks, "ownRecords"));
-  /** Of keys that it owns, whose records are in its store anyway. */
+  /** Only the version is needed for keys whose record is in this node's store. */
   const versions = new LastKeys<Version>(sizeOf(hooks, "ownVersions"));
-  /** Longer values are not remembered for so little. */
+  /** Longer values are not remembered, because saving one round trip is not worth their memory. */
   const charactersMax = sizeOf(hooks, "ownCharacters");
   hooks.holds?.("values of others that are too long to remember", () =>
     records.countOf(({ value }) => value !== null && value.length > charactersMax),
   );
   hooks.holds?.("keys too many to remember", () => records.countOver() + versions.countOver());
-  /** How far the wall clock was ahead of the monotonic one at most. */
+  /** The largest observed difference between the wall clock and the monotonic clock. */
   let wallLeadMs = Number.NEGATIVE_INFINITY;
 
   function clear(): void {
@@ -54,7 +54,7 @@ export function createOwnRecords(
     versions.clear();
   }
 
-  /** Where the wall was set back values end earlier than they say, and their replicas know when. */
+  /** Forgets all records if the wall clock was set back, because only the replicas know their corrected expiry times. */
   function heedClock(): void {
     const { wallMs, monoMs } = clock.now();
     const leadMs = wallMs - monoMs;
@@ -64,7 +64,7 @@ export function createOwnRecords(
     } else if (leadMs > wallLeadMs) wallLeadMs = leadMs;
   }
 
-  /** The record in the store, if it is still of that version. */
+  /** Returns the stored record if it still has this version. */
   function heldAs(key: string, version: Version): CacheRecord | undefined {
     const record = held(key);
     return record !== undefined && compareVersions(record.version, version) === 0 ? record : undefined;

@@ -4,7 +4,7 @@ import { createOwnRecords } from "./own-records.ts";
 import { createPromises } from "./promises.ts";
 import { createProposer } from "./proposer.ts";
 
-/** What the policy is made of, as a node is of `NodeParts`, and for the same reason. */
+/** The components of the policy. As with `NodeParts`, the bug bank replaces one at a time. */
 export interface PaxosParts {
   readonly createPromises: typeof createPromises;
   readonly createAcceptor: typeof createAcceptor;

@@ -1,22 +1,22 @@
 /**
- * What a replica has promised: not to vote for a ballot below another one. Ballots are versions, and a record's version is the
- * ballot in which it was voted for.
+ * An acceptor's promises not to vote below a ballot. Ballots are versions, and a record's version is the ballot it was accepted
+ * in.
  *
- * Most of it needs no memory of its own:
+ * Most promises are implicit and need no memory:
  *
- * - Who holds a record votes for nothing older, nor for anything between it and the next ballot of the same proposer. So that
- *   one may go on without asking, as long as nobody else has come.
- * - Up to `Store.forgotten` it votes for nothing of which it holds nothing: it may have dropped what came later. Who holds a
- *   record has dropped nothing newer of that key, since replicas drop a record together, when none of them has an older one.
- * - Up to `Store.promisedUpTo` it votes for nothing at all. Promises that are dropped, since there are too many or since
- *   members have changed, or that an earlier incarnation made, go into that one number. Nor does it know whether it has voted for a
- *   record from before, or was given a copy, unless its journal says so: whatever it has promised since, it has reported that record.
+ * - Holding a record rules out every ballot below the next ballot of the same proposer. That proposer may therefore skip the
+ *   prepare phase until another one comes.
+ * - For a key without a record, ballots up to `Store.forgotten` are ruled out, since a later record may have been dropped. If a
+ *   record is held, nothing newer was dropped: replicas drop a record together, once none has an older one.
+ * - Ballots up to `Store.promisedUpTo` are ruled out for all keys. That number absorbs the promises of earlier incarnations, and
+ *   those dropped on overflow or a membership change. Below it, only the write-ahead log can tell a vote from a copy. A logged
+ *   vote is safe to count, because every later promise has reported that record.
  *
- * What is left are ballots that were prepared and have not become a record yet.
+ * Only ballots that were prepared and have no record yet are stored explicitly.
  *
- * A copy is no vote. Repair brings records, and they are kept whatever was promised: a replica that reports more than it has
- * voted for does no harm. But the ballot that it has promised may have been prepared without that record, and may still win. So
- * it must not count as a vote, and a promise remembers what was voted for when it was made.
+ * A copy is not a vote. Records from repair are stored despite any promise, since reporting them is harmless. But the promised
+ * ballot may have been prepared without that record and may still win, so each promise remembers the vote at the time it was
+ * made.
  */
 import { keyText } from "../../base/key-names.ts";
 import { SIZES } from "../../base/sizes.ts";
@@ -27,22 +27,22 @@ import { compareMaybeVersions, compareVersions, formatVersion, type Version } fr
 
 export interface Promises {
   /**
-   * The counter above which a ballot must be to be voted for, if this one must not be; otherwise null.
-   * @param held what the store holds of the key, if that is known
+   * Returns null if the ballot may be voted for, and otherwise the counter that a ballot must exceed.
+   * @param held the key's stored record, if the caller already has it
    */
   obstacle(key: string, ballot: Version, held?: CacheRecord): number | null;
-  /** Votes for nothing below the ballot, which nothing is in the way of. */
+  /** Promises to vote for nothing below the ballot. The caller must have checked `obstacle` first. */
   make(key: string, ballot: Version): void;
   hasVotedFor(record: CacheRecord): boolean;
-  /** The record is held from now on, with this node's vote. */
+  /** Records that this node has voted for the stored record. */
   noteVote(record: CacheRecord): void;
-  /** A counter that the next ballot for the key must be above, as far as this replica knows. */
+  /** Returns a counter that the key's next ballot must exceed, as far as this replica knows. */
   readonly lowest: (key: string) => number;
-  /** Of a key that is not held: up to which counter it was forgotten, and nothing is voted for any more. */
+  /** For a key without a record, returns the counter up to which records may have been dropped and ballots are rejected. */
   forgotten(key: string): number;
-  /** See `PolicyNode.promised`. */
+  /** Returns the highest promised counter that no record implies. See `PolicyNode.promised`. */
   readonly highest: () => number;
-  /** What was prepared with the replicas of before counts no more. */
+  /** Folds all promises into `Store.promisedUpTo`, which invalidates the ballots prepared with the previous replicas. */
   dropAll(): void;
 }
 
@@ -51,7 +51,7 @@ interface Promised {
   readonly voted: Version | null;
 }
 
-/** The next ballot of whoever proposed this one. */
+/** Returns the same proposer's next ballot. */
 export function nextBallot({ counter, node, incarnation }: Version): Version {
   return { counter: counter + 1, node, incarnation };
 }
@@ -64,7 +64,7 @@ export function createPromises(
 ): Promises {
   const promises = new Map<string, Promised>();
 
-  /** The oldest ones; all of them by default. */
+  /** Folds the oldest `count` promises into `Store.promisedUpTo`. */
   function drop(count = promises.size): void {
     let left = count;
     let counter = 0;
@@ -76,7 +76,7 @@ export function createPromises(
     store.notePromised(counter);
   }
 
-  /** Up to which counter nothing is voted for, where no single promise says more. */
+  /** Returns the counter up to which ballots are rejected for a key that has no explicit promise. */
   function bound(held: CacheRecord | undefined): number {
     const promisedUpTo = store.promisedUpTo();
     return held === undefined ? Math.max(promisedUpTo, store.forgotten()) : promisedUpTo;
@@ -139,7 +139,7 @@ export function createPromises(
     highest() {
       let highest = 0;
       for (const [key, { ballot }] of promises) {
-        // The others hold a record that says as much.
+        // A promise at or below the stored record's version is implied by that record.
         const held = store.get(key)?.version ?? null;
         if (compareMaybeVersions(held, ballot) < 0) highest = Math.max(highest, ballot.counter);
       }

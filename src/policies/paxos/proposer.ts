@@ -1,8 +1,8 @@
 /**
- * The coordinator's side: the two steps of a ballot, each a question to a majority of the key's replicas.
+ * The Paxos proposer: runs the prepare and accept phases of a ballot on a majority of the key's replicas.
  *
- * Who is refused tries again with a higher ballot. If somebody else was quicker, it waits first, for a random time that grows
- * with every attempt and with how long answers take: so of several who outbid each other one gets through, and then the next.
+ * A rejected proposer retries with a higher ballot. Under contention it first backs off for a random time, which grows with the
+ * attempt and the response latency, so that competing proposers succeed one after another.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
@@ -20,31 +20,30 @@ import { type AskKind, readAnswer, saidIn } from "./messages.ts";
 import { isFull } from "./capacity.ts";
 import { isVoteFor } from "./votes.ts";
 
-/** What a majority of the replicas has answered. */
+/** The combined responses of a majority of the replicas. */
 export interface MajorityAnswer {
   readonly quorumCall: QuorumCall;
-  /** The newest; null when none of them holds anything. */
+  /** The newest record among the responses, or null if no replica has one. */
   readonly record: CacheRecord | null;
-  /** It was decided on: all of them have voted for it, or there is nothing. */
+  /** True if the whole majority has voted for the record, or if there is no record. */
   readonly isDecided: boolean;
 }
 
 export interface Proposer {
   look(operation: Operation): Promise<MajorityAnswer>;
   /**
-   * Until it has the promise of a majority.
-   *
-   * @param isSettled asked whenever somebody else was quicker: whether the promise is still needed
-   * @returns null if it is not
+   * Retries with higher ballots until a majority has promised one.
+   * @param isSettled called after each backoff; returns true if the ballot is no longer needed
+   * @returns null if `isSettled` returned true
    */
   prepare(
     operation: Operation,
     isSettled?: () => Promise<boolean>,
   ): Promise<(MajorityAnswer & { readonly ballot: Version }) | null>;
   /**
-   * False when a replica was promised to a higher ballot: the record may be decided on all the same, or later.
-   * @param votes from an earlier question
-   * @param endOf the version before, if the record ends when that would have
+   * Returns false if a replica has promised a higher ballot. The record may still be decided, now or later.
+   * @param votes votes for the record that an earlier request has already collected
+   * @param endOf the previous version, if the record keeps its expiry time
    */
   accept(
     operation: Operation,
@@ -53,19 +52,19 @@ export interface Proposer {
     endOf?: Version | null,
   ): Promise<boolean>;
   /**
-   * Lets others go first, the longer the more often it was outbid.
-   * @param isSettled asked then: whether there is nothing left to decide
+   * Backs off exponentially to let competing proposers finish.
+   * @param isSettled called after the wait; its result, whether nothing is left to decide, is returned
    */
   giveWay(operation: Operation, attempt: number, isSettled?: () => Promise<boolean>): Promise<boolean>;
 }
 
-/** No wait is longer than that of so many attempts. */
+/** The backoff stops doubling after this many attempts. */
 const DOUBLINGS_MAX = 6;
 
 export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: string) => number): Proposer {
   const { self, clock, hooks, incarnation, placement, random, rpc, timing } = kit;
   const needed = majorityOf(placement.replication);
-  /** How long a majority took to answer last. */
+  /** The latency of the last majority request. */
   let answerMs = 0;
 
   async function ask(
@@ -85,12 +84,12 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
       says: saidIn,
     });
     await quorumCall.ended;
-    // It only took longer if something was lost, or if members changed meanwhile.
+    // Cap the sample, since a longer wait means that a message was lost or the membership changed.
     answerMs = Math.min(clock.now().monoMs - startMs, timing.retryMs);
     return quorumCall;
   }
 
-  /** The highest counter with which somebody refused; null when nobody did. */
+  /** Returns the highest counter among the rejections, or null if no replica rejected the ballot. */
   function outbidBy({ replies }: QuorumCall): number | null {
     let highest: number | null = null;
     for (const reply of replies) {
@@ -117,7 +116,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     isSettled?: () => Promise<boolean>,
   ): Promise<boolean> {
     const longestMs = Math.max(1, answerMs) * (1 << Math.min(attempt, DOUBLINGS_MAX));
-    // Who wants the same as others only has to wait until the last of them has its votes, which takes one more round trip.
+    // If a competing proposer can settle the matter, wait one more round trip for it to collect its votes.
     const othersMs = isSettled === undefined ? 0 : answerMs;
     await pause(clock, operation.context, 1 + Math.floor(othersMs + random() * longestMs));
     return (await isSettled?.()) ?? false;
@@ -133,13 +132,13 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
         const ballot = { counter: ballots.next(), node: self, incarnation };
         const quorumCall = await ask(operation, "prepare", null, writeWriteVersion(ballot));
         if (outbidBy(quorumCall) === null) return { ...majorityAnswerOf(quorumCall), ballot };
-        // At first it could not know how high to go.
+        // Retry at once after the first rejection, which may only mean that this node's counter was behind.
         if (attempt === 0 && isSettled === undefined) continue;
         if (await giveWay(operation, attempt, isSettled)) return null;
       }
     },
     async accept(operation, record, votes, endOf = null) {
-      // No ballot is used for two records, not even if nobody answers.
+      // Advance the counter first, so that no ballot is used for two records even if no replica responds.
       ballots.note(record.version.counter);
       const quorumCall = await ask(operation, "accept", record, writeWriteVersion(endOf), votes);
       report(quorumCall);

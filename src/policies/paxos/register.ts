@@ -1,11 +1,11 @@
 /**
- * One register for each key, which is read and changed by rounds of Paxos.
+ * One register per key, read and changed by rounds of Paxos.
  *
- * A change is a function of what is held. Its proposer prepares a ballot, applies the function to the newest record that a
- * majority reports, and asks to accept the result. While nobody else comes it goes on from there with its next change, in
- * one round trip: accepting a ballot promises the next one too (see `promises.ts`).
+ * A change is a function of the current record. The proposer prepares a ballot, applies the function to the newest record that a
+ * majority reports, and proposes the result. Without contention its next change takes one round trip, because accepting a ballot
+ * also promises the next one (see `promises.ts`).
  *
- * A change whose confirmation was lost is made once all the same: see `record-changes.ts`.
+ * A change is applied only once even if its acknowledgement is lost: see `record-changes.ts`.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
@@ -24,11 +24,11 @@ import type { Change, Decide } from "../register/changes.ts";
 import { isVoteFor } from "./votes.ts";
 
 export interface Register {
-  /** What a majority of the replicas holds, live or not. */
+  /** Returns the decided record of the key, which may be a tombstone. */
   read(operation: Operation): Promise<MajorityAnswer>;
-  /** Resolves when the change is decided on, or when it is certain that there is none to make. */
+  /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
   change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
-  /** Nobody is changing the key through this node. */
+  /** Whether no operation on this node is changing the key. */
   readonly isFree: (key: string) => boolean;
 }
 
@@ -37,7 +37,7 @@ interface Attempt<Result> {
   readonly result: Result;
 }
 
-/** @param lowest a counter below which ballots for the key are refused, as far as this node knows */
+/** @param lowest returns a counter below which the key's ballots are rejected, as far as this node knows */
 export function createRegister(
   kit: PolicyKit,
   proposer: Proposer,
@@ -51,8 +51,8 @@ export function createRegister(
   let knownIncarnations = incarnations.restarted;
 
   /**
-   * If most replicas restart empty, they forget later changes, and accept an outdated guess. So this node prepares a ballot when it
-   * has heard of a restart, or suspects most replicas and may have missed one.
+   * Returns the state from which to skip the prepare phase, or null. Replicas that restart empty forget later changes and would
+   * accept an outdated guess. So there is no guess after a known restart, or while most replicas are suspected.
    */
   function guessAt(key: string): Next | null {
     if (knownIncarnations !== incarnations.restarted) own.clear();
@@ -64,14 +64,14 @@ export function createRegister(
     return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
   }
 
-  /** The value was evicted, or has expired by this node's clock; others may still take it for live. */
+  /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */
   function isOver(record: CacheRecord): boolean {
     return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
 
   /**
-   * @param lookAgain for what changes nothing: what it finds when somebody else has decided meanwhile. Many who want the
-   *   same would outbid each other otherwise.
+   * @param lookAgain for reads: returns the result if another proposer has decided meanwhile. Without it, concurrent readers
+   * would keep outbidding each other.
    */
   async function change<Result>(
     operation: Operation,
@@ -102,7 +102,7 @@ export function createRegister(
           requireFit(store, operation, next.value);
           requireRoom(operation, prepared.quorumCall, next.value);
         } else if (guess !== null && !store.hasRoomFor({ key, value: next.value })) {
-          // Replicas report their room when they are asked to prepare a ballot.
+          // Fall back to the prepare phase, in which replicas report their free capacity.
           guess = null;
           continue;
         }
@@ -113,11 +113,11 @@ export function createRegister(
         hooks.crashpoint("before-store");
         operation.mayHaveHappened = true;
       } else {
-        // No attempt that a replica may have kept must win later, since the client is told that it was not made.
+        // The client will be told that nothing changed, so an earlier attempt that a replica has kept must be superseded.
         const isOpen = made === null && attempts.length > 0;
         const hasEnded = made === null && record !== null && isOver(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
-        // It stays what its author has written.
+        // Propose the same record again, keeping its original author.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
         if (hasEnded) same = ended(record, operation);
         keepsEnd = !hasEnded;
@@ -128,19 +128,19 @@ export function createRegister(
       const backMs = ttl.setBackMs();
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
         const isFlushed = membership.isFlushed(key, operation.gather?.epoch ?? 0);
-        // If the clock was set back meanwhile, the record ends earlier than it says here.
+        // If the clock was set back meanwhile, the expiry time in `proposed` is too late, so do not remember it.
         if (!isFlushed && !isShortOfRoom(operation) && ttl.setBackMs() === backMs) own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }
-      // That somebody else had come before a guess is no reason to wait: that may be long ago.
+      // A rejected guess needs no backoff, because the competing change may have finished long ago.
       if (guess === null) await proposer.giveWay(operation, round, isSettled);
       guess = null;
       if (meanwhile.found !== null) return meanwhile.found.result;
     }
   }
 
-  /** What is held, and whether it was decided on, if need be with the votes that this node has asked for. */
+  /** Reads a majority. If the newest record is not yet decided, tries to collect its missing votes. */
   async function lookAndHelp(operation: Operation): Promise<MajorityAnswer> {
     const answer = await proposer.look(operation);
     const { isDecided, quorumCall, record } = answer;
@@ -151,7 +151,7 @@ export function createRegister(
     }
     if (isDecided && !hooks.maybe("write-back")) return answer;
     if (!isDecided) hooks.sometimes("answers-differ");
-    // Most of the time its proposer is about to succeed, and asking for the same votes helps it.
+    // The record's proposer is usually about to succeed, and requesting the same votes helps it rather than competing.
     const votes = isDecided ? undefined : quorumCall.grant((reply) => isVoteFor(reply, record));
     return { ...answer, isDecided: await proposer.accept(operation, record, votes) };
   }
@@ -176,8 +176,8 @@ export function createRegister(
 }
 
 /**
- * What a record becomes when somebody acts on the end of its time. Otherwise a change of a node whose clock is behind, or that
- * has looked before, could still build on the value after somebody has found nothing.
+ * Returns the tombstone that replaces an expired record. Without it, a node with a slower clock or an earlier read could still
+ * build on the value after another node has reported a miss.
  */
 function ended(record: CacheRecord, { startedMs, number }: Operation): CacheRecord {
   return { ...record, value: null, expireAtMs: startedMs, operation: number };

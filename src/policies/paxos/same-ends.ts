@@ -1,31 +1,30 @@
 /**
- * When a value ends that nodes change while it keeps its time, where each move of a record makes its end earlier.
+ * Preserves a value's expiry time across changes that keep its TTL. With relative TTLs, each transfer of a record shortens it.
  *
- * Whoever proposes a change says which version the new record ends with. That stays true whatever becomes of the proposal. So a replica
- * remembers which versions end together, also those that it refused, and the latest end that it received for any of them: none is too late.
- * Where several nodes change a value at the same moment, a replica often misses the version before, and would have to take the end
- * that was under way.
+ * A proposer names the version whose expiry time the new record shares, which stays true even if the proposal fails. A replica
+ * remembers such groups of versions, including rejected ones, and the latest expiry time received for each, which is never too
+ * late. Under contention a replica often misses the previous version, and would otherwise have to use the shortened time.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import { LastKeys } from "./last-keys.ts";
 
 interface SameEnd {
-  /** The latest first. */
+  /** The versions that share this expiry time, newest first. */
   readonly versions: readonly Version[];
   readonly expireAtMs: number;
 }
 
 export interface SameEnds {
   /**
-   * The record with the latest end that is known for it.
-   * @param endOf the version with which it ends
+   * Returns the record with the latest expiry time known for it.
+   * @param endOf the version whose expiry time the record shares
    */
   withBestEnd(record: CacheRecord, held: CacheRecord | undefined, endOf: Version): CacheRecord;
 }
 
 const KEYS_MAX = 4096;
-/** More than are proposed at the same moment. */
+/** This limit exceeds the number of versions that are proposed concurrently. */
 const VERSIONS_MAX = 16;
 
 export function createSameEnds(): SameEnds {

@@ -1,10 +1,9 @@
 /**
- * Reads of one key that wait at the same node are answered together.
+ * Combines concurrent reads of one key on the same node.
  *
- * A read has to see every write that was acknowledged before it began. So it cannot take part in a question that is under way: a
- * replica may have answered that before it confirmed such a write. But it can wait for the end of it, together with all others that
- * come, and then one question serves them all. It is asked after each of them has begun, and answered before any of them ends,
- * so each could have asked it itself.
+ * A read must see every write acknowledged before it began, so it cannot join a request that is already in flight. Instead, new
+ * reads wait for that request to end, and then share the next one. The shared request starts after each of them began and ends
+ * before any of them returns, so linearizability is preserved.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../../base/hooks.ts";
@@ -12,24 +11,24 @@ import type { Operation } from "../../replication/operation.ts";
 import { after } from "../../base/timers.ts";
 
 interface Reader<Answer> {
-  /** Null once it has given up. */
+  /** Null once the operation has ended. */
   operation: Operation | null;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Questions about one key. */
+/** The reads of one key. */
 interface Line<Answer> {
-  /** How many are under way. */
+  /** The number of requests in flight. */
   asking: number;
   waiting: Reader<Answer>[];
-  /** Ends the wait for an answer that does not come. */
+  /** The timer that stops the waiting readers from waiting for a request that hangs. */
   patience: TimerHandle | null;
 }
 
 /**
- * @param ask what each would do by itself
- * @param patienceMs nobody waits longer than that for the answer to others
+ * @param ask performs one read
+ * @param patienceMs the longest time that a read waits for an earlier request
  */
 export function createSharedReads<Answer>(
   clock: Clock,
@@ -52,7 +51,7 @@ export function createSharedReads<Answer>(
     });
   }
 
-  /** One of those who wait asks for all of them. */
+  /** Lets the first waiting reader send a request on behalf of all of them. */
   function askForAll(key: string, line: Line<Answer>): void {
     line.patience?.cancel();
     line.patience = null;
@@ -70,7 +69,7 @@ export function createSharedReads<Answer>(
     others: readonly Reader<Answer>[],
   ): Promise<Answer> {
     let isOver = false;
-    /** Without an answer, the others still need one. */
+    /** Passes the result to the other readers. If the request failed (null), they are queued again. */
     const end = (finish: Answer | null): void => {
       if (isOver) return;
       isOver = true;
@@ -80,7 +79,7 @@ export function createSharedReads<Answer>(
       askForAll(operation.key, line);
     };
     line.asking++;
-    // An operation that is cut off hears nothing more.
+    // A cancelled operation never resumes from its await, so release the other readers here.
     operation.context.defer(() => end(null));
     try {
       const asked = ask(operation);
@@ -95,7 +94,7 @@ export function createSharedReads<Answer>(
   }
 
   return (operation) => {
-    // It ends as soon as too few replicas are there, and others may want to wait for them.
+    // This read fails as soon as too few replicas are up, so it cannot be shared with reads that would wait for them.
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);
@@ -105,7 +104,10 @@ export function createSharedReads<Answer>(
   };
 }
 
-/** If it comes to no end, its error names those who did not answer. What it has asked itself it must be able to give up. */
+/**
+ * Shares the quorum call, so that a timeout error can name the silent replicas. An operation keeps any call of its own to cancel
+ * it.
+ */
 function showAsked(operation: Operation, by: Operation): void {
   if (operation.retries === null) operation.gather = by.gather;
 }

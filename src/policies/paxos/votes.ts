@@ -1,10 +1,9 @@
-/** What the answers of a key's replicas come to. */
 import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 import { readAnswer } from "./messages.ts";
 
-/** Whether a replica has voted for the record, or holds nothing where that is null. */
+/** Whether the response is a vote for the record. For a null record, whether the replica holds nothing. */
 export function isVoteFor(reply: ReplyMessage, record: CacheRecord | null): boolean {
   const answer = readAnswer(reply);
   if (reply.type !== "policy-reply" || answer?.outcome !== "holds") return false;

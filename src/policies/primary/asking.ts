@@ -1,9 +1,9 @@
 /**
- * The coordinator's side: hands a request to the primary of its key, and follows where it is sent.
+ * The coordinator side of `async-primary`: sends a request to the key's primary, and follows redirects.
  *
- * A write is carried out once. It stays with the node that it was handed to, through a change of members too, until that
- * one has carried it out or says that it will not (see `RequestLedger`). A node that has restarted cannot know what its
- * former incarnation did with it, nor one that had to stop leading while the write went to its disk; then nobody knows.
+ * A write is executed at most once. Even across a membership change, it stays with the node it was sent to until that node
+ * executes or rejects it (see `RequestLedger`). The outcome is unknown if that node restarts, or is deposed during the disk
+ * write.
  */
 import { IndeterminateError, UnavailableError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -13,10 +13,10 @@ import { type PrimaryReply, type AskKind, readAnswer } from "./messages.ts";
 import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 
-/** No incarnation has this number, so nobody carries out a write that is for it. The answer has the right one. */
+/** No incarnation has this number, so a write addressed to it is never executed. The response carries the real number. */
 const UNKNOWN_INCARNATION = 0;
 
-/** What came of it, but for where else it was sent on the way. */
+/** A primary's response, excluding redirects and unknown outcomes. */
 export type FinalAnswer = Exclude<PrimaryReply, { readonly outcome: "elsewhere" | "unknown" }>;
 
 export interface Answered {
@@ -35,8 +35,8 @@ export type AskPrimary = (
 export function createAsking(kit: PolicyKit): AskPrimary {
   const { self, incarnation, incarnations, membership, rpc, state, hooks } = kit;
   /**
-   * Numbers of what this node has asked primaries for and may still ask, oldest first. They count from the first question: an
-   * operation that begins early may ask late, as the storing of a loaded value does, and must not be taken for over then.
+   * The numbers of this node's unfinished requests, oldest first. A number is assigned on the first send rather than when the
+   * operation starts, so that a late request, such as a fill, is not mistaken for a finished one.
    */
   const open = new Set<number>();
   hooks.holds?.("open numbers of requests", () => open.size);
@@ -53,9 +53,9 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     const number = ++lastNumber;
     open.add(number);
     operation.context.defer(() => void open.delete(number));
-    /** The incarnation of each node that was asked, as far as it was known then. */
+    /** The incarnation of each node, as known when the request was first sent to it. */
     const incarnationByNode = new Map<string, number>();
-    // Where this node is in incarnation 1, incarnations are counted, and so is the first one of whoever was not heard of yet.
+    // If this node is in incarnation 1, incarnations are counted from 1, so assume that for a peer that has not been seen yet.
     const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)

@@ -1,20 +1,19 @@
 /**
- * The order that a primary gives to the writes of one key: by epoch, then by sequence. Both stand in the counter of a
- * version, epoch first, so that comparing versions compares them.
+ * A primary orders a key's writes by epoch, then by sequence number. Both are packed into the version's counter, epoch first.
  *
- * An epoch belongs to one replica of the key: that with rank r among N takes only epochs that leave r when divided by N.
- * So two replicas that take over at once never lead in the same epoch. Two incarnations of one replica may, but their versions
- * differ in the incarnation.
+ * Each epoch belongs to one replica: the replica of rank r among N uses only epochs congruent to r modulo N. So two replicas that
+ * take over at once never lead in the same epoch. Two incarnations of one replica may, but their versions differ in the
+ * incarnation.
  */
 
-/** A key is written less often than that in one epoch; if it is not, the next epoch begins by itself. */
+/** The number of sequence numbers per epoch. If a key is written more often, the counter overflows into the next epoch. */
 const SEQUENCES = 4_294_967_296;
 
 export function epochOf(counter: number): number {
   return Math.floor(counter / SEQUENCES);
 }
 
-/** Before the first write of an epoch. */
+/** Returns the counter just before the epoch's first write. */
 export function counterAt(epoch: number): number {
   return epoch * SEQUENCES;
 }

@@ -1,16 +1,15 @@
 /**
- * Who leads which key, as one of its replicas knows it.
+ * Tracks which keys this replica leads.
  *
- * The first replica of a key leads it without asking where it has the right (see `rights.ts`). Everybody else takes over:
- * it asks all other replicas to follow it in a higher epoch, which makes them refuse whatever comes from a lower one, and
- * starts from the newest record that they or it itself hold (see `Takeover`). If all of them answer, the leader before
- * is one of them, and has stopped: then the key was handed over, and nothing is lost. Otherwise that is a failover.
+ * A key's first replica may lead it without any message if it has the right (see `rights.ts`). Otherwise a replica takes over: it
+ * asks the others to follow it in a higher epoch and reject lower ones, and starts from the newest record found (see `Takeover`).
+ * If all respond, the previous leader has stopped and nothing is lost: a handover. Otherwise it is a failover.
  *
- * Whoever hears of a higher epoch leads no more. Its last writes may be unknown to the one who leads now: `retired`
- * remembers them until that one's first write shows what it had found, and then it is known how many were lost.
+ * A leader that learns of a higher epoch steps down. `retired` remembers its last writes until the new leader's first write shows
+ * how many of them were lost.
  *
- * When members change, who is not the first replica any more stops leading. So the leader of a new configuration has the
- * word of the one before as soon as that one is in the new configuration too.
+ * On a membership change, a node stops leading keys whose first replica it no longer is. So once the previous leader has entered
+ * the new configuration, the new leader knows that it has stopped.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import { oldestOf } from "../../base/in-flight.ts";
@@ -25,56 +24,56 @@ import { keyText } from "../../base/key-names.ts";
 import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 
 export interface Leadership {
-  /** Null when this node does not lead the key. */
+  /** Returns null if this node does not lead the key. */
   leadOf(key: string): Lead | null;
-  /** The version of the next write of a key that this node leads; null when it cannot lead it. */
+  /** Assigns the version of the next write to a key that this node leads. Returns null if an assertion has stopped the node. */
   nextVersion(key: string, lead: Lead): Version | null;
-  /** Calls back when it leads, or when somebody else does; never when it could not find out. */
+  /** Tries to become the key's leader. Calls back once this node or another one leads, and never if the attempt is inconclusive. */
   takeOver(key: string, then: () => void): void;
-  /** Follows a leader in this epoch. False when a higher one has been heard of: see `epochHeard`. */
+  /** Follows a leader in this epoch. Returns false if a higher epoch is known: see `epochHeard`. */
   follow(key: string, epoch: number): boolean;
   epochHeard(key: string): number;
-  /** Hears from a later leader what he had found. */
+  /** Counts this node's lost writes, given the version `base` from which a later leader started. */
   settle(key: string, epoch: number, leader: string, base: Version | null): void;
-  /** Members have changed: leads on where it is the first replica, and nowhere else. */
+  /** Applies a membership change: this node keeps leading only the keys whose first replica it is. */
   move(): void;
 }
 
 export interface Lead {
-  /** Of the last write; of none before the first. */
+  /** The counter of the last write, or `first` if there is none yet. */
   counter: number;
-  /** The counter with which it began. */
+  /** The counter at the start of this leadership. */
   readonly first: number;
-  /** What was found when it began. */
+  /** The newest version that was found at the start of this leadership. */
   readonly base: Version | null;
-  /** The last write has its version, and is not kept yet. */
+  /** True while a write has been given a version but is not yet stored. */
   isWriting?: boolean;
-  /** Where the last writes were touches: the counter of the write whose value they have left. */
+  /** If the latest writes were touches, the counter of the write whose value they kept. */
   touched?: number | undefined;
 }
 
 export interface LeadershipHost {
   readonly kit: PolicyKit;
   readonly isSuspected: (node: string) => boolean;
-  /** @param isHandedOver by whoever led before */
+  /** @param isHandedOver whether all replicas, including the previous leader, responded */
   readonly onTakenOver: (key: string, epoch: number, isHandedOver: boolean) => void;
   /** @param writesLost acknowledged writes of this node that the leader of `epoch` had not found */
   readonly onDeposed: (key: string, epoch: number, leader: string, writesLost: number) => void;
 }
 
-/** A change of members is applied to each key when that is used next, since there may be millions. */
+/** A membership change. It is applied lazily on each key's next use, since there may be millions of keys. */
 interface Move {
   readonly isFirstReplica: (key: string) => boolean;
   next: Move | null;
 }
 
 interface KeyState {
-  /** The highest epoch heard of, other than in the record that is held. */
+  /** The highest epoch seen for the key, apart from the epoch of the stored record. */
   heard: number;
   lead: Lead | null;
   retired: Lead | null;
   takeover: Takeover | null;
-  /** The last move that was applied to it. */
+  /** The last membership change that was applied to this key. */
   move: Move;
 }
 
@@ -96,15 +95,15 @@ export function createLeadership(host: LeadershipHost): Leadership {
     for (const takeover of takeovers) takeover.tick();
     return takeovers.size > 0;
   });
-  /** No version of a key that was cleared away is issued again. */
+  /** The highest counter among the keys whose state was discarded. It keeps their versions from being issued again. */
   let counterFloor = 0;
-  /** Of a key of which nothing is known, another leader may have been heard of. */
+  /** True once a known epoch was discarded. After that, a key without state may still have another leader. */
   let hasClearedHeard = false;
-  /** Below this many keys nothing is cleared away. */
+  /** No key state is discarded until there are this many keys. */
   const keysKept = sizeOf(hooks, "ledKeys");
   let clearAt = keysKept;
   hooks.holds?.("led keys beyond the limit", () => Math.max(0, keys.size - clearAt));
-  /** Requests that wait for one takeover; who is not let in will ask again. */
+  /** The limit on requests that wait for one takeover. Further requests are dropped, and their senders retry. */
   const waitingMax = sizeOf(hooks, "requestsWaiting");
   kit.onStop(() => ticker.stop());
 
@@ -128,9 +127,9 @@ export function createLeadership(host: LeadershipHost): Leadership {
     return state;
   }
 
-  /** Of keys that nobody holds any more there is nothing left to order. */
+  /** Discards the state of idle keys that no longer have a record. */
   function clearAway(): void {
-    // Not by the store, for which that would be a use of each of them.
+    // Bypass the store, which would count each lookup as a use of the key.
     const { records } = kit.state.deref();
     for (const key of keys.keys()) {
       const { heard, lead, takeover } = known(key) as KeyState;
@@ -161,8 +160,8 @@ export function createLeadership(host: LeadershipHost): Leadership {
   }
 
   /**
-   * The next write of the key must have a higher counter. What was forgotten counts too: it may still be in a journal, or at a
-   * replica that was not notified, and would then replace that write.
+   * Returns the counter that the key's next write must exceed. Forgotten records count too, because one that survives in a
+   * write-ahead log or on another replica would otherwise replace that write.
    */
   function floorOf(key: string): number {
     return store.get(key)?.version.counter ?? store.forgotten();
@@ -183,7 +182,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
     const replicas = membership.quorumsOf(key);
     const leaders = leadersAmong(replicas);
     const floor = floorOf(key);
-    // The node may reuse the epoch of what it has forgotten. Otherwise each new key would use up an epoch.
+    // The node may reuse the epoch of its forgotten records. Otherwise each new key would use up an epoch.
     const above = Math.max(epochHeard(key), epochOf(counterFloor), epochOf(floor) - 1);
     const takeover = new Takeover(kit, host.isSuspected, key, {
       others: replicas.nodes.filter((replica) => replica !== self),
@@ -277,7 +276,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
       onDeposed(key, epoch, leader, lostOf(retired, base));
     },
     move() {
-      // Those who wait were asked in an older configuration, and will be asked again.
+      // The waiting requests belong to the old configuration, and their senders will retry.
       for (const takeover of takeovers) takeover.cancel();
       takeovers.clear();
       const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
@@ -292,7 +291,7 @@ export function createLeadership(host: LeadershipHost): Leadership {
   };
 }
 
-/** How many writes of a lead the next leader did not know, as far as what it found shows. */
+/** Counts the writes of a former leadership that the next leader missed, given the version that it started from. */
 function lostOf({ counter, first }: Lead, base: Version | null): number {
   const known = base?.counter ?? 0;
   return Math.max(0, counter - Math.max(first, known));

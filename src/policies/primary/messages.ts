@@ -1,7 +1,4 @@
-/**
- * What replicas of a key and those who ask them say to each other, as bodies of policy messages. What arrives is
- * checked: null stands for what no node of this policy says.
- */
+/** The message bodies of `async-primary`. Incoming bodies are validated, and read as null if malformed. */
 import { isCount, isObject, readWriteVersion } from "../../replication/policy-bodies.ts";
 import type { Version } from "../../base/version.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
@@ -10,36 +7,33 @@ const ASK_KINDS = ["get", "set", "delete", "swap", "fill", "touch"] as const;
 
 export type AskKind = (typeof ASK_KINDS)[number];
 
-/** A request of a client, on its way to the primary. */
+/** A client's request, as forwarded to the primary. */
 export interface Ask {
   readonly number: number;
   readonly oldestOpen: number;
   readonly attempt: number;
-  /** The incarnation of the primary that is to carry it out: a later one cannot know whether it did. */
+  /** The incarnation of the primary that should execute the request. A later incarnation cannot know whether it was executed. */
   readonly life: number;
-  /** swap and fill only: the version that must be there, null for none. */
+  /** For swap and fill: the version that the key must have, or null if it must be absent. */
   readonly expected: string | null;
 }
 
 export type PrimaryReply =
-  /**
-   * get: with the record that the primary holds, or else the highest counter that it has forgotten, if any. A write: it is ordered
-   * and stored, under this version.
-   */
+  /** A get returns the primary's record, or else its highest forgotten counter, if any. A write was stored under `version`. */
   | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
-  /** swap and fill: another version was there, or none. touch: there was nothing to touch. */
+  /** A swap or fill did not find the expected version, or a touch found no value. */
   | { readonly outcome: "differs"; readonly version: string | null }
   | { readonly outcome: "full" }
-  /** A write that may have been carried out, and will not be any more. */
+  /** The write may have been executed already, but will not be executed from now on. */
   | { readonly outcome: "unknown" }
-  /** Whoever answers does not lead the key; this owner should. */
+  /** A redirect: the responder does not lead the key, and `leader` should. */
   | { readonly outcome: "elsewhere"; readonly leader: string };
 
-/** Of a replica that is asked to follow a leader, or to keep a write of his. */
+/** A replica's response to a request to follow a leader, or to store one of its writes. */
 export type Following =
   | { readonly outcome: "follows" }
   | { readonly outcome: "full" }
-  /** It has heard of this epoch, which is higher. */
+  /** The replica knows of this higher epoch. */
   | { readonly outcome: "refuses"; readonly epoch: number };
 
 export function isAsk(kind: string): kind is AskKind {
@@ -72,12 +66,12 @@ export function readFollowing({ body }: PolicyReply): Following | null {
   return outcome === "follows" || outcome === "full" ? { outcome } : null;
 }
 
-/** The epoch in which its sender wants to lead. */
+/** Reads the epoch in which the sender wants to lead. */
 export function readEpoch({ body }: PolicyRequest): number | null {
   return isObject(body) && isCount(body["epoch"]) ? body["epoch"] : null;
 }
 
-/** What the leader who sends a write had found when his epoch began; null for nothing, or when that is not said. */
+/** Reads the version from which the sending leader started its epoch. Null if there was none, or the field is missing. */
 export function readBase({ body }: PolicyRequest): Version | null {
   return isObject(body) ? readWriteVersion(body["base"]) : null;
 }

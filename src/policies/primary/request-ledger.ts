@@ -1,33 +1,32 @@
 /**
- * Which requests of whom have been carried out, and which were sent elsewhere, so that one that comes twice is carried
- * out once, however late it comes, here or there. (After Lee, Park, Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large Scale and Low
- * Latency", SOSP 2015.)
+ * Remembers which requests were executed or redirected, so that a duplicate is never executed again, here or elsewhere. After
+ * Lee, Park, Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large Scale and Low Latency" (SOSP 2015).
  *
- * A node numbers what it asks for, and says in every request which of that is the oldest still open. What is older is
- * over, whatever comes of it: if it comes again it is dropped, and its outcome need not be kept. So the ledger keeps
- * of each node the outcomes since its oldest open operation, and forgets them with the node's incarnation.
+ * A node numbers its requests, and includes the oldest unfinished number in each. Older requests are finished, so their
+ * duplicates are dropped and their outcomes discarded. A node's entries are also discarded when it restarts.
  */
 export interface RequestLedger<Outcome> {
   /**
-   * `fresh`: carry it out, and `note` its outcome, or `refuse` it. `over`: its operation has ended or belongs to a former
-   * incarnation, so drop it. `refused`: it was refused, and is carried out somewhere else by now. Otherwise it was carried out,
-   * and this is what came of it.
+   * Returns the stored outcome of an executed request, or one of:
+   * - `fresh`: the caller must execute the request and `note` its outcome, or `refuse` it.
+   * - `over`: its operation has ended or belongs to a former incarnation, so drop it.
+   * - `refused`: it was redirected earlier, and may have been executed elsewhere.
    */
   look(from: string, incarnation: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
-  /** Does nothing if the operation is over by then: a later incarnation of the node uses the same numbers for others. */
+  /** Records an outcome, unless the operation has ended. A later incarnation of the sender reuses the same numbers. */
   note(from: string, incarnation: number, number: number, outcome: Outcome): void;
-  /** It is not carried out here, and neither is an earlier attempt at the same operation that is still to come. */
+  /** Records that this node will execute neither this attempt nor a delayed earlier attempt of the same operation. */
   refuse(from: string, request: NumberedRequest): void;
-  /** How much is left of operations that are known to be over. */
+  /** Counts the entries of finished operations, to detect leaks. */
   readonly countOver: () => number;
 }
 
 export interface NumberedRequest {
-  /** Of what it asks for, in the order in which it first did. */
+  /** The request's number. Numbers ascend in the order in which requests are first sent. */
   readonly number: number;
-  /** The oldest of these numbers that is still open, this one at the latest. */
+  /** The sender's oldest unfinished request number, which is at most `number`. */
   readonly oldestOpen: number;
-  /** Counts how often the operation has turned to somebody, from 1; the same when it only asks again. */
+  /** Starts at 1 and increases with each redirect. A plain resend keeps the same attempt. */
   readonly attempt: number;
 }
 
@@ -35,7 +34,7 @@ interface Account<Outcome> {
   readonly incarnation: number;
   oldestOpen: number;
   readonly outcomes: Map<number, Outcome>;
-  /** The latest attempt of each operation that was refused. */
+  /** For each request number, the latest attempt that was redirected. */
   readonly refused: Map<number, number>;
 }
 

@@ -1,26 +1,26 @@
 /**
- * Who may lead which keys without asking anybody.
+ * Decides which keys this node may lead without a takeover.
  *
- * Only one of a key's replicas in the present configuration may lead it; while members change, one of its new replicas. The
- * first of them leads it by right if nobody else can have acknowledged anything that it does not hold:
+ * Only a replica in the current configuration may lead a key; during a membership change, only a new replica. The first of them
+ * leads by right if no other node can have acknowledged a write that it lacks:
  *
- * - in the first configuration, if its node has nothing to catch up with (see `CatchUpWatch.begin`);
- * - afterwards, if its node has taken over from every member before, each of which was in the joint configuration by
- *   then and did not lead the key any more, unless it is this one itself;
- * - in a joint configuration, if it was the first before as well and had the right.
+ * - In the first configuration, if it has nothing to catch up on (see `CatchUpWatch.begin`).
+ * - Later, if it has received the handover from every previous member, each of which had entered the joint configuration and
+ *   stopped leading the key by then.
+ * - In a joint configuration, if it was already the first replica and had the right.
  *
- * Everybody else asks, and so does it once it has heard of another leader (see `Leadership`). A node that enters a
- * configuration without the word of every member before says so: what these had acknowledged last may be lost.
+ * Otherwise, or once another leader is known, a takeover is needed (see `Leadership`). A node that enters a configuration without
+ * reaching every previous member reports that, because their last acknowledged writes may be lost.
  */
 import { type Configuration, includes, type Owners, beginsAfter, finalOf } from "../../base/configuration.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 
 export interface Rights {
-  /** Whether this node leads the key when it has heard of no other leader. */
+  /** Whether this node leads the key by right, provided that it knows of no other leader. */
   holds(key: string): boolean;
 }
 
-/** The replicas of a key of which one may lead it, the first choice first. */
+/** Returns the replicas that may lead a key, in order of preference. */
 export function leadersAmong({ nodes, groups }: Owners): readonly string[] {
   const present = groups.at(-1);
   return groups.length === 1 || present === undefined
@@ -37,11 +37,11 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
     const isJoint = next.previous !== null;
     if (previous === null && beginsAfter(membership.configuration, next)) return;
     if (!includes(isJoint ? next.previous : next.members, self)) {
-      // If it is to be a member, it has yet to take over what there is.
+      // A joining node has yet to receive the existing records.
       isWhole = false;
       return;
     }
-    // The next change may have begun before this node heard of the end of this one.
+    // The next change may have begun before this node learned that the current one had ended.
     const isCompleted =
       previous !== null &&
       (isJoint ? beginsAfter(finalOf(membership.configuration), next) : next.epoch === epoch + 1);
@@ -55,7 +55,7 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
     holds(key) {
       if (!isWhole || !catchUp.isFirst()) return false;
       const replicas = membership.quorumsOf(key);
-      // While members change, the first of all is the first of before.
+      // During a membership change, `nodes[0]` is the first replica of the old configuration.
       return replicas.nodes[0] === self && leadersAmong(replicas)[0] === self;
     },
   };

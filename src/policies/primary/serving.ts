@@ -1,8 +1,8 @@
 /**
- * The primary's side: takes requests for the keys that it leads, and gives writes their order.
+ * The primary side of `async-primary`: serves requests for the keys that this node leads, and orders their writes.
  *
- * With a journal a write is acknowledged, read and sent on when it is on disk. Until then the next writes of its key
- * wait, since what they do may depend on it.
+ * With a write-ahead log, a write is acknowledged, readable and replicated only once it is on disk. Later writes to the key wait
+ * until then, since they may depend on it.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import { type CacheRecord, operationId } from "../../base/record.ts";
@@ -19,7 +19,7 @@ import { createRequestLedger } from "./request-ledger.ts";
 import { leadersAmong } from "./rights.ts";
 import type { WriteStream } from "./stream.ts";
 
-/** Answers at once or when it has taken over, or says who should; null says nothing, or nothing yet. */
+/** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
 export type Serve = (from: string, request: PolicyRequest, kind: AskKind, asked: Ask) => PolicyReply | null;
 
 type Write = Exclude<AskKind, "get">;
@@ -27,15 +27,15 @@ type Write = Exclude<AskKind, "get">;
 type Differs = Extract<PrimaryReply, { readonly outcome: "done" | "differs" }>;
 
 interface Writing {
-  /** Whether it was made because a value was there. */
+  /** Whether the write was conditional on an existing value. */
   readonly needsValue: boolean;
   readonly waiting: (() => void)[];
 }
 
-/** What came of a write, as its primary reports it, also to a repeated request. */
+/** The outcome of a write, which the primary also returns for duplicates of the request. */
 interface Outcome {
   readonly answer: PrimaryReply;
-  /** What is there instead of what a compare-and-set expected. */
+  /** The current record, if a compare-and-set did not find the expected version. */
   readonly held: CacheRecord | null;
 }
 
@@ -43,7 +43,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
   const { self, ttl, rpc, membership, state, store, hooks } = kit;
   const revisions = createRevisions(self, kit.incarnation);
   const ledger = createRequestLedger<Outcome>();
-  /** By key, the write that is on its way to the disk. */
+  /** For each key, the write that is being persisted. */
   const writing = new Map<string, Writing>();
   const waitingMax = sizeOf(hooks, "requestsWaiting");
   hooks.holds?.("outcomes of requests that are over", ledger.countOver);
@@ -57,7 +57,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     return replyTo(kit, request, { ...answer }, record);
   }
 
-  /** Who should be asked instead: a replica before this one that seems to be there, if there is one. */
+  /** Returns the replica to redirect to: an unsuspected one that ranks before this node, if any. */
   function betterThan(key: string): string | undefined {
     const { nodes } = state.deref();
     const leaders = leadersAmong(membership.quorumsOf(key));
@@ -73,7 +73,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       if (asked.life !== rpc.incarnation) return answerWith(request, { outcome: "unknown" });
       const known = ledger.look(from, request.incarnation, asked);
       if (known === "over") return null;
-      // Also when this node leads the key again: whoever asked has turned to somebody else meanwhile.
+      // Redirect even if this node leads the key again, because the sender has turned to another node meanwhile.
       if (known === "refused")
         return answerWith(request, { outcome: "elsewhere", leader: betterThan(key) ?? self });
       if (known !== "fresh") {
@@ -82,7 +82,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       }
     }
     const ahead = writing.get(key);
-    // If its value has ended meanwhile, who finds nothing would find one again later.
+    // A read must wait too if the value has expired while a write extends it. Otherwise the value would reappear after a miss.
     if (ahead !== undefined && (isWrite || (ahead.needsValue && !isThere(store.get(key))))) {
       const backMs = ttl.setBackMs();
       wait(ahead, () => serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked));
@@ -119,7 +119,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     return reply;
   }
 
-  /** Replaces the stub that a client is about to miss. Nobody waits for the tombstone: repair or a handoff takes it to the backups. */
+  /** Replaces an evicted value's stub with a tombstone before a client sees the miss. Repair or handoff replicates it later. */
   function buryEvicted(key: string): void {
     const held = store.peek(key);
     const tombstone =
@@ -127,7 +127,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     if (tombstone) kit.keep(tombstone, () => {});
   }
 
-  /** A node that owns the key alone leads it at once, and whoever asks is only there for an answer that is returned. */
+  /** Takes over the key, then serves the request. A sole replica leads immediately, and must then return the response directly. */
   function serveWhenLeading(
     from: string,
     request: PolicyRequest,
@@ -149,14 +149,14 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     if (reply !== null) kit.reply(from, reply);
   }
 
-  /** Whether a get would find it. */
+  /** Whether a get would return this record's value. */
   function isThere(held: CacheRecord | undefined): held is CacheRecord {
     return held !== undefined && isValue(held.value) && ttl.isServable(held, ttl.nowMs());
   }
 
   function wait({ waiting }: Writing, then: () => void): void {
     const { epoch } = membership;
-    // Who finds no place, or was asked in an older configuration, will ask again.
+    // A request is dropped if the queue is full or the configuration changes. Its sender will retry.
     if (waiting.length < waitingMax) {
       waiting.push(() => {
         if (membership.epoch === epoch) then();
@@ -164,7 +164,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     }
   }
 
-  /** Gives a write its place, stores it here and sends it on. Reports the outcome, or nothing if that is open. */
+  /** Assigns a version to a write, stores it and replicates it. `notify` is not called if the outcome is unclear. */
   function order(
     from: string,
     request: PolicyRequest,
@@ -179,7 +179,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     const differs = differsFrom(held, kind, asked, lead);
     if (differs !== null || !store.hasRoomFor(contentOf(record, kind, held))) {
       if (differs === null) notify({ outcome: "full" });
-      // Whoever compares and sets may try again with what is there.
+      // Return the current record to a failed compare-and-set, so that the caller can retry with it.
       else notify(differs, kind === "swap" && differs.version !== null ? held : null);
       return;
     }
@@ -197,7 +197,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
-        // Whoever leads now may have asked what this node holds before it held this.
+        // A new leader may have read this node's store before the record was in it.
         if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch))
           notify({ outcome: "unknown" });
         else {
@@ -210,7 +210,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     });
   }
 
-  /** Whether the write asks for another record than the one that is held; null when it may be made. */
+  /** Checks a conditional write. Returns the `differs` response if its condition fails, and null if it may proceed. */
   function differsFrom(
     held: CacheRecord | undefined,
     kind: Write,
@@ -220,7 +220,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
     const isFound = isThere(held);
     if (kind === "touch") return isFound ? null : { outcome: "differs", version: null };
-    // A swap goes by what a get would find; a fill by what it met, a tombstone too.
+    // A swap compares with what a get would return. A fill compares with the record that it read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
     if (version === expected) return null;
@@ -232,9 +232,9 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       counterIn(expected ?? "") === held.version.counter
     )
       return null;
-    // A touch that came while the value was loaded has left the one that was met.
+    // A touch during the load has not changed the value that the loader saw.
     if (kind === "fill" && isMet && expected !== null && counterIn(expected) >= touched) return null;
-    // Whoever has looked found nothing if the value is stale.
+    // A get reports a stale value as a miss, so a swap treats it as absent too.
     const isNothing = kind === "swap" && isFound && isStale(held, ttl.remainingMs(held));
     if (isNothing && expected === null) return null;
     return { outcome: "differs", version: isNothing ? null : version };
@@ -243,7 +243,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
   return serve;
 }
 
-/** Of a version as text, which begins with it. */
+/** Parses the counter at the start of a formatted version. */
 function counterIn(version: string): number {
   return Number.parseInt(version, 10);
 }
@@ -254,7 +254,7 @@ function endingEarlier(request: PolicyRequest, byMs: number): PolicyRequest {
   return { ...request, record: { ...record, expireAtMs: record.expireAtMs - byMs } };
 }
 
-/** What is to be stored: a touch keeps the value, and lets it live no shorter than before. */
+/** Returns the content to store. A touch keeps the current value, and never shortens its lifetime. */
 function contentOf(asked: CacheRecord, kind: Write, held: CacheRecord | undefined): CacheRecord {
   if (kind !== "touch" || held === undefined) return asked;
   return { ...held, expireAtMs: Math.max(held.expireAtMs, asked.expireAtMs) };

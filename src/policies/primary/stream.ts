@@ -1,7 +1,6 @@
 /**
- * A primary's writes on their way to the other replicas, in the background: each is sent at once, and again while a
- * replica has not confirmed it, ever more slowly. Of each key only the newest write is on its way, and of all keys
- * so many: what does not fit is left to the repair, which compares all that two replicas hold.
+ * Replicates a primary's writes in the background. Each is sent at once, and resent with backoff until all replicas acknowledge
+ * it. Only the newest write of a key is kept, and the total is bounded. Writes that do not fit are left to anti-entropy repair.
  */
 import { oldestOf } from "../../base/in-flight.ts";
 import { sizeOf } from "../../base/hooks.ts";
@@ -20,11 +19,14 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface WriteStream {
-  /** @param operation id of the operation that wrote it, for the audit log */
+  /** @param operation the id of the operation that wrote the record, for the audit log */
   push(to: readonly string[], record: CacheRecord, base: Version | null, operation: string): void;
-  /** The key was somebody else's to lead in this epoch. What is written since this node leads it again stays on its way. */
+  /** Stops replicating the key's write if it is older than `epoch`, in which another node led the key. */
   drop(key: string, epoch: number): void;
-  /** Members have changed. @param ownersOf the other replicas of a key that this node leads; null if it does not */
+  /**
+   * Applies a membership change.
+   * @param replicasOf returns a key's other replicas, or null if this node does not lead it
+   */
   move(replicasOf: (key: string) => readonly string[] | null): void;
 }
 
@@ -35,10 +37,10 @@ export interface WriteStreamHost {
 
 export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStream {
   const { rpc, timing, hooks } = kit;
-  /** By key. */
+  /** The unacknowledged write of each key. */
   const writes = new Map<string, StreamedWrite>();
   const keysMax = sizeOf(hooks, "writesUnderWay");
-  /** Writes that are sent again in one round. */
+  /** The maximum number of writes that are resent in one round. */
   const burst = sizeOf(hooks, "writesPerRound");
   const roundsMax = Math.max(1, Math.floor(timing.repairMs / timing.retryMs));
   let round = 0;
@@ -131,11 +133,11 @@ class StreamedWrite implements PendingCall {
   readonly operation: string;
   readonly base: Version | null;
   readonly request: number;
-  /** Monotonic time. */
+  /** When the write was first sent, on the monotonic clock. */
   readonly sinceMs: number;
-  /** Replicas that have not confirmed it. */
+  /** The replicas that have not acknowledged the write. */
   readonly silent: Set<string>;
-  /** In which round it is sent again, and how many rounds pass then. */
+  /** The round of the next resend. `patience` is the number of rounds between resends. */
   dueRound = 0;
   patience = 1;
   private readonly kit: PolicyKit;
@@ -173,6 +175,6 @@ class StreamedWrite implements PendingCall {
   }
 
   onReset(): void {
-    // It is sent again anyway.
+    // The next round resends the write anyway.
   }
 }

@@ -6,15 +6,15 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import { readFollowing } from "./messages.ts";
 
-/** A takeover ends after so many retries at the latest. */
+/** A takeover ends after at most this many retries. */
 const TAKEOVER_RETRIES = 5;
 
 export interface TakeoverEnd {
   readonly isLeading: boolean;
-  /** The higher epoch in which somebody leads already. */
+  /** The higher epoch that a replica reported in its rejection, if any. */
   readonly refusedIn: number | null;
   readonly newest: CacheRecord | null;
-  /** Every replica has answered, the leader before among them: nothing that was acknowledged is unknown. */
+  /** True if every replica responded, including the previous leader, so that no acknowledged write is missing. */
   readonly isHandedOver: boolean;
 }
 
@@ -25,16 +25,16 @@ export interface TakeoverOptions {
 }
 
 /**
- * One attempt to lead a key in one epoch.
+ * One attempt to become a key's leader in one epoch.
  *
- * It waits until every replica that it does not suspect has answered, and one at least, but no longer than
- * `TAKEOVER_RETRIES` retries; then it leads with what it has heard. A node that has not caught up since its start needs
- * the answer of one other replica even then, and gives up without: with nothing in hand it would lead from nothing.
+ * It waits for every unsuspected replica, and for at least one, but for no more than `TAKEOVER_RETRIES` retries. Then it leads
+ * with the records received. A node that has not caught up since its start gives up if no replica responds, because it has no
+ * data.
  */
 export class Takeover implements PendingCall {
   readonly key: string;
   readonly epoch: number;
-  /** Monotonic time. */
+  /** When the takeover began, on the monotonic clock. */
   readonly sinceMs: number;
   readonly waiting: (() => void)[] = [];
   private readonly kit: PolicyKit;
@@ -97,7 +97,7 @@ export class Takeover implements PendingCall {
   }
 
   onReset(): void {
-    // It may be back soon; the next tick finds out.
+    // The peer may be back soon, and the next tick retries.
   }
 
   private send(): void {

@@ -1,13 +1,13 @@
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** Calls back every period while there is something to do, and has no timer otherwise. */
+/** A periodic timer that runs only while there is work to do. */
 export interface Ticker {
-  /** Harmless while it runs. */
+  /** Starts the timer, unless it is already running. */
   start(): void;
   stop(): void;
 }
 
-/** @param work one round; false when nothing is left to do */
+/** @param work runs one round, and returns false when nothing is left to do */
 export function createTicker(clock: Clock, periodMs: number, work: () => boolean): Ticker {
   let timer: TimerHandle | null = null;
 

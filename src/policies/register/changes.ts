@@ -10,24 +10,24 @@ import type { ChangeValue, Found, PolicySwap } from "../policy.ts";
 
 type Content = Pick<CacheRecord, "value" | "expireAtMs">;
 
-/** What is to be there instead, if anything, and the client's result in that case. */
+/** The key's new content (null for no change), and the client's result if the change is applied. */
 export interface Change<Result> {
   readonly next:
     | (Pick<CacheRecord, "value" | "expireAtMs"> & {
-        /** Whose write it is, if it was not asked for by the operation that makes the change. */
+        /** The number of the operation that requested the write, if another operation carries it out. */
         readonly operation?: number;
       })
     | null;
-  /** What is there instead ends when what was held would have. */
+  /** True if the new content keeps the expiry time of the current record. */
   readonly keepsEnd?: boolean;
-  /** It is the value that was held, with more time. */
+  /** True if the value stays the same and only its expiry time changes. */
   readonly isTouch?: boolean;
   readonly result: Result;
 }
 
 /**
- * Decides on a change. It may be asked again, about something else, and only the last answer counts.
- * @param version that of the change, if it is made
+ * Computes a change from the current record. It may be called again with another record, and only the last result counts.
+ * @param version the version that the change will have if it is applied
  */
 export type Decide<Result> = (held: CacheRecord | null, version: Version) => Change<Result>;
 
@@ -55,7 +55,7 @@ export function createChanges(ttl: TtlClock) {
     };
   }
 
-  /** Only when it is made, a write says when it ends: meanwhile the clock may have been set back. */
+  /** Call this only when the write is applied, because the clock may have been set back since the operation began. */
   function ending(operation: PendingOperation, value: string, ttlMs: number): Content {
     return { value, expireAtMs: ttl.endMs(operation, ttlMs) };
   }
@@ -68,7 +68,7 @@ export function createChanges(ttl: TtlClock) {
   ): { readonly next: Content | null; readonly result: PolicySwap } {
     const there = isLive(held) ? held : null;
     const found = there === null ? null : formatVersion(lastChange(there));
-    // Whoever has looked found nothing if the value is stale.
+    // A get reports a stale value as a miss, so a swap treats it as absent too.
     const isNothing = there === null || isStale(there, ttl.remainingMs(there));
     if (found === expected || (expected === null && isNothing)) {
       return { next: next(), result: { isSet: true, version: formatVersion(version), value: null } };
@@ -80,9 +80,9 @@ export function createChanges(ttl: TtlClock) {
   function filled(operation: Operation, value: string, ttlMs: number, seen: Version | null): Decide<boolean> {
     return (held) => {
       const last = held === null ? null : lastChange(held);
-      // A touch that came meanwhile has left the value that was met.
+      // A touch during the load has not changed the value that the loader saw.
       const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-      // A replica may still hold what the others had forgotten when they were asked.
+      // A replica may still hold a record that the others had already forgotten at the time of the read.
       const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
       if (!isMet && !isForgotten) return { next: null, result: false };
       return { next: ending(operation, value, ttlMs), result: true };
@@ -98,7 +98,7 @@ export function createChanges(ttl: TtlClock) {
     };
   }
 
-  /** As a touch, it does not outdate what is being loaded in place of the value. */
+  /** Replaces a lost value with a tombstone. This counts as a touch, so that it does not invalidate a load in progress. */
   function buried(operation: Operation, lost: CacheRecord): Decide<boolean> {
     return (held) => {
       const isSame = held !== null && compareVersions(lastChange(held), lastChange(lost)) === 0;

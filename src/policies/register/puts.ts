@@ -1,6 +1,6 @@
 /**
- * Writes that do not depend on what is there. Those that wait for the same key at the same node are decided on together: the last
- * one is stored, and the others are over with it, as if each had been made just before the next.
+ * Unconditional writes. Writes that wait for the same key on the same node are combined: only the last is stored, and all succeed
+ * with it, as if each had been overwritten immediately by the next.
  */
 import { BriefMap } from "../../base/brief-map.ts";
 import { CacheError, IndeterminateError, StoreFullError } from "../../base/errors.ts";
@@ -11,9 +11,8 @@ import type { Decide } from "./changes.ts";
 import { keyText } from "../../base/key-names.ts";
 
 /**
- * Resolves when it is decided on.
- *
- * @param next called when the write is made
+ * Resolves when the write is decided.
+ * @param next returns the content, and is called when the write is applied
  */
 export type Put = (operation: Operation, next: Write["next"]) => Promise<void>;
 
@@ -23,16 +22,16 @@ interface Write {
 }
 
 interface Follower extends Write {
-  /** Who has given up has not written anything, unless it was too late for that. */
+  /** True once the operation has ended. Its write is then skipped, unless the batch was already closed. */
   isGone: boolean;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Writes of one key that are decided on together. */
+/** Writes of one key that are decided together. */
 interface Batch {
   followers: Follower[];
-  /** The last of them, once nobody can join any more. */
+  /** The write to store, which is the last one. Null while the batch is still open. */
   chosen: Write | null;
 }
 
@@ -40,7 +39,7 @@ export function createPuts(
   { change }: { readonly change: (operation: Operation, decide: Decide<void>) => Promise<void> },
   hooks: Pick<Hooks, "holds"> = {},
 ): Put {
-  /** By key. */
+  /** For each key, the batch that further writes may join. */
   const open = new BriefMap<string, Batch>();
   hooks.holds?.("writes that others may join", () => open.size);
 
@@ -66,7 +65,7 @@ export function createPuts(
     return batch.chosen;
   }
 
-  /** Whoever was to write for all of them could not. */
+  /** Handles the failure of the batch's leading operation. The other writes retry if nothing was chosen yet, and fail otherwise. */
   function leave(key: string, batch: Batch, error: unknown): void {
     const { chosen, followers } = batch;
     if (chosen === null && open.get(key) === batch) open.delete(key);
@@ -80,7 +79,7 @@ export function createPuts(
     for (const { reject } of left) reject(error instanceof CacheError ? error : lostSight(key));
   }
 
-  /** There is no room for the one that was chosen, and nothing was sent. The others may fit, and try again without it. */
+  /** Rejects the chosen write, which does not fit and was not sent. The other writes may fit, so they retry without it. */
   function leaveOut({ chosen, followers }: Batch, error: StoreFullError): void {
     for (const follower of followers) {
       const { operation, next, resolve, reject } = follower;
@@ -101,7 +100,7 @@ export function createPuts(
     const { key } = operation;
     const batch: Batch = { followers: [], chosen: null };
     open.set(key, batch);
-    // An operation that is cut off hears nothing more.
+    // A cancelled operation never resumes from its await, so release the other writes here.
     operation.context.defer(() => leave(key, batch, null));
     try {
       await change(operation, () => {
@@ -114,7 +113,7 @@ export function createPuts(
       if (isOthers && error instanceof StoreFullError && !operation.mayHaveHappened) {
         leaveOut(batch, error);
         batch.followers = [];
-        // By itself, since it has the turn that others wait for.
+        // Retry this write alone, because it holds the key's turn that the others are waiting for.
         await change(operation, () => ({ next: first.next(), result: undefined }));
         return;
       }
@@ -123,7 +122,7 @@ export function createPuts(
     }
     for (const { resolve } of batch.followers) resolve();
     batch.followers = [];
-    // The tables of `open` may keep the batch for a while, and with it whatever the write had.
+    // Release the write, because the internal tables of `open` may keep the batch alive for a while.
     batch.chosen = null;
   }
 

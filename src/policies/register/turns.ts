@@ -2,28 +2,27 @@ import { BriefMap } from "../../base/brief-map.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { Operation } from "../../replication/operation.ts";
 
-/** One after the other for each key: those who would change the same key through the same node need not outbid each other. */
+/** A lock for each key, so that operations on the same node change it one at a time instead of outbidding each other. */
 export interface Turns {
-  /** Resolves when it is the operation's turn, which ends with the operation. Whoever has the turn goes on at once. */
+  /** Acquires the key's turn until the operation ends. Returns null if it is available at once, and otherwise a promise. */
   take(operation: Operation): Promise<void> | null;
-  /** For a part of an operation, which must `pass` the turn by itself. */
+  /** Acquires the turn if it is free. The caller must release it with `pass`. */
   takeIfFree(key: string, operation: Operation): boolean;
-  /** The same for a key that is not free. Returns how to give up. */
+  /** Queues for a turn that is taken. Returns a function that cancels the wait. */
   wait(key: string, operation: Operation, begin: () => void): () => void;
   pass(key: string): void;
-  /** Nobody has a turn. */
+  /** Whether no operation holds the key's turn. */
   readonly isFree: (key: string) => boolean;
 }
 
 interface Waiting {
-  /** Null once it has given up. */
+  /** Null once the wait has been cancelled. */
   begin: (() => void) | null;
 }
 
 interface Line {
-  /** Whose turn it is. */
   holder: Operation;
-  /** Null for nobody. */
+  /** Null until an operation has to wait. */
   waiting: Waiting[] | null;
 }
 
@@ -70,7 +69,7 @@ export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
         context.defer(() => pass(key));
         return null;
       }
-      // A get that looks again may have to change the key again.
+      // The turn is reentrant, because a get that retries may have to change the key again.
       if (lines.get(key)?.holder === operation) return null;
       return new Promise((resolve) => {
         const giveUp = wait(key, operation, () => {
