@@ -4,6 +4,7 @@ import { knownNode } from "../../campaign/script/create-sim.ts";
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
 import type { ScriptSystem } from "../../campaign/script/script-target.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
+import type { Operation } from "../../engine/contract/history.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
@@ -16,7 +17,7 @@ import type { CacheRun } from "./cache-run.ts";
 import { nodeHandle } from "./node-handle.ts";
 import type { Methods } from "./perform-call.ts";
 import { createScriptCluster } from "./script-cluster.ts";
-import { gapsOf } from "./script-gaps.ts";
+import { gapsOf, unsupportedCalls } from "./script-gaps.ts";
 import { scriptHistory } from "./script-history.ts";
 import { createScriptOrigin } from "./script-origin.ts";
 import type { Sim } from "./sim.ts";
@@ -29,6 +30,7 @@ const RETRY_MS = 500;
 export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSystem<CacheApi> {
   const cluster = createScriptCluster(policy, options);
   let unreadable: string | null = null;
+  let scriptCalls: readonly Operation[] = [];
   return {
     system: cluster.system,
     attach(scriptRun) {
@@ -46,6 +48,7 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
           await runUntil(kernel, () => isReady(run), kernel.nowUs + RECOVERY_US);
         },
         async audit() {
+          scriptCalls = cacheCalls.recorded.map(({ operation }) => operation);
           unreadable = await readWrittenKeys(run);
         },
         history: (unchecked) =>
@@ -55,7 +58,7 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
         },
       };
     },
-    gaps: (outcome) => gapsOf(outcome, unreadable, policy),
+    gaps: (outcome) => [...unsupportedCalls(scriptCalls, policy), ...gapsOf(outcome, unreadable, policy)],
     problems: ({ record }) => needlessEvictions(record).map(({ summary }) => summary),
   };
 }

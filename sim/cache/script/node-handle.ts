@@ -1,10 +1,12 @@
 /** The `Cache` that `sim.node()` returns. It forwards to whichever incarnation of the node is running. */
 import type { Cache, Lock } from "../../../src/index.ts";
+import type { ChangeListener } from "../../../src/operations/follow-changes.ts";
 import type { Namespace } from "../../../src/operations/namespace.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheRun } from "./cache-run.ts";
 import { copyArguments } from "./copy-arguments.ts";
 import { lockHandle } from "./lock-handle.ts";
+import { followingChanges, NodeListeners, type Stop } from "./node-listeners.ts";
 import type { Methods } from "./perform-call.ts";
 
 type SyncMethod = {
@@ -35,6 +37,7 @@ type Callback = (...args: unknown[]) => unknown;
 
 export function nodeHandle(machine: string, run: CacheRun): Cache {
   const { cluster, cacheCalls, options } = run;
+  const listeners = new NodeListeners(machine, run);
 
   function forward<Api extends object>(namespace: string | null, partOf: (cache: Cache) => Api): Api {
     const target = (): Methods => partOf(cluster.cacheOn(machine)) as Methods;
@@ -44,8 +47,16 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
       function call(...given: unknown[]): unknown {
         if (WITH_CALLBACK.has(method) && typeof given[1] === "function")
           given[1] = returningToNode(given[1] as Callback, machine, run);
+        if (method === "subscribe" || method === "onAsk") {
+          const register = (cache: Cache): Stop => (cache[method] as Callback)(...given) as Stop;
+          return listeners.keep({ identity: given[0], register }, register(cluster.cacheOn(machine)));
+        }
         if (Object.hasOwn(SYNCHRONOUS, method)) return target()[method]?.(...given);
         const args = copyArguments(method, given, options.serializer);
+        if (method === "followChanges")
+          return cacheCalls
+            .call({ machine, namespace, method, args, target }, call)
+            .then((stop) => listeners.keep(followingChanges(given[0] as ChangeListener), stop as Stop));
         if (method !== "lock") return cacheCalls.call({ machine, namespace, method, args, target }, call);
         let holder: Cache;
         const locking = (): Methods => partOf((holder = cluster.cacheOn(machine))) as Methods;

@@ -16,6 +16,8 @@ import type { NodeOptions } from "../configuration/deployed-options.ts";
 export interface ScriptCluster {
   readonly system: System;
   onCrash: (name: string) => void;
+  /** For each node, a function that receives its later incarnations when they have started. */
+  readonly onStart: Map<string, (cache: Cache) => void>;
   isUp(name: string): boolean;
   hasCaughtUp(name: string): boolean;
   /** @throws UnavailableError if the node is down or still reads its disk */
@@ -43,6 +45,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
   function started(cache: Cache): Cache {
     caches.set(cache.self, cache);
     up.set(cache.self, new Set());
+    cluster.onStart.get(cache.self)?.(cache);
     return cache;
   }
 
@@ -78,6 +81,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
       },
     },
     onCrash() {},
+    onStart: new Map(),
     crashListeners: (name) => up.get(name),
     isUp: (name) => up.has(name),
     hasCaughtUp: (name) => up.has(name) && cluster.cacheOn(name).getStateSnapshot().catchUp.isDone,

@@ -1,6 +1,7 @@
 /** What the checks could not judge in one run of a script. */
 import type { Policy } from "../../../src/index.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
+import type { Operation } from "../../engine/contract/history.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { isBeyondRegister } from "./register-view.ts";
@@ -39,4 +40,15 @@ export function gapsOf({ record, evidence }: Outcome, unreadable: string | null,
         "results that only the invariant linearizable can judge, which the policy does not guarantee",
     });
   return gaps;
+}
+
+/** An application that catches errors can hide that its calls never did anything. */
+export function unsupportedCalls(calls: readonly Operation[], policy: Policy): Gap[] {
+  const rejected = calls.filter(({ error }) => error === "not-supported");
+  if (rejected.length === 0) return [];
+  const methods = [...new Set(rejected.map(({ f }) => f))].join(", ");
+  const unchecked = `the calls of ${methods} that the policy ${policy.name} rejected with NotSupportedError`;
+  if (rejected.length < calls.length) return [{ unchecked }];
+  const reason = `the policy ${policy.name} rejected all its calls (${methods}) with NotSupportedError. Set the option policy to one that supports them, such as "paxos".`;
+  return [{ unchecked, failure: untested(reason) }];
 }

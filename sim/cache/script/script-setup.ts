@@ -29,9 +29,18 @@ import { type Deployment, policyText, readDeployment } from "../configuration/de
 import { type CacheApi, cacheUnderScript } from "./cache-target.ts";
 import { type ClusterChoice, nodeOptionsOf, scriptScenario, unappliedFields } from "./script-scenario.ts";
 
+export type BuiltInPolicyName =
+  | "naive"
+  | "abd"
+  | "quorum"
+  | "async-primary"
+  | "paxos"
+  | "multi-paxos"
+  | "chain";
+
 export interface SimulateOptions extends ClusterChoice, ScriptOptions {
   /** A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: the configured policy, or else `abd`. */
-  readonly policy?: string | Policy | undefined;
+  readonly policy?: BuiltInPolicyName | (string & {}) | Policy | undefined;
   /** How far apart nodes assume their wall clocks to be. Default: 0. */
   readonly clockSkewMs?: number | undefined;
   /** The server's settings: the path of its `--config` file or env file, the settings themselves, or a list of these. */

@@ -6,6 +6,7 @@ import { virtualClock } from "../../engine/run/script/virtual-globals.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { DURATION_MS_MAX, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { pollUntilPassed } from "./eventually.ts";
 import type { ScriptRun, ScriptTarget } from "./script-target.ts";
 import type { BaseSim, LinkOptions } from "./sim.ts";
 
@@ -71,16 +72,11 @@ export function createSim(
     const given = optionsGiven("sim.eventually", options, { timeoutMs: true, intervalMs: true });
     const timeoutMs = duration("sim.eventually: timeoutMs", given.timeoutMs ?? 60_000);
     const intervalMs = Math.max(1, duration("sim.eventually: intervalMs", given.intervalMs ?? 100));
-    const untilUs = kernel.nowUs + Math.round(timeoutMs * 1000);
-    for (;;) {
-      try {
-        const result = await check();
-        if (result !== false) return result;
-        throw new Error(`sim.eventually: the condition was still false after ${timeoutMs} ms`);
-      } catch (error) {
-        if (kernel.nowUs >= untilUs) throw error;
-      }
-      await loop.sleep("sim.eventually()", eventually, Math.min(intervalMs, untilUs / 1000 - now()));
+    loop.openAssertions++;
+    try {
+      return await pollUntilPassed(loop, check, { timeoutMs, intervalMs });
+    } finally {
+      loop.openAssertions--;
     }
   };
 
@@ -91,14 +87,7 @@ export function createSim(
     random: () => loop.random(),
     clock: virtualClock(loop, simulation.system.wallStartMs),
     sleep,
-    async eventually(check, options) {
-      loop.openAssertions++;
-      try {
-        return await eventually(check, options);
-      } finally {
-        loop.openAssertions--;
-      }
-    },
+    eventually,
     partition(some, others, options) {
       const method = "sim.partition";
       if (Array.isArray(options))

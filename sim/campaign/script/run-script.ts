@@ -120,6 +120,7 @@ function runArguments<Api>(
   notes: ScriptNotes,
   instance: ScriptSystem<Api> = setup.instantiate(),
 ): Parameters<typeof run> {
+  setup.options.signal?.throwIfAborted();
   const plan = setup.planFor(seed);
   const invariants = optionsFor(setup.registry, plan).invariants.map(
     (each) => instance.adaptInvariant?.(each) ?? each,

@@ -34,7 +34,7 @@ export function scriptDriver<Api>(
     const loop = new ScriptLoop(kernel, options);
     const faults = createScriptFaults(simulation, loop);
     const scenarioFaults = new ScenarioFaults(simulation, loop, faults, scenario);
-    const timeline = (notes.timeline = new Timeline(kernel));
+    const timeline = (notes.timeline = new Timeline(kernel, plan.cluster.durability === "journal"));
     simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.get(fault));
     if (scenario.faults.length > 0 || options.timerLateMsMax !== undefined)
       delayTimers(loop, timeline, scenarioFaults, plan.seed, options.timerLateMsMax);

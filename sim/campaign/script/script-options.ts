@@ -22,6 +22,8 @@ export interface ScriptOptions extends ScriptLimits {
   readonly onUnchecked?: ((calls: string) => void) | undefined;
   /** The folder for the HTML report of a failure, or `false` for no report. Default: `node_modules/.cache/cache-sim-scripts`. */
   readonly report?: string | false | undefined;
+  /** Once this signal is aborted, no further run starts. Pass the signal of your test, so that its timeout stops the runs. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
@@ -32,6 +34,7 @@ const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
   invariants: true,
   onUnchecked: true,
   report: true,
+  signal: true,
   limitMs: true,
   stepsMax: true,
 };
@@ -53,6 +56,8 @@ export function checkedOptions<Options extends ScriptOptions>(
   const { report = false } = options;
   if (report !== false && typeof report !== "string")
     throw new RangeError(`simulate: report: expected a folder or false, got ${shown(report)}`);
+  if (options.signal !== undefined && !(options.signal instanceof AbortSignal))
+    throw new RangeError(`simulate: signal: expected an AbortSignal, got ${shown(options.signal)}`);
   return options;
 }
 

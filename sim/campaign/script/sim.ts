@@ -21,7 +21,8 @@ export interface BaseSim {
   sleep(ms: number): Promise<void>;
   /**
    * Repeats `check` until it neither throws nor returns `false`, and returns its result. After `timeoutMs` of virtual time
-   * (default: 60,000) it rejects with the last error. Attempts are `intervalMs` apart (default: 100).
+   * (default: 60,000) it rejects with the last error. Attempts are `intervalMs` apart (default: 100). If an attempt hangs, another
+   * one starts beside it.
    */
   eventually<T>(
     check: () => T | Promise<T>,

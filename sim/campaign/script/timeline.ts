@@ -19,10 +19,12 @@ type Entry = Omit<TimelineRow, "source"> & {
 
 export class Timeline {
   private readonly kernel: Kernel;
+  private readonly hasDisks: boolean;
   private readonly entries: Entry[] = [];
   private readonly activeFaults = new Map<Fault, Entry>();
 
-  constructor(kernel: Kernel) {
+  constructor(kernel: Kernel, hasDisks: boolean) {
+    this.hasDisks = hasDisks;
     this.kernel = kernel;
   }
 
@@ -39,7 +41,7 @@ export class Timeline {
   /** @param at where the script started the fault. Undefined for a fault of the scenario */
   fault(fault: Fault, to: "start" | "stop", at: Error | undefined): void {
     if (to === "stop") Object.assign(this.activeFaults.get(fault) ?? {}, { endUs: this.kernel.nowUs });
-    else this.activeFaults.set(fault, this.add({ kind: "fault", what: faultText(fault), at }));
+    else this.activeFaults.set(fault, this.add({ kind: "fault", what: faultText(fault, this.hasDisks), at }));
   }
 
   lateTimer(at: ScriptStep, lateUs: number): void {

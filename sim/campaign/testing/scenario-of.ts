@@ -14,13 +14,14 @@ import {
   isMapping,
   OPTIONS_FIELD,
 } from "../../engine/plan/scenario/scenario-configuration.ts";
+import type { ShippedScenarioName } from "./shipped-scenario-name.ts";
 import { warnOnce } from "./warn-once.ts";
 
 /**
  * A scenario as programs pass it: the path of a file, the name of a scenario in the folder `scenarios` or in
  * this package, or an object, either loaded or with the content of a file.
  */
-export type ScenarioGiven = string | Scenario | ScenarioInput | Loaded<Scenario>;
+export type ScenarioGiven = ShippedScenarioName | (string & {}) | Scenario | ScenarioInput | Loaded<Scenario>;
 
 /**
  * @param subject if it is one of a user's system, the user's scenario may name the invariants of that system

@@ -7,6 +7,7 @@ import type { ScriptSetup } from "../../campaign/script/script-target.ts";
 import type { SimulateSystemOptions, SystemSim } from "../../services/script/system-sim.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
 import { registry } from "./registry.ts";
+import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-test.ts";
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /** Runs a fault test on the programs of a machine file, once for each seed. The file's invariants are checked, and no program may crash. */
@@ -34,9 +35,25 @@ export async function simulate(
       "simulate: expected options and a script, as in simulate({ nodes: 3 }, async (sim) => { ... })",
     );
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
+  const test = runningVitestTest();
+  if (test === undefined) return setUpAndRun(options, script);
+  return endingWith(test, (signal) =>
+    setUpAndRun(options, throwingSoftFailures(test, script, signal), signal),
+  );
+}
+
+async function setUpAndRun(
+  options: SimulateOptions | SimulateSystemOptions,
+  script: (sim: never) => unknown,
+  testEnd?: AbortSignal,
+): Promise<void> {
+  function run(setup: ScriptSetup): Promise<void> {
+    const signal = AbortSignal.any([setup.options.signal, testEnd].filter((each) => each !== undefined));
+    return runSeeds({ ...setup, options: { ...setup.options, signal } }, script);
+  }
   if ("system" in Object(options))
-    return inQueue(async () => runSeeds(await setUpSystem(options as SimulateSystemOptions), script));
-  return runSeeds(await inQueue(() => setUpScript(registry, options)), script);
+    return inQueue(async () => run(await setUpSystem(options as SimulateSystemOptions)));
+  return run(await inQueue(() => setUpScript(registry, options)));
 }
 
 let lastInQueue: Promise<unknown> = Promise.resolve();

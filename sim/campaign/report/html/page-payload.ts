@@ -83,7 +83,9 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     clients,
     healUs: record.plan.phases.healMs * 1000,
     endUs: record.endUs,
-    faults: record.plan.faults.map((fault) => pageFault(fault, machines, events)),
+    faults: record.plan.faults.map((fault) =>
+      pageFault(fault, machines, events, record.plan.cluster.durability === "journal"),
+    ),
     operations: reporter?.withRequests(replay, operations) ?? operations,
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
@@ -172,13 +174,17 @@ function pageFault(
   fault: Plan["faults"][number],
   machines: readonly string[],
   events: readonly TraceEvent[],
+  hasDisks: boolean,
 ): PageFault {
   const times = faultTimes(fault, events);
   const hit = times?.hit === undefined ? (faultKind(fault.kind)?.machines(fault) ?? []) : [times.hit.machine];
   const startUs = fault.startMs * 1000;
   return {
     kind: fault.kind,
-    text: times === null ? `${faultText(fault)} (did not happen)` : faultText(times?.hit ?? fault),
+    text:
+      times === null
+        ? `${faultText(fault, hasDisks)} (did not happen)`
+        : faultText(times?.hit ?? fault, hasDisks),
     label: faultLabel(fault),
     machines: hit.map((machine) => machines.indexOf(machine)).filter((place) => place >= 0),
     startUs: times?.startUs ?? startUs,

@@ -229,10 +229,10 @@ function quantityText(name: string, value: number): string {
 }
 
 /** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3 (disk kept)". */
-export function faultText(fault: { readonly kind: string }): string {
+export function faultText(fault: { readonly kind: string }, hasDisks = true): string {
   const { leader } = fault as Fault;
   if (leader !== undefined)
-    return `${faultText(withLeader(fault as Fault, "leader"))} (the leader of ${visible(leader.key)})`;
+    return `${faultText(withLeader(fault as Fault, "leader"), hasDisks)} (the leader of ${visible(leader.key)})`;
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
   const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
   if (isTerm(fault)) return visible(`term ${fault.id}: ${fault.story ?? termText(fault)}`);
@@ -244,6 +244,7 @@ export function faultText(fault: { readonly kind: string }): string {
   const settings = canLoseDisk(kind) ? { ...rest, keepsDisk: rest["keepsDisk"] === true } : rest;
   const fields = Object.entries(settings).map(([name, value]) => {
     if (name === "keepsKernel") return value === true ? "(process killed)" : "(machine stopped)";
+    if (name === "keepsDisk" && !hasDisks) return "(memory lost)";
     if (name === "keepsDisk") return value === true ? "(disk kept)" : "(disk lost, synced data too)";
     if (typeof value === "number" && /Ms$|^share$/.test(name))
       return `${name.replace(/Ms$/, "")} ${quantityText(name, value)}`;

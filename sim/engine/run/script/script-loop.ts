@@ -177,6 +177,10 @@ export class ScriptLoop {
     return step;
   }
 
+  openSteps(): Iterable<ScriptStep> {
+    return this.open;
+  }
+
   expectAwait(step: ScriptStep): void {
     this.toAwait.add(step);
   }

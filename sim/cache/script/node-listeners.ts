@@ -1,0 +1,90 @@
+/** The script and its memory outlive a crash of a node, so its listeners are registered again with each new incarnation. */
+import type { Cache } from "../../../src/index.ts";
+import type { ChangeListener } from "../../../src/operations/follow-changes.ts";
+import type { CacheRun } from "./cache-run.ts";
+
+export type Stop = () => void;
+
+export interface Registration {
+  /** The listener, or the topic of an `onAsk` handler. */
+  readonly identity: unknown;
+  /** Registers the listener with a new incarnation. */
+  register(cache: Cache): Stop;
+  onCrash?(): void;
+}
+
+export class NodeListeners {
+  private readonly kept = new Map<Registration, { readonly firstCache: Cache; stop: Stop }>();
+  private readonly machine: string;
+  private readonly run: CacheRun;
+
+  constructor(machine: string, run: CacheRun) {
+    this.machine = machine;
+    this.run = run;
+    run.cluster.onStart.set(machine, (cache) => this.registerAll(cache));
+  }
+
+  /**
+   * @param stop removes the listener from the incarnation that it was just registered with
+   * @returns a function that removes the listener for good
+   */
+  keep(registration: Registration, stop: Stop): Stop {
+    const { cluster } = this.run;
+    const firstCache = cluster.lastCacheOn(this.machine);
+    // A script that registers a listener again after a restart must not get every event twice.
+    for (const [other, entry] of this.kept)
+      if (other.identity === registration.identity && entry.firstCache !== firstCache) this.remove(other);
+    this.kept.set(registration, { firstCache, stop });
+    this.watchForCrash(registration);
+    return () => this.remove(registration);
+  }
+
+  private remove(registration: Registration): void {
+    this.kept.get(registration)?.stop();
+    this.kept.delete(registration);
+  }
+
+  private registerAll(cache: Cache): void {
+    if (this.run.loop.isOver) return;
+    for (const [registration, entry] of this.kept) {
+      entry.stop = registration.register(cache);
+      this.watchForCrash(registration);
+    }
+  }
+
+  private watchForCrash(registration: Registration): void {
+    this.run.cluster.crashListeners(this.machine)?.add(() => {
+      if (this.kept.has(registration) && !this.run.loop.isOver) registration.onCrash?.();
+    });
+  }
+}
+
+/** The listener misses the changes between a crash and the restart, so it is told at both moments that any key may have changed. */
+export function followingChanges(listener: ChangeListener): Registration {
+  function reportGap(): void {
+    try {
+      listener(null);
+    } catch {
+      // The cache ignores the errors of a listener too.
+    }
+  }
+  return {
+    identity: listener,
+    onCrash: reportGap,
+    register(cache) {
+      let isStopped = false;
+      let stop: Stop | undefined;
+      function onFollowing(stopFollowing: Stop): void {
+        stop = stopFollowing;
+        if (isStopped) stop();
+        else reportGap();
+      }
+      // This only fails if the incarnation has stopped, and then the next one registers the listener.
+      cache.followChanges((change) => (isStopped ? undefined : listener(change))).then(onFollowing, () => {});
+      return () => {
+        isStopped = true;
+        stop?.();
+      };
+    },
+  };
+}

@@ -1,0 +1,77 @@
+/** Repeats a check of a script until it passes or its time is up. */
+import type { ScriptLoop, ScriptStep } from "../../engine/run/script/script-loop.ts";
+
+export interface Polling {
+  readonly timeoutMs: number;
+  readonly intervalMs: number;
+}
+
+/** An attempt counts as hanging after a quarter of the timeout, within these bounds. The lower one exceeds the usual deadlines of calls. */
+const HANGING_AFTER_MS = { min: 5000, max: 60_000 };
+
+/** A hanging attempt cannot be cancelled. So the next attempt runs beside it, and the first one to pass gives the result. */
+export async function pollUntilPassed<T>(
+  loop: ScriptLoop,
+  check: () => T | Promise<T>,
+  { timeoutMs, intervalMs }: Polling,
+): Promise<T> {
+  const { kernel } = loop;
+  const untilUs = kernel.nowUs + Math.round(timeoutMs * 1000);
+  const hangingAfterMs = Math.min(HANGING_AFTER_MS.max, Math.max(HANGING_AFTER_MS.min, timeoutMs / 4));
+  let passed: { readonly result: T } | undefined;
+  let failed: { readonly error: unknown } | undefined;
+  /** Ends the wait for the latest attempt, which goes on running. */
+  let abandonLatest: () => void;
+
+  async function runCheck(): Promise<void> {
+    try {
+      const result = await check();
+      if (result === false)
+        throw new Error(`sim.eventually: the condition was still false after ${timeoutMs} ms`);
+      passed ??= { result };
+    } catch (error) {
+      failed = { error };
+    }
+  }
+
+  /** @returns false if the attempt hangs, or if an earlier attempt passes meanwhile */
+  function attempt(): Promise<boolean> {
+    return new Promise<boolean>((resolve) => {
+      const openBefore: ReadonlySet<ScriptStep> = new Set(loop.openSteps());
+      const watchdog = loop.schedule(hangingAfterMs, abandon);
+      let isWaiting = true;
+      function stopWaiting(hasEnded: boolean): void {
+        isWaiting = false;
+        kernel.cancel(watchdog);
+        if (!loop.isOver) resolve(hasEnded);
+      }
+      function abandon(): void {
+        if (!isWaiting) return;
+        // Like the loser of a race, the calls that this attempt waits for are left behind on purpose.
+        for (const step of loop.openSteps()) step.isRaced ||= !openBefore.has(step);
+        stopWaiting(false);
+      }
+      abandonLatest = abandon;
+      void runCheck().then(() => {
+        stopWaiting(true);
+        if (passed !== undefined) abandonLatest();
+      });
+    });
+  }
+
+  for (;;) {
+    const startUs = kernel.nowUs;
+    const hasEnded = passed !== undefined || (await attempt());
+    if (passed !== undefined) return passed.result;
+    if ((hasEnded ? kernel.nowUs : startUs) >= untilUs)
+      throw failed === undefined ? noAttemptEnded(loop, timeoutMs) : failed.error;
+    const pauseMs = Math.min(intervalMs, (untilUs - kernel.nowUs) / 1000);
+    if (hasEnded) await loop.sleep("sim.eventually()", pollUntilPassed, pauseMs);
+  }
+}
+
+function noAttemptEnded(loop: ScriptLoop, timeoutMs: number): Error {
+  const waitingFor = new Set(Array.from(loop.openSteps(), ({ what }) => what));
+  const calls = waitingFor.size === 0 ? "" : ` The script is waiting for ${[...waitingFor].join(", ")}.`;
+  return new Error(`sim.eventually: no attempt ended within ${timeoutMs} ms.${calls}`);
+}
