@@ -1,40 +1,37 @@
 /**
- * Compares what machines report about themselves with what the harness saw: counters with journal entries and
- * operations, and levels with their bounds.
+ * Collects the counters and gauges that machines report, so that invariants can compare counters with journal entries and client
+ * operations, and gauges with their bounds.
  */
 import type { Mutable } from "../kernel/collections.ts";
 import type { SystemNote } from "./system-note.ts";
 import type { Operation, OperationKind } from "./history.ts";
 import { byIncarnation } from "./by-incarnation.ts";
 
-/** A counter of a machine, and what it must be equal to. */
+/** A counter that a machine reports, and the observed events whose number it must equal. */
 export interface Tally {
-  /** The system's name for it, such as "hits". */
+  /** The system's name for the counter, such as "hits". */
   readonly name: string;
   readonly count: number;
-  /**
-   * The types of journal entries that must add up to the same number. An entry counts as one, or as its
-   * `amount`.
-   */
+  /** The types of journal entries whose total must equal `count`. An entry counts as one, or as its `amount`. */
   readonly entries?: readonly string[];
-  /** The operations of clients that must add up to the same number. */
+  /** The client operations whose number must equal `count`. */
   readonly answers?: {
-    /** Operations of these kinds that got no answer may be counted or not. */
+    /** An operation of one of these kinds that received no response may or may not be counted. */
     readonly kinds: readonly OperationKind[];
-    /** Whether an answered operation must be counted; `perhaps` if the answer does not tell. */
+    /** Whether a completed operation must be counted, or `perhaps` if its response does not show that. */
     readonly counts: (answered: Operation) => boolean | "perhaps";
   };
 }
 
 /** A quantity of a machine that has an upper bound, such as the records in its store. */
 export interface Gauge {
-  /** In the plural: "records". */
+  /** A plural noun for the quantity, such as "records". */
   readonly name: string;
   readonly level: number;
   readonly max: number;
 }
 
-/** The highest level that was seen. */
+/** The reading of a gauge that was highest relative to its bound. */
 export interface GaugePeak extends Gauge {
   readonly atUs: number;
 }
@@ -45,12 +42,12 @@ export interface IncarnationAccount {
   readonly incarnation: number;
   /** The counters when the incarnation ended. */
   readonly tallies: readonly Tally[];
-  /** By type of journal entry: how many things the entries reported. */
+  /** The total amount that journal entries reported, by entry type. */
   readonly told: ReadonlyMap<string, number>;
   readonly peaks: readonly GaugePeak[];
 }
 
-/** What a machine can report. All of it is optional. */
+/** The optional methods through which a node reports its counters and gauges. */
 export interface Accountable {
   tallies?(): readonly Tally[];
   gauges?(): readonly Gauge[];
@@ -58,11 +55,11 @@ export interface Accountable {
 
 export interface Accounts {
   note(machine: string, incarnation: number, note: SystemNote): void;
-  /** Reads the levels of a machine. */
+  /** Reads a machine's gauges, and updates their peaks. */
   look(machine: string, incarnation: number, node: Accountable, atUs: number): void;
   /** Reads the counters of an incarnation that ends, or that is up when the run ends. */
   close(machine: string, incarnation: number, node: Accountable, atUs: number): void;
-  /** In the order in which they were first seen. */
+  /** Returns the account of each incarnation, in the order in which they were first seen. */
   incarnations(): readonly IncarnationAccount[];
 }
 
@@ -84,9 +81,9 @@ export function createAccounts(): Accounts {
     for (let place = 0; place < gauges.length; place++) {
       const { name, level, max } = gauges[place] as Gauge;
       const peak = place < peaks.length && peaks[place]?.name === name ? peaks[place] : peakOf(peaks, name);
-      // A peak is updated in place, because machines are looked at after every operation and a new peak is rare.
+      // Update peaks in place to avoid allocation, because gauges are read after every operation.
       if (peak === undefined) peaks.push({ name, level, max, atUs });
-      // What counts is the distance to the bound, because the bound may change.
+      // Compare the distances to the bound instead of the levels, because the bound may change.
       else if (level - max > peak.level - peak.max) {
         peak.level = level;
         peak.max = max;

@@ -1,4 +1,7 @@
-/** The application that uses the system in front of an origin: its settings in a plan, and what a run records of it. */
+/**
+ * The simulated application, which uses the system as a cache for an origin database: its settings in a plan, and its record of a
+ * run.
+ */
 import { z } from "zod";
 import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";
 import type { QueueWait } from "../world/origin/origin.ts";
@@ -13,13 +16,13 @@ const retriesSchema = z.strictObject({
   backoffMsMax: millis,
   /** Each retry delay is shortened at random, by up to this share. */
   jitter: probability,
-  /** The retries that a client earns with each request. Default: no limit. */
+  /** The retry budget: how many retries a client earns with each request. Default: no limit. */
   budget: probability.optional(),
 });
 
 export const applicationSchema = z.strictObject({
   reads: z.enum(["cache-aside", "getOrLoad", "direct"]),
-  /** The limit for each attempt. */
+  /** The timeout of each attempt. */
   timeoutMs: millis.min(1),
   ttlMs: positiveMillis.optional(),
   /** How long after its TTL getOrLoad still returns a value, while it loads a new one. */
@@ -28,12 +31,12 @@ export const applicationSchema = z.strictObject({
   valueLength: z.int().min(0).max(65_536).optional(),
   waitForOthersMs: millis.optional(),
   retries: retriesSchema.optional(),
-  /** The keys that are stored before the first request, which is due at `untilMs` or later. */
+  /** Pre-warms the cache: these keys are stored before the first request, which is due at `untilMs` or later. */
   warm: z
     .strictObject({
       keys: z.array(z.string().min(1).max(1024)).max(1_000_000),
       untilMs: millis,
-      /** For each key, the rest of its TTL at `untilMs`, which is negative for a stale value. Default: a random share of the TTL. */
+      /** Each key's remaining TTL at `untilMs`, which is negative for a stale value. Default: a random fraction of the TTL. */
       remainingMs: z.array(z.number()).max(1_000_000).optional(),
     })
     .optional(),
@@ -58,12 +61,12 @@ export function requestMsMax({ timeoutMs, retries }: ApplicationSettings): numbe
 /** A request to the application, from its due time to the end of its last attempt. A read has a `value` only if it was a hit. */
 export interface ApplicationRequest extends Operation {
   readonly attempts: number;
-  /** For how long the origin had had a newer value than this read returned, when the read was due. 0 if it had none. */
+  /** The staleness of a read: how long the origin had already held a newer value when the read was due. 0 if it held none. */
   readonly staleUs: number;
 }
 
 export interface OriginRecord {
-  /** In the order of their due times. */
+  /** The application's requests, in the order of their due times. */
   readonly requests: readonly ApplicationRequest[];
   /** When each query arrived at the origin, including the rejected ones. */
   readonly arrivalsUs: readonly number[];

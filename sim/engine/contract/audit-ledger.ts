@@ -10,9 +10,9 @@ export interface AuditEvent {
   readonly atUs: number;
   readonly machine: string;
   readonly incarnation: number;
-  /** The system's name for it, such as "get.started". */
+  /** The journal entry's type, such as "get.started". */
   readonly type: string;
-  /** The system's own number of the operation. */
+  /** The id that the system has given to the operation. */
   readonly operation: string;
   readonly edge: "start" | "end";
 }
@@ -20,7 +20,7 @@ export interface AuditEvent {
 /** An operation whose journal entries are not one start followed by one end. */
 export interface OddOperation {
   readonly operation: string;
-  /** The first entry. For an operation that had been complete, the first one too many. */
+  /** The operation's first journal entry, or its first surplus entry if it had already been complete. */
   readonly first: AuditEvent;
   readonly starts: number;
   readonly ends: number;
@@ -31,13 +31,13 @@ export interface OddOperation {
 export interface IncarnationAudit {
   readonly machine: string;
   readonly incarnation: number;
-  /** In the order in which they became odd. */
+  /** The operations with missing or surplus entries, in the order in which they were found. */
   readonly odd: readonly OddOperation[];
 }
 
 export interface AuditLedger {
   note(event: AuditEvent): void;
-  /** In the order of their first entries. */
+  /** Returns the audit of each incarnation, in the order of their first entries. */
   incarnations(): readonly IncarnationAudit[];
 }
 
@@ -45,7 +45,7 @@ type Entries = Mutable<OddOperation>;
 
 const UNPACKED_MAX = 2000;
 
-/** 0 if the name does not end with a digit. */
+/** A bit mask for the name's last digit, or 0 if the name does not end with a digit. */
 function digitBit(name: string): number {
   const digit = name.charCodeAt(name.length - 1) - "0".charCodeAt(0);
   return digit >= 0 && digit <= 9 ? 1 << digit : 0;
@@ -55,7 +55,7 @@ function isPacked(packed: ReadonlyMap<string, number>, name: string): boolean {
   return packed.size > 0 && ((packed.get(name.slice(0, -1)) ?? 0) & digitBit(name)) !== 0;
 }
 
-/** Systems number their operations, so ten complete ones can share an entry. */
+/** Moves complete operations into bit masks to save memory. Operation ids are numbered, so ten of them can share one map entry. */
 function pack(entries: Map<string, Entries | null>, packed: Map<string, number>): void {
   for (const [name, odd] of entries) {
     if (odd !== null || digitBit(name) === 0) continue;
@@ -67,9 +67,12 @@ function pack(entries: Map<string, Entries | null>, packed: Map<string, number>)
 
 export function createAuditLedger(): AuditLedger {
   const incarnations = byIncarnation(() => ({
-    /** By operation; null if it is complete. */
+    /** The journal entries seen for each operation id, or null once the operation is complete. */
     entries: new Map<string, Entries | null>(),
-    /** Complete operations that have left `entries`. By their name without its last digit: a bit for each such digit. */
+    /**
+     * Complete operations removed from `entries`. The key is the id without its last digit, and the value has a bit for each last
+     * digit.
+     */
     packed: new Map<string, number>(),
     packsAtSize: UNPACKED_MAX,
   }));
@@ -94,7 +97,7 @@ export function createAuditLedger(): AuditLedger {
   };
 }
 
-/** @param before null if the operation was complete, undefined if it is new */
+/** Adds an event to an operation's entries. `before` is null if the operation was complete, and undefined if it is new. */
 function next(before: Entries | null | undefined, event: AuditEvent): Entries | null {
   const { operation, edge } = event;
   const isComplete = before === null;

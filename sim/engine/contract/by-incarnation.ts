@@ -5,14 +5,14 @@ export interface OfIncarnation {
 }
 
 export interface ByIncarnation<Entry> {
-  /** In the order of their first use. */
+  /** All entries, in the order of their first use. */
   readonly all: readonly (OfIncarnation & Entry)[];
   of(machine: string, incarnation: number): Entry;
 }
 
 export function byIncarnation<Entry extends object>(create: () => Entry): ByIncarnation<Entry> {
   const all: (OfIncarnation & Entry)[] = [];
-  /** For each machine, the entry that was used last. It is found without building a name for it. */
+  /** Caches each machine's most recently used entry, so that a lookup need not build a string key. */
   const latest = new Map<string, OfIncarnation & Entry>();
   return {
     all,

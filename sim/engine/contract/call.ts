@@ -1,94 +1,113 @@
 /**
- * A call: who asked whom for what, what came of it, and which line of the user's code made it. Plain data, without
- * secrets. `sim/services/calls` decodes calls from the bytes of connections. They lie beside the events of a trace, and its
- * hash does not cover them.
+ * A call between programs: its caller, receiver, request and outcome, and the line of the user's code that made it. It is plain
+ * data without secrets. `sim/services/calls` decodes calls from the bytes of connections. Calls are stored beside the events of a
+ * trace, and are not included in its hash.
  */
-
-/** `tcp` stands for bytes that no decoder knows, and for a connection that could not be made. `disk` is a write to a file or to SQLite, which only the search for partial failures sees. */
-export type CallProtocol =
-  "http" | "http2" | "grpc" | "websocket" | "postgres" | "redis" | "mysql" | "mongodb" | "tcp" | "disk";
 
 /**
- * What came of a call, for its caller. `receivedAt` and `answeredAt` tell how far it got.
+ * The protocol of a call. `tcp` means unrecognized bytes, or a failed connection attempt. `disk` is a write to a file or to
+ * SQLite, which only the search for partial failures records.
+ */
+export type CallProtocol =
+  | "http"
+  | "http2"
+  | "grpc"
+  | "websocket"
+  | "postgres"
+  | "redis"
+  | "mysql"
+  | "mongodb"
+  | "tcp"
+  | "disk";
+
+/**
+ * The outcome of a call, as its caller sees it. `receivedAt` and `answeredAt` show how far it got.
  *
- * - `answered`: the caller read the answer, which may be an error.
- * - `delivered`: the receiver read a message that needs no answer.
- * - `late`: the receiver answered, but the caller gave up before it had the answer.
- * - `abandoned`: the caller gave up, and no answer was ever sent.
- * - `reset`: the connection broke or the receiver closed it, before the caller had the answer.
+ * - `answered`: the caller read the response, which may be an error.
+ * - `delivered`: the receiver read a message that needs no response.
+ * - `late`: the receiver responded, but the caller gave up before the response arrived.
+ * - `abandoned`: the caller gave up, and no response was ever sent.
+ * - `reset`: the connection broke or the receiver closed it, before the response arrived.
  * - `crashed`: the caller's program ended while it waited.
  * - `refused`: the connection could not be made.
- * - `lost`: the request or its answer was still under way when the run ended.
- * - `open`: the receiver has not answered yet.
+ * - `lost`: the request or its response was still in flight when the run ended.
+ * - `open`: the receiver has not responded yet.
  */
 export type CallFate =
-  "answered" | "delivered" | "late" | "abandoned" | "reset" | "crashed" | "refused" | "lost" | "open";
+  | "answered"
+  | "delivered"
+  | "late"
+  | "abandoned"
+  | "reset"
+  | "crashed"
+  | "refused"
+  | "lost"
+  | "open";
 
-/** A place in a run. */
+/** A point in time during a run, with its position in the trace. */
 export interface CallMoment {
   readonly timeUs: number;
-  /** The index of the last event of the trace before it, or -1. */
+  /** The index of the last trace event before this moment, or -1. */
   readonly event: number;
-  /** Orders all moments of all calls, also within one microsecond. */
+  /** A sequence number that orders the moments of all calls, even within one microsecond. */
   readonly order: number;
 }
 
-/** A place in the user's code, as it was written. */
+/** A location in the user's original source code. */
 export interface SourceLine {
-  /** Relative to the folder in which the command was started. */
+  /** The path, relative to the folder in which the command was started. */
   readonly file: string;
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly column: number;
   readonly function: string | null;
 }
 
-/** Some lines of a source file. */
 export interface CodeExcerpt {
-  /** From 1. */
+  /** The number of the first line, counted from 1. */
   readonly firstLine: number;
   readonly lines: string[];
 }
 
-/** A request or an answer. */
+/** A request or a response. */
 export interface CallMessage {
   /** One line, such as `POST payments/charges {"order":"c5#1"}`, `SET k 1` or `UPDATE 1`. */
   readonly summary: string;
-  /** Of HTTP and gRPC, with names in lower case. */
+  /** The HTTP or gRPC headers, with lowercase names. */
   readonly headers?: Readonly<Record<string, string>>;
   /** The body, the statement with its values, or the rows. A long one is cut and ends with `…`. */
   readonly body?: string;
 }
 
 export interface CallAnswer extends CallMessage {
-  /** The kind of answer, without values: `201`, `UPDATE`, `23505`, `nil`. */
+  /** The response status, without values: `201`, `UPDATE`, `23505`, `nil`. */
   readonly status: string;
   readonly isError: boolean;
 }
 
-/** What a call touches, as far as its request tells. */
+/** The data that a call reads and writes, as far as its request shows. */
 export interface CallAccess {
-  /** Tables, collections, keys or paths. */
+  /** The tables, collections, keys or paths that the call reads. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];
 }
 
 export interface Call {
-  /** Its index among the calls of the run. */
+  /** The call's index among the calls of the run. */
   readonly id: number;
   readonly protocol: CallProtocol;
   readonly isEncrypted: boolean;
-  /** Machines. */
+  /** The calling machine. `to` is the receiving machine. */
   readonly from: string;
   readonly to: string;
   /** Calls on the same connection have the same number. */
   readonly connection: number;
   /** The route or statement without its values, the same in every run: `GET /orders/:id`, `SET lock:*`. */
   readonly kind: string;
-  /** True for what a client library says by itself: logging in, preparing a statement, a ping. */
+  /** True for calls that a client library makes by itself, such as logging in, preparing a statement or sending a ping. */
   readonly isHousekeeping: boolean;
   readonly request: CallMessage;
-  /** What the receiver sent, also if the caller never read it. */
+  /** The response that the receiver sent, even if the caller never read it. */
   readonly answer: CallAnswer | null;
   readonly access: CallAccess;
   readonly fate: CallFate;
@@ -98,21 +117,21 @@ export interface Call {
   readonly calledUs: number;
   /** When the caller wrote the request. */
   readonly sentAt: CallMoment;
-  /** When the receiving program had read all of it. */
+  /** When the receiving program had read the whole request. */
   readonly receivedAt: CallMoment | null;
-  /** When the receiver had written the answer. */
+  /** When the receiver had written the response. */
   readonly answeredAt: CallMoment | null;
-  /** When the caller read the answer, gave up, crashed or learned of a reset. */
+  /** When the caller read the response, gave up, crashed or saw a connection reset. */
   readonly endedAt: CallMoment | null;
-  /** The client operation that caused it, such as `c5#1`. Null for background work. */
+  /** The client operation that caused the call, such as `c5#1`. Null for background work. */
   readonly operation: string | null;
   /** The operation, or the round of background work, as in `TraceEvent.activity`. */
   readonly activity: string;
   /** The call that `from` was serving when it made this one. */
   readonly parent: number | null;
-  /** The call that began its database transaction, which has its own id here. */
+  /** The id of the call that began this call's database transaction. That first call has its own id here. */
   readonly transaction: number | null;
-  /** The user's code that made it, innermost first, across `await`. Empty if none did. */
+  /** The stack frames of the user's code that made the call, innermost first, across `await`. Empty if there are none. */
   readonly stack: readonly SourceLine[];
   /** The frame of `stack` to show: the innermost that is not a wrapper around calls of several kinds. */
   readonly source: SourceLine | null;
@@ -122,7 +141,7 @@ export interface Call {
 export interface LostWrite {
   readonly machine: string;
   readonly what: "write" | "rename" | "removal";
-  /** As in `SourceLine`, or absolute if it is outside that folder. */
+  /** The path, relative to the folder in which the command was started, or absolute if it is outside that folder. */
   readonly file: string;
   readonly operation: string | null;
   readonly source: SourceLine | null;
@@ -132,27 +151,27 @@ export interface LostWrite {
 
 /** An error that has ended a program. */
 export interface UncaughtError {
-  /** The index of the event that reports the end. */
+  /** The index of the trace event that reports the program's exit. */
   readonly event: number;
-  /** As the violation quotes it. */
+  /** The error's text, as the violation quotes it. */
   readonly text: string;
-  /** The innermost line of the user in its stack, or in that of its cause. */
+  /** The innermost line of the user's code in the stack of the error or of its cause. */
   readonly source: Pick<SourceLine, "file" | "line"> | null;
 }
 
 export interface RecordedCalls {
   /** The calls between programs, in the order in which they were made. The hash of a trace does not cover them. */
   readonly calls: readonly Call[];
-  /** Only for programs. */
+  /** The unsynced file changes that crashes have undone. Set only for programs. */
   readonly lostWrites?: readonly LostWrite[];
   readonly uncaught?: readonly UncaughtError[];
-  /** Returns a copy of logs or operations without secrets, also without those seen only in calls. Only for programs. */
+  /** Returns a copy of logs or operations with all secrets hidden, including those seen only in calls. Set only for programs. */
   readonly hideSecrets?: <T>(data: T) => T;
 }
 
-/** Asks a run of programs for its calls. */
+/** Receives the decoded calls of a run of programs. */
 export interface CallSink {
-  /** How many events the trace has by now. */
+  /** The number of events in the trace so far. */
   eventCount(): number;
   /** Called when the run is over. */
   recorded(calls: RecordedCalls): void;

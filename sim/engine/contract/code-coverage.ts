@@ -1,10 +1,10 @@
 /** Which parts of the user's code have run. */
 import { compareTexts } from "../kernel/collections.ts";
 
-/** The name of a statement that writes to a store. */
+/** The `CodePoint` name that marks a statement which writes to a data store. */
 export const WRITE = "write";
 
-/** A place in a source file, from 1. The name is that of a function, the number of a branch's arm, or `WRITE`. */
+/** A coverage point, with a line and column counted from 1. Its name is a function name, the number of a branch's arm, or `WRITE`. */
 export type CodePoint = readonly [
   kind: "statement" | "function" | "branch" | "catch",
   line: number,
@@ -13,11 +13,11 @@ export type CodePoint = readonly [
 ];
 
 export interface FileCoverage {
-  /** Relative to the folder in which the command was started. */
+  /** The path, relative to the folder in which the command was started. */
   readonly file: string;
-  /** In the order of `comparePoints`, each once. */
+  /** The file's coverage points, without duplicates, sorted by `comparePoints`. */
   readonly points: readonly CodePoint[];
-  /** How often each was reached. */
+  /** How often each of `points` was reached. */
   readonly counts: readonly number[];
 }
 
@@ -34,7 +34,7 @@ export function mergeCoverage(all: readonly FileCoverage[]): FileCoverage[] {
   return [...merged.values()].sort((a, b) => compareTexts(a.file, b.file));
 }
 
-/** The points differ if two bundles have different parts of the file. */
+/** Merges two coverages of one file. Their points can differ, if two bundles contain different parts of the file. */
 function mergeFile(a: FileCoverage, b: FileCoverage): FileCoverage {
   const points: CodePoint[] = [];
   const counts: number[] = [];
@@ -47,7 +47,7 @@ function mergeFile(a: FileCoverage, b: FileCoverage): FileCoverage {
   return { file: a.file, points, counts };
 }
 
-/** Such as `orders.ts:12,40`, for each file with statements that write and have not run. */
+/** Lists the write statements that never ran, with one entry such as `orders.ts:12,40` per file. */
 export function unreachedWrites(files: readonly FileCoverage[]): string[] {
   return files.flatMap(({ file, points, counts }) => {
     const lines = points.flatMap(([kind, line, , name], at) =>
@@ -60,6 +60,6 @@ export function unreachedWrites(files: readonly FileCoverage[]): string[] {
 /** What one run of programs has covered. */
 export interface RunCoverage {
   readonly code: readonly FileCoverage[];
-  /** Each kind of call with each kind of answer and fate, once. */
+  /** The distinct combinations of call kind, response status and outcome that occurred. */
   readonly calls: readonly string[];
 }

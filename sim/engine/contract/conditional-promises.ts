@@ -2,12 +2,11 @@ import type { Excuse } from "./invariant.ts";
 import type { SubjectGuarantees } from "./system.ts";
 
 /**
- * Finds the probe that ended a promise of a subject in this run, such as the probe of a failover. From then on
- * a violation of that promise is a measurement, as if the subject had not made it. In all other runs it is a
- * failure.
+ * Finds the probe that ended a conditional guarantee in this run, such as the probe for a failover. A violation of that guarantee
+ * is then a measurement. In runs where the probe did not fire, it is a failure.
  *
  * @param reached the probes that fired
- * @returns the probe, or undefined if the promise holds or never existed
+ * @returns a function that gives the probe for an invariant, or undefined if its guarantee holds or never existed
  */
 export function endedPromises(
   guarantees: SubjectGuarantees | undefined,
@@ -21,7 +20,7 @@ export function endedPromises(
   };
 }
 
-/** The probes that ended promises of the subject, in the order of `promisesUntil`, and when each fired first. */
+/** The probes that ended conditional guarantees, in the order of `promisesUntil`, each with the time at which it first fired. */
 export function excusesOf(
   guarantees: SubjectGuarantees | undefined,
   reached: ReadonlyMap<string, number>,
@@ -32,7 +31,7 @@ export function excusesOf(
   });
 }
 
-/** When a promise of the subject ended: the first of the probes that end it. `Infinity` if none fired. */
+/** When a conditional guarantee ended: the first time that one of its probes fired, or Infinity if none did. */
 export function promiseEndUs(
   { promisesUntil = {} }: SubjectGuarantees,
   excuses: readonly Excuse[],
@@ -42,7 +41,7 @@ export function promiseEndUs(
   return Math.min(...ending.map(({ atUs }) => atUs));
 }
 
-/** The promises that a subject makes for some runs only. */
+/** The invariants that a subject guarantees only until some probe fires. */
 export function promisedUntil({ promisesUntil = {} }: SubjectGuarantees): readonly string[] {
   return Object.values(promisesUntil).flatMap((conditional) => conditional ?? []);
 }

@@ -1,6 +1,6 @@
 /**
- * Version 1 of plans. Its operations had kinds, each with fields of its own, and only the kind `call` had a
- * name and an input.
+ * Converts plans of format version 1. There, each kind of operation had its own fields, and only the kind `call` had a name and
+ * an input.
  */
 import { z } from "zod";
 import { isSubjectFile } from "./subject-file.ts";
@@ -47,7 +47,7 @@ type AnyOperation = Omit<PlanOperation, "f"> & FormerFields & { f?: string | und
  */
 function presentOperation(given: AnyOperation): PlanOperation {
   if (given.f !== undefined && !Object.keys(given).some(isFormerName)) return { ...given, f: given.f };
-  // This does not copy the properties that `withFormerNames` has added, because they only repeat the others.
+  // The spread skips the non-enumerable aliases that `withFormerNames` has added, which only repeat other fields.
   const { kind, value, ttlMs, loadMs, waitForOthersMs, input, f = "", ...others } = { ...given };
   const fields = Object.entries({ value, ttlMs, loadMs, waitForOthersMs }).filter(
     (entry): entry is [string, string | number] => entry[1] !== undefined,
@@ -57,12 +57,12 @@ function presentOperation(given: AnyOperation): PlanOperation {
   return { ...named, input: { ...(input as object), ...Object.fromEntries(fields) } };
 }
 
-/** Whether only operations of version 1 have a field of this name. */
+/** Whether a field name occurs only in version 1 operations. */
 export function isFormerName(name: unknown): boolean {
   return name === "kind" || (FIELDS as readonly unknown[]).includes(name);
 }
 
-/** Converts a path in the present form of a plan to the path in its version 1. */
+/** Converts the path of a field in a current plan to its path in the version 1 format. */
 export function formerPath(path: readonly (string | number)[], plan: Plan): readonly (string | number)[] {
   const [part, index, field, ...rest] = path;
   if (part !== "operations" || isSubjectFile(plan.system)) return path;

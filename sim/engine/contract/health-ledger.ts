@@ -1,4 +1,4 @@
-/** What machines recorded about each other's health, in the order in which they recorded it. */
+/** One health check that a machine recorded for a peer, with its time. */
 import type { CheckedPeer } from "./system-note.ts";
 import { byIncarnation } from "./by-incarnation.ts";
 
@@ -6,7 +6,7 @@ export interface HealthNote extends CheckedPeer {
   readonly atUs: number;
 }
 
-/** The records of one incarnation of a machine. */
+/** The health checks that one incarnation of a machine recorded, in time order. */
 export interface IncarnationHealth {
   readonly machine: string;
   readonly incarnation: number;
@@ -15,7 +15,7 @@ export interface IncarnationHealth {
 
 export interface HealthLedger {
   note(machine: string, incarnation: number, atUs: number, notes: readonly CheckedPeer[]): void;
-  /** In the order of their first records. */
+  /** Returns the health checks of each incarnation, in the order of their first checks. */
   incarnations(): readonly IncarnationHealth[];
 }
 

@@ -1,16 +1,16 @@
 /**
- * What the clients saw: every operation with its start, its end and its result, in virtual time. The
- * consistency checkers know nothing else of a run.
+ * The history of a run as its clients saw it: every operation with its start, its end and its result, in virtual time. It is the
+ * only input of the consistency checkers.
  */
 import type { KeyCommand } from "./key-command.ts";
 
-/** What an operation does to its key, if that is a register. `call` is any other operation. */
+/** The kinds of operations on a register. `call` is any other operation. */
 export type OperationKind = "get" | "set" | "delete" | "compareAndSet" | "touch" | "getOrLoad" | "call";
 
 /** A JSON value. Keywords and symbols of EDN become strings. */
 export type Data = null | boolean | number | string | readonly Data[] | { readonly [name: string]: Data };
 
-/** The kinds that a policy may refuse, because not every policy supports them. */
+/** The kinds of operations that a policy may reject as unsupported. */
 export const REFUSABLE_KINDS: ReadonlySet<OperationKind> = new Set([
   "compareAndSet",
   "touch",
@@ -24,19 +24,19 @@ export const REFUSED = "not-supported";
 /** The name prefix of the extra clients that probe whether a quorum makes progress. Plans cannot use it. */
 export const PROGRESS_CLIENT = "progress:";
 
-/** Whether a client of the plan called an operation. */
+/** Whether an operation was called by one of the plan's clients, rather than by a client of the progress check. */
 export function isPlanned({ client }: { readonly client: string }): boolean {
   return !client.startsWith(PROGRESS_CLIENT);
 }
 
 /**
- * What an operation that ended `ok` has done. Only kinds with more than one possible effect have one:
+ * The effect of a successful operation. It is recorded only for kinds that have more than one possible effect:
  *
- * - `wrote`: its value was stored. compareAndSet: in place of the expected value, in one atomic step.
- *   getOrLoad: its own loader returned the value, and the system stored it.
- * - `found`: it read a value or a miss. compareAndSet: another value than the expected one, or it only
- *   read. getOrLoad: also if another client's loader returned the value. touch: always a miss.
- * - `touched`: the existing value may live longer.
+ * - `wrote`: its value was stored. For compareAndSet, it replaced the expected value atomically. For getOrLoad, its own loader
+ *   returned the value.
+ * - `found`: it read a value or a miss. For compareAndSet, the value was not the expected one, or the operation only read. For
+ *   getOrLoad, the value may have come from another client's loader. For touch, it is always a miss.
+ * - `touched`: the TTL of the existing value was renewed.
  * - `loaded`: a loader returned the value, and the system did not confirm that it stored it.
  */
 export type OperationEffect = "wrote" | "found" | "touched" | "loaded";
@@ -54,7 +54,7 @@ export interface Operation extends RegisterView {
   readonly client: string;
   /** The machine that the client called, or "none" if no machine was up. */
   readonly machine: string;
-  /** The operation, its key and its input. Every run records them. */
+  /** The name of the operation. Every run records it, together with `key` and `input`. */
   readonly f?: string;
   readonly key: string;
   readonly input?: Data;
@@ -62,17 +62,17 @@ export interface Operation extends RegisterView {
   readonly output?: Data;
   readonly callUs: number;
   /**
-   * When the machine began to work on the request, if it was busy at the time of the call. For a load whose
-   * client had given up by then: when it called the loader. The value's time to live begins there.
+   * When the machine began to work on the request, if it was busy at the time of the call. For a load whose client had already
+   * given up, it is when the machine called the loader. The value's TTL counts from this time.
    */
   readonly takenUs?: number;
   /** When the client got its result or gave up. `Infinity` if the operation was open at the end of the run. */
   readonly returnUs: number;
-  /** When the system must have answered: the call plus the plan's deadline. */
+  /** When the system must have responded: the time of the call plus the deadline. */
   readonly deadlineUs: number;
-  /** In a measurement, set if the client's own machine was down. The times above are then those at `machine`. */
+  /** Set in a measurement if the client's own machine was down. `callUs` and `returnUs` are then the times at `machine`. */
   readonly remote?: {
-    /** The client's own machine, which gives its location. */
+    /** The client's own machine, which determines its location in the network. */
     readonly home: string;
     readonly dueUs: number;
     /** When the response reached the client, or the client gave up. */
@@ -82,9 +82,9 @@ export interface Operation extends RegisterView {
   readonly isLoaded?: true;
   /** For background work that no client waits for: the id of the call that started it. */
   readonly startedBy?: string;
-  /** In a script: all that the call has done to this key. The fields of `RegisterView` show only a part of that. */
+  /** In a script, everything that the call did to this key. The fields of `RegisterView` show only a part of that. */
   readonly commands?: readonly KeyCommand[];
-  /** In a script: how outdated the result may be, because a near copy may have answered. */
+  /** In a script, how stale the result is allowed to be, because it may have come from a near cache. */
   readonly outdatedUs?: number;
   readonly result: ResultKind;
   /**
@@ -98,8 +98,8 @@ export interface Operation extends RegisterView {
 export interface RegisterView {
   readonly kind: OperationKind;
   /**
-   * For set, compareAndSet and getOrLoad: the value that it writes or would write, unique in the run. For
-   * get: the value that it read, or null for a miss or no answer. Otherwise null.
+   * For set, compareAndSet and getOrLoad: the value that it writes or would write, unique in the run. For get: the value that it
+   * read, or null for a miss or no response. Otherwise null.
    */
   readonly value: string | null;
   /** How long a written value may be returned, counted from the write. Null if it never expires. */
@@ -109,11 +109,11 @@ export interface RegisterView {
    * only reads, unless `expectsAbsent` is set.
    */
   readonly expected?: string | null;
-  /** For compareAndSet: it was to write only if the key had no value. */
+  /** For compareAndSet: true if it writes only when the key has no value. */
   readonly expectsAbsent?: boolean;
   /** What the operation did, if it ended `ok` and its kind allows several effects. */
   readonly effect?: OperationEffect;
-  /** The value that it found, if that is its effect. Null for a miss. */
+  /** The value that the operation found, if its effect is `found`. Null for a miss. */
   readonly found?: string | null;
 }
 
@@ -122,7 +122,10 @@ export function readsInsteadOfComparing({ kind, expected = null, expectsAbsent }
   return kind === "compareAndSet" && expected === null && expectsAbsent !== true;
 }
 
-/** By operation id: how many responses came earlier in the microsecond of its call, and in that of its response. Zeros are left out. */
+/**
+ * Orders events within one microsecond. For each operation id: how many responses preceded its call, and its response, in the
+ * same microsecond. Zeros are omitted.
+ */
 export interface TieRanks {
   readonly calls: ReadonlyMap<string, number>;
   readonly returns: ReadonlyMap<string, number>;

@@ -11,38 +11,38 @@ import type { SystemNode } from "./system-node.ts";
 import type { Opaque } from "./opaque.ts";
 import type { OperationAnswer } from "./workload.ts";
 
-/** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */
+/** Optional extra analyses for a run of programs. Each takes time, and none changes the run. */
 export interface Extras {
   /** Whether to carry out the built-in checks that only warn. */
   readonly warns?: boolean | undefined;
-  /** Whether to count what runs of the user's code. */
+  /** Whether to measure the coverage of the user's code. */
   readonly covers?: boolean | undefined;
-  /** Called after each pair of a plan's trials. @returns false to end them there */
+  /** Called after the trial of each request pair. @returns false to skip the remaining pairs */
   readonly afterPair?: ((result: Opaque<"result">) => boolean) | undefined;
 }
 
 /** An operation that has been sent. */
 export interface Sent {
-  /** Null while it is open. */
+  /** The response and its time, or null while the operation is in progress. */
   ended: { readonly answer: OperationAnswer; readonly atUs: number } | null;
 }
 
 /**
- * One run of a system whose machines run whole programs. Its clients are programs too. They have a machine of
- * their own and reach the others over the network, so they see what real clients see: a crash resets their
- * connections, and a partition lets them wait.
+ * Hosts one run of a system whose machines run whole programs. Its clients are programs too. They have their own machine and
+ * reach the others over the network, so they see what real clients see: a crash resets their connections, and a partition makes
+ * them wait.
  */
 export interface Host {
-  /** Replaces the guards against real time and randomness, because such programs never reach either. */
+  /** Replaces the usual guard against real time and randomness, because hosted programs have no access to either. */
   readonly tripwire: Tripwire;
   readonly quiescence: Quiescence;
-  /** The machine on which the programs of the clients run. Null if they run outside of the world. */
+  /** The machine on which the client programs run. Null if they run outside the simulation. */
   readonly clientMachine: string | null;
-  /** Creates a kernel with another time than virtual time. */
+  /** Creates a kernel that does not use virtual time, such as one for real processes. */
   createKernel?(options: KernelOptions): Kernel;
-  /** Creates what a pause acts on, if not a simulated processor. */
+  /** Creates the object that pause faults act on, in place of a simulated processor. */
   readonly createProcessor?: CreateProcessor;
-  /** Creates what faults of disks act on, if not a simulated disk. */
+  /** Creates the object that disk faults act on, in place of a simulated disk. */
   readonly createDisk?: CreateDisk;
   /** Called once, before the machines start. */
   begin(kernel: Kernel, world: BuiltWorld): void | Promise<void>;
@@ -53,19 +53,19 @@ export interface Host {
   terminate(machine: string): boolean;
   /** Called when an incarnation of a machine has ended, for whatever reason. */
   crashed(machine: string): void;
-  /** Returns what a client uses to call a machine, or null if clients cannot send to that machine now. */
+  /** Returns the node through which a client calls a machine, or null if clients cannot send to that machine now. */
   through(machine: string): SystemNode | null;
   /** The programs that have ended by themselves, in time order. */
   endings?(): readonly ProgramEnding[];
-  /** What programs tried to reach, and was never there. */
+  /** The hosts and ports that programs tried to reach, but that never existed during the run. */
   unreachable?(): readonly Unreachable[];
   contents?(): readonly BackendContents[];
-  /** After the end, if invariants may read them. */
+  /** Returns the decoded calls after the run has ended, if invariants may read them. */
   calls?(): readonly Call[] | undefined;
-  /** The name by which a fault can aim at this note, if any. */
+  /** The step name by which a fault can target this journal entry, if any. */
   stepOf?(note: JournalNote): string | undefined;
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
-  /** Called last, whatever has happened. Ends the databases. */
+  /** Called last, even after an error. Shuts down the databases. */
   close?(): void;
 }

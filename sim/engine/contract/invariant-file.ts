@@ -19,32 +19,32 @@ export class InvariantFileError extends Error {
   override readonly name = "InvariantFileError";
 }
 
-/** What a file exports as `invariant` or by default. */
+/** The object that an invariant file exports, as `invariant` or as its default export. */
 export interface OwnInvariant {
   /** One line for `cache-sim list`. */
   readonly summary: string;
-  /** Whether a violation is a failure whatever the subject promises. True by default. */
+  /** Whether a violation is a failure even if the policy does not guarantee this invariant. True by default. */
   readonly isUnconditional?: boolean;
   /** True if cutting a run short can never cause a violation. */
   readonly isPrefixClosed?: boolean;
   readonly dependsOnClocks?: boolean;
-  /** Pure: the same record gives the same violations in the same order. */
+  /** Returns the violations in a run. It must be pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly OwnViolation[];
 }
 
 /** An invariant that is passed as an object, to `simTest`, `runPlan` or `run`. */
 export interface NamedInvariant extends Omit<OwnInvariant, "summary"> {
   readonly name: string;
-  /** Default: the name. */
+  /** A one-line description. Default: the name. */
   readonly summary?: string;
 }
 
 export interface OwnViolation {
   /** One sentence that says what is wrong, with names and times. */
   readonly summary: string;
-  /** Null by default: the violation concerns no single key. */
+  /** The key that the violation concerns. Default: null, for no single key. */
   readonly key?: string | null;
-  /** The certificate: the few operations of the history that cannot all be right. */
+  /** The counterexample: the few operations of the history that cannot all be right. */
   readonly operations?: readonly Operation[];
   /** Further facts a reader needs, one sentence each. */
   readonly notes?: readonly string[];
@@ -60,7 +60,7 @@ const invariantSchema = z.looseObject({
 
 const objectSchema = invariantSchema.extend({ name: oneLineText, summary: z.string().optional() });
 
-/** What a check finds beyond these limits is cut off. The run has failed all the same. */
+/** A check's results are truncated at these limits. The run fails either way. */
 const VIOLATIONS_MAX = 1000;
 const OPERATIONS_MAX = 10_000;
 const NOTES_MAX = 1000;

@@ -1,6 +1,6 @@
 /**
- * What a call of a key-value API asks of one key, and what it has returned. Values are texts that need not be unique, and null stands
- * for no value. The fields of a result are missing if there was none.
+ * The command that a key-value API call issued for one key, and its result. Values are strings that need not be unique, and null
+ * means no value. The result fields are missing if the call returned no result.
  */
 export type KeyCommand =
   | {
@@ -13,7 +13,7 @@ export type KeyCommand =
       /** The key had an entry which says that a loader found no value. */
       readonly isNegative?: boolean;
     }
-  /** A call has shown that the key has a value, but not which. */
+  /** The call showed that the key has a value, without returning it. */
   | { readonly type: "exists"; readonly remainingMs?: number }
   | { readonly type: "list"; readonly isListed: boolean }
   | { readonly type: "set"; readonly value: string; readonly ttl: Ttl; readonly tags?: readonly string[] }
@@ -22,14 +22,14 @@ export type KeyCommand =
   | { readonly type: "touch"; readonly ttlMs: number; readonly isTouched?: boolean }
   | {
       readonly type: "compareAndSet";
-      /** A version, or null to expect no value. */
+      /** The expected version, or null if the key is expected to have no value. */
       readonly expected: string | null;
       readonly value: string;
       readonly ttl: Ttl;
       readonly isSet?: boolean;
-      /** The value that it found instead of the expected version. */
+      /** The value that was found instead of the expected version. */
       readonly found?: string | null;
-      /** The version of the value that it wrote or found. */
+      /** The version of the value that was written or found. */
       readonly version?: string | null;
     }
   /** The system may call the function of an update several times. At most one attempt takes effect. */
@@ -37,7 +37,7 @@ export type KeyCommand =
   | { readonly type: "increment"; readonly by: number; readonly ttl: Ttl; readonly sum?: number }
   | {
       readonly type: "load";
-      /** What the loader returned. */
+      /** The value that the loader returned. */
       readonly value: string | null;
       readonly ttl: Ttl;
       readonly tags?: readonly string[];
@@ -62,16 +62,16 @@ export interface Ttl {
 export interface UpdateAttempt {
   readonly found: string | null;
   readonly version?: string | null | undefined;
-  /** Missing if the attempt changes nothing. */
+  /** The value to write, or undefined if the attempt changes nothing. */
   readonly next?: { readonly value: string | null; readonly ttl: Ttl };
-  /** Set if the call has returned something else than the result of this attempt. */
+  /** Set if the call did not return the result of this attempt. */
   readonly isDiscarded?: boolean;
 }
 
 export interface LockCommand {
   readonly type: "lock";
   readonly ttlMs: number;
-  /** Missing unless the caller got the lock. */
+  /** The lock's fencing token. Undefined unless the caller acquired the lock. */
   readonly token?: number;
   /** When the holder released the lock, or was told that it had lost it. */
   readonly endedUs?: number;

@@ -2,22 +2,22 @@ import type { Plan } from "./plan.ts";
 
 /** A change of the cluster's members, as an operator requests it. */
 export interface MembersChange {
-  /** Spare machines that are up. */
+  /** The machines to add, which are spares that are up. */
   readonly add: readonly string[];
-  /** Members that are up. */
+  /** The members that should hand over their data and leave. They are up. */
   readonly drain: readonly string[];
-  /** Members that are down, or may be treated as down. */
+  /** The members to remove without a handover. They are down, or may be treated as down. */
   readonly remove: readonly string[];
-  /** Afterwards the operator does not wait any more, and does not ask again. Default: as the system thinks best. */
+  /** The time after which the operator stops waiting, and does not retry. Default: the system's own limit. */
   readonly withinMs?: number | undefined;
 }
 
 /** A machine's view of the cluster's membership. */
 export interface KnownMembers {
-  /** Higher after each change. */
+  /** The membership epoch, which rises with each change. */
   readonly epoch: number;
   readonly members: readonly string[];
-  /** The names that the members go by, if any of them has a new name. */
+  /** The members' current names, if any of them has been renamed. */
   readonly names?: readonly string[];
   /** Whether a change has begun, as far as this machine knows, and is not complete. */
   readonly isChanging: boolean;
@@ -25,7 +25,7 @@ export interface KnownMembers {
   readonly standbys?: readonly string[];
 }
 
-/** A change as a plan or a scenario contains it. */
+/** A membership change as it is written in a plan or a scenario, without its timing. */
 export type Moves = Omit<NonNullable<Plan["changes"]>[number], "atMs" | "meanwhile" | "when">;
 
 interface Members {
@@ -39,7 +39,7 @@ export function membersAtFirst({ cluster }: Pick<Members, "cluster">): readonly 
   return spares.length === 0 ? machines : machines.filter((machine) => !spares.includes(machine));
 }
 
-/** Whether machines become members when they are started, and nobody tells the cluster about them. */
+/** Whether membership changes are made by starting and stopping machines, which discover each other, instead of by a command. */
 export function movesMachines({ cluster, changes = [] }: Pick<Plan, "cluster" | "changes">): boolean {
   return cluster.discovery === true && changes.length > 0;
 }
@@ -60,7 +60,7 @@ export function membersAtLast(plan: Members): readonly string[] {
   return plan.cluster.machines.filter((machine) => members.has(machine));
 }
 
-/** The members that stay from the beginning to the end; all of the first if none does. */
+/** The machines that are members throughout the run, or all initial members if none is. */
 export function lastingMembers(plan: Members): readonly string[] {
   const first = membersAtFirst(plan);
   const gone = new Set(
@@ -70,7 +70,7 @@ export function lastingMembers(plan: Members): readonly string[] {
   return lasting.length > 0 ? lasting : first;
 }
 
-/** The smallest number of members at any time, whatever becomes of changes that are given up. */
+/** The smallest number of members at any time, whether or not abandoned changes take effect. */
 export function fewestMembers({ cluster, changes = [] }: Members): number {
   let count = membersAtFirst({ cluster }).length;
   let fewest = count;
@@ -98,16 +98,19 @@ export function latestMembers(
   );
 }
 
-/** The plan with a last change that removes the machines that stand by. */
+/** Appends a change to the plan that removes the machines which ended up as standbys. */
 export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
   if (latest?.standbys === undefined) return plan;
   return { ...plan, changes: [...(plan.changes ?? []), { atMs: 0, remove: [...latest.standbys] }] };
 }
 
-/** The plan with changes that lead to these members. Where operators have given up, only the machines know what was made. */
+/**
+ * Rewrites the plan's changes to match the actual membership. If an operator gave up, only the machines know whether its change
+ * happened.
+ */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
-  // A machine that is started or ended needs no answer, so nothing is given up.
+  // Starting or stopping a machine needs no response, so such changes are never abandoned.
   if (movesMachines(plan)) return withoutStandbys(plan, latest);
   if (isCertain || latest === null) return plan;
   const first = membersAtFirst(plan);
@@ -116,7 +119,7 @@ export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   return { ...plan, changes: [{ atMs: 0, add, remove }] };
 }
 
-/** For example "add s1, remove n2". */
+/** Describes a membership change, for example as "add s1, remove n2". */
 export function nameOf(change: MembersChange): string {
   return (["add", "drain", "remove"] as const)
     .flatMap((verb) => (change[verb].length === 0 ? [] : [`${verb} ${change[verb].join(" ")}`]))

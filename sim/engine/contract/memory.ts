@@ -1,27 +1,27 @@
 /**
- * What a system reports to `cache-sim orders`, so that it can see when two orders have led to the same state. Without it, a machine is
- * taken to remember everything that has happened to it, in its order.
+ * The state that a system reports to `cache-sim orders`, which uses it to detect that two interleavings have reached the same
+ * state. Without it, a machine's state is assumed to depend on the whole sequence of its events.
  */
 
-/** What decides how a machine goes on. Only a machine that loses all of it in a crash may report it. */
+/** The state that determines a machine's future behaviour. Only a machine that loses all of it in a crash may report it. */
 export interface Memory {
-  /** What decides its answers to the requests of others. */
+  /** The state that determines the machine's responses to other machines' requests. */
   readonly kept: string;
-  /** What else decides how its own operations go on, now and later. */
+  /** The remaining state that determines how the machine's own operations proceed. */
   readonly own: string;
-  /** The requests to which it awaits answers, by number. An answer to any other one changes nothing. */
+  /** The numbers of the requests for which the machine awaits responses. A response to any other request has no effect. */
   readonly awaited: readonly number[];
 }
 
-/** The part of a message in an exchange between two machines. A `read` changes nothing, and is answered at once. */
+/** A message's role in a request-response exchange between two machines. A `read` changes no state, and gets an immediate response. */
 export interface Exchange {
   readonly role: "read" | "request" | "answer";
-  /** The number that the asking machine has given to its request. */
+  /** The number that the requesting machine has given to its request. */
   readonly request: number;
 }
 
-/** What the harness wants of an incarnation besides the usual. */
+/** Optional features that the simulator requests when it boots a node. */
 export interface BootOptions {
-  /** The node is to have `recall`, if it can. */
+  /** Asks the node to implement `recall`, if it can. */
   readonly recalls?: boolean;
 }

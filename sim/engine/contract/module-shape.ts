@@ -13,7 +13,7 @@ export const smallName = z
   .string()
   .regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of lowercase letters, digits and '-'");
 
-/** The first problem of the export `name`, as in `system.summary: expected one line`, or null. */
+/** Validates a module's export. Returns its first problem, such as `system.summary: expected one line`, or null. */
 export function shapeProblem(schema: z.ZodType, name: string, exported: unknown): string | null {
   const [issue] = schema.safeParse(exported).error?.issues ?? [];
   return issue === undefined ? null : `${[name, ...issue.path].map(String).join(".")}: ${issue.message}`;

@@ -1,11 +1,11 @@
-/** What an operator's monitoring sees of the nodes during a run, beside what really happened to them. */
+/** The status of nodes as an operator's monitoring sees it, together with the simulator's ground truth. */
 import type { KnownMembers } from "./members.ts";
 
-/** All counts start at 0 in each incarnation. */
+/** The status of one node. All counts start at 0 in each incarnation. */
 export interface NodeStatus {
   /** The response of the readiness probe: null if the node is ready, or else the reason. */
   readonly whyNotReady: string | null;
-  /** The writes and syncs of its log that the disk has rejected since the node started. The simulator counts them, not the node. */
+  /** How many log writes and syncs the disk has rejected since the node started. The simulator counts them, not the node. */
   readonly rejectedWrites: number;
   readonly metrics: Alarms;
   readonly events: Alarms;
@@ -27,5 +27,5 @@ export interface StatusSample extends NodeStatus {
   readonly stored: ReadonlyMap<string, string | null>;
 }
 
-/** By machine, in time order. There are no samples while a node is down or starting. */
+/** Each machine's status samples, in time order. There are no samples while a node is down or starting. */
 export type StatusSamples = ReadonlyMap<string, readonly StatusSample[]>;

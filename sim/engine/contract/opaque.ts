@@ -4,5 +4,5 @@
  */
 export interface OpaqueTypes extends Record<never, never> {}
 
-/** The declared type of such data. `Known` is the part that the engine may read. */
+/** The type that a higher layer has declared under `Name` in `OpaqueTypes`. `Known` is the part that the engine may read. */
 export type Opaque<Name, Known = unknown> = Name extends keyof OpaqueTypes ? OpaqueTypes[Name] : Known;

@@ -29,7 +29,7 @@ export const PLAN_VERSION = 2;
 
 /** A point in virtual time or a duration: milliseconds, from 0 to 30 days. */
 const millis = z.number().min(0).max(2_592_000_000);
-/** Some thresholds are numbers of bytes. */
+/** The largest value of a threshold. It is this high because some thresholds are byte counts. */
 export const THRESHOLD_MAX = 1_000_000_000;
 const thresholdCount = z.number().int().min(1).max(THRESHOLD_MAX);
 const name = z
@@ -40,12 +40,12 @@ const name = z
 const clientName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, "a name of letters, digits, '.', '_' or '-'");
-/** Paths, and texts that the simulator writes itself. Only the size of the file limits them. */
+/** A path, or a string that the simulator writes itself. Its length is limited only by the size of the file. */
 const text = z.string().min(1);
 
 const probability = z.number().min(0).max(1);
 
-/** Enough for a value of 65,536 characters, even if JSON writes each as six. */
+/** Enough for a value of 65,536 characters, even if JSON escapes each character as six. */
 const INPUT_LENGTH_MAX = 524_288;
 
 const callName = z
@@ -76,7 +76,7 @@ export const planOperationSchema = z.strictObject({
   f: callName,
   key: z.string().min(1).max(1024),
   input: data.optional(),
-  /** In trials: who sends it. Default: user 1. */
+  /** In trials, the number of the user who sends the operation. Default: 1. */
   user: z.int().min(1).max(2).optional(),
 });
 
@@ -86,7 +86,7 @@ export const planChangeSchema = z.strictObject({
   meanwhile: z.boolean().optional(),
   /** Once the change is due, the operator waits for this step of the protocol. */
   when: changeWhenSchema.optional(),
-  /** The machine that the operator asks first. Default: the first one that is up. */
+  /** The machine to which the operator sends the request first. Default: the first one that is up. */
   asks: name.optional(),
   /** The operator sends one request and gives up after this time. The change may still take effect. */
   givesUpMs: millis.min(1).optional(),
@@ -102,9 +102,9 @@ export const CALLS = "calls";
 
 /** Opt-in behaviours of the simulator. A saved plan lacks the rules added since, so it replays unchanged. */
 const ruleSchema = z.enum([
-  // If the first start of the services is long, databases and disks begin as it leaves them: see `ProgramSystem.firstStart`.
+  // If the services' first start is slow, databases and disks begin in the state that it leaves: see `ProgramSystem.firstStart`.
   "after-first-start",
-  // Programs get ANTITHESIS_OUTPUT_DIR.
+  // Programs get the environment variable ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
   // If the system starts slowly, clients and faults begin when it is ready: see `afterStartup`.
   "await-startup",
@@ -114,27 +114,27 @@ const ruleSchema = z.enum([
   "ends-after-audit",
   // Aimed faults also hit writes, renames and removals of files, which no sync has covered yet.
   "file-steps",
-  // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, are not woken while nobody could see their work.
+  // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, sleep for as long as their work is unobservable.
   "idle-sleep",
   // Repeated hits of an aimed fault make their own choices, such as the latency of a connection reset.
   "independent-hits",
-  // A policy's messages also go by their own kinds, and aimed faults hit the messages between nodes.
+  // A policy's messages are also named by the kinds that it gives them, and aimed faults hit the messages between nodes.
   "message-kinds",
   // With `monitors: "basic"`, the system's internal accounting is not checked either.
   "no-accounting",
-  // After a 429, the clients of generated operations take another address and ask again.
+  // After an HTTP 429, the clients of generated operations retry from another IP address.
   "other-addresses",
-  // During the faults, a client whose `audit` operation has failed asks again after 400 ms, not 50.
+  // During the faults, a client whose `audit` operation has failed retries after 400 ms instead of 50 ms.
   "patient-clients",
-  // The clock begins no earlier than the recording from which the operations are made, and their days are relative to that.
+  // The clock starts no earlier than the recording that the operations come from, and dates in them are relative to that.
   "recorded-time",
   // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
   "seeded-randomness",
   // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
   "slow-idle-ticks",
-  // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.
+  // A sync covers only its own file or folder. A blocking sync takes time, and is subject to disk faults.
   "strict-syncs",
-  // While no machine is up, clients keep their operations for later.
+  // While no machine is up, clients postpone their operations.
   "waiting-clients",
 ]);
 
@@ -186,12 +186,12 @@ export const planSchema = z.strictObject({
      * of events.
      */
     clocksStopMs: millis.optional(),
-    /** Which of `releases` all machines run at first. Default: the present one. */
+    /** The name of the release that all machines run at first. Default: the current code. */
     release: releaseName.optional(),
     /** The machines of each zone. Without this field there are no zones. */
     zones: z.record(name, z.array(name).min(1).max(1000)).optional(),
   }),
-  /** Other releases of the system, which machines run from the start or after a restart. */
+  /** Other releases of the system by name. Machines run them from the start or after a restart. */
   releases: z.record(releaseName, releaseSchema).optional(),
   /** The latency of a sync of the machines' disks, and the capacity of each. Default: 1 ms, and no limit. */
   disk: z.strictObject({ sync: latencySchema, capacityBytes: z.number().min(0).optional() }).optional(),
@@ -200,7 +200,7 @@ export const planSchema = z.strictObject({
   network: networkSchema,
   /** The database behind the system under test. */
   origin: originSchema.optional(),
-  /** With this, the operations before the final reads are requests to an application, which calls the system and the origin. */
+  /** If this is set, the operations before the final reads are requests to an application, which calls the system and the origin. */
   application: applicationSchema.optional(),
   clients: z.array(z.strictObject({ id: clientName, machine: name })).max(CLIENTS_MAX),
   /**
@@ -208,16 +208,16 @@ export const planSchema = z.strictObject({
    * directly.
    */
   protocol: name.optional(),
-  /** How long the system may take to answer an operation, with any result. */
+  /** How long the system may take to respond to an operation, with any result. */
   deadlineMs: millis.min(1),
   operations: z.array(planOperationSchema).max(1_200_000),
   /** Further operations, which the run draws when they are due. A client sends its listed operations after them. */
   traffic: trafficSchema.optional(),
   /** Set if the operations and capacities are a sample of a larger workload. The origin has its real size. */
   sampling: samplingSchema.optional(),
-  /** Consistency is checked only on these keys, out of `of`. Default: on all. */
+  /** Restricts consistency checks to these keys. `of` is the total number of keys. Default: all keys are checked. */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
-  /** With this, operations have no times, and the system drives the run. `SystemLoader.planSchema` validates it. */
+  /** Describes the trials that the system drives by itself. Operations then have no times. `SystemLoader.planSchema` validates it. */
   trials: opaqueTrials.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
@@ -232,11 +232,14 @@ export const planSchema = z.strictObject({
   /** The probability of each enabled detour: a rare code path that is forced until the faults end. */
   detours: z.record(z.string().min(1).max(128), probability).optional(),
   /**
-   * Set if the run is a measurement. Clients then pay for the network when they use another machine than their own. In an open
+   * Set if the run is a measurement. Clients then incur network latency when they call a machine other than their own. In an open
    * loop, they send each operation when it is due, even if earlier ones have not ended.
    */
   measurement: z.enum(["open-loop", "closed-loop"]).optional(),
-  /** When the faults first exceed the budget for lost data, and that for clock errors. Guarantees that rely on it end there. */
+  /**
+   * When the faults first exceed the budget for data loss, and the budget for clock errors. Guarantees that rely on a budget end
+   * then.
+   */
   overBudget: z
     .strictObject({ forgettingFromMs: millis.optional(), clocksFromMs: millis.optional() })
     .optional(),
@@ -255,12 +258,13 @@ export const planSchema = z.strictObject({
     endMs: millis,
   }),
   /**
-   * With this, the times of `phases` are the earliest ones. When the faults end, a quorum must make progress. Then the run waits until
-   * the system is quiet, and repeats final reads that fail. Operations that are planned after `healMs` move with that.
+   * Enables the liveness check, and makes the times of `phases` lower bounds. When the faults end, a quorum must make progress.
+   * Then the run waits until the system is quiescent, and retries final reads that fail. Operations planned after `healMs` are
+   * delayed to match.
    */
   progress: z
     .strictObject({
-      /** The time limit for each of these phases. */
+      /** The time limit for each phase of the liveness check. */
       limitMs: millis,
       /** The minimum time for which machines outside the quorum stay faulty. Without it, only the final reads must succeed. */
       keepMs: millis.optional(),
@@ -271,16 +275,13 @@ export const planSchema = z.strictObject({
    * in a band of this width around the true time. Default: 0.
    */
   clockSkewMs: millis.optional(),
-  /**
-   * How accurate the system may assume the rate of monotonic clocks to be, in millionths, if values expire by
-   * them. Default: 0.
-   */
+  /** The maximum drift of monotonic clocks that the system may assume for relative TTLs, in parts per million. Default: 0. */
   clockDriftPpm: z.number().min(0).max(200_000).optional(),
   /** Intervals and durations of the system, by its own names for them. Default: those of the system. */
   timing: z.record(z.string().min(1).max(64), millis).optional(),
   /** Thresholds of the system, by its own names for them. Default: those of the system. */
   thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
-  /** Further options of every node, from a deployed configuration. The limits among them are beyond the reach of the workload. */
+  /** Further options for every node, from a deployed configuration. The workload never reaches the `limits` given here. */
   nodeOptions: z
     .strictObject({
       limits: z.record(z.string().min(1).max(64), z.int().min(1)).optional(),
@@ -292,13 +293,16 @@ export const planSchema = z.strictObject({
   invariants: z.array(text),
   /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */
   monitors: z.enum(["all", "basic"]).optional(),
-  /** The rules of the world that apply. Default: none. */
+  /** The opt-in simulator behaviours that apply to this plan. Default: none. */
   rules: z.array(ruleSchema).optional(),
   /** Choices that are set by hand: identity -> quantile in [0, 1). They override those of the seed. */
   choices: z.record(z.string(), z.number().min(0).lt(1)).optional(),
   /** Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0). */
   otherChoices: z.enum(["drawn", "mildest"]).optional(),
-  /** How delays are drawn, if not independently: by priorities of links, which change `depth` - 1 times. */
+  /**
+   * The scheduling strategy. With PCT, message delays follow link priorities that change `depth` - 1 times. Default: independent
+   * delays.
+   */
   strategy: z.strictObject({ kind: z.literal("pct"), depth: z.int().min(1).max(100) }).optional(),
   /** Why this plan is kept as a regression, and its expected result. The run does not depend on it. */
   regression: z
@@ -309,7 +313,7 @@ export const planSchema = z.strictObject({
       invariant: text,
       /** The counterexample when the plan was kept: each kind of operation in it, without names. */
       shape: z.array(z.string()).min(1),
-      /** The kinds of operations that succeeded in the failing run. A repair that refuses them proves nothing. */
+      /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
       worked: z.array(z.string()).optional(),
       /** The ids of the counterexample's operations that succeeded. A later run tests nothing unless they complete. */
       operations: z.array(z.string()).optional(),

@@ -1,4 +1,4 @@
-/** What programs say about themselves during a run: assertions, facts and log lines. */
+/** The assertions, facts and log lines that programs report during a run. */
 
 export type AssertionKind = "always" | "sometimes" | "reachable" | "unreachable";
 
@@ -6,8 +6,8 @@ export type AssertionKind = "always" | "sometimes" | "reachable" | "unreachable"
 export type Callee = (...args: never[]) => void;
 
 /**
- * What `cache-sim/assert` finds at `globalThis[Symbol.for("cache-sim.assert")]`. Programs bundle that module, so this
- * interface can only grow.
+ * The object that `cache-sim/assert` finds at `globalThis[Symbol.for("cache-sim.assert")]`. Programs bundle that module, so
+ * members may be added to this interface, but never changed or removed.
  */
 export interface AssertionSink {
   assert(kind: AssertionKind, condition: unknown, message: string, details: unknown, callee: Callee): void;
@@ -17,15 +17,15 @@ export interface AssertionSink {
 /** The machine that reported something, and when. */
 export interface ReportOrigin {
   readonly machine: string;
-  /** 1 at first, and one more after each restart. */
+  /** The machine's incarnation: 1 at first, and one more after each restart. */
   readonly incarnation: number;
-  /** The time of the run, whatever the machine's clock shows. */
+  /** The virtual time of the report, regardless of what the machine's own clock shows. */
   readonly atUs: number;
 }
 
 export interface Fact extends ReportOrigin {
   readonly name: string;
-  /** JSON, typed like the result of `JSON.parse`. */
+  /** The fact's JSON value, typed like the result of `JSON.parse`. */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly value: any;
 }
@@ -38,19 +38,19 @@ export interface LogLine extends ReportOrigin {
 export interface Assertion {
   readonly kind: AssertionKind;
   readonly message: string;
-  /** `declared`: it exists, and should pass in some run. */
+  /** `declared` means that the assertion exists in the code, and is expected to pass in some run. */
   readonly status: "declared" | "passed" | "failed";
   /** The file and line of a failure. */
   readonly place?: string;
   readonly details?: string;
 }
 
-/** Each list is in time order, and survives crashes. */
+/** Everything that programs reported in a run. Each list is in time order, and includes reports from before crashes. */
 export interface ProgramReports {
-  /** The first time that each assertion had each status. */
+  /** The first occurrence of each assertion with each status. */
   readonly assertions: readonly (Assertion & ReportOrigin)[];
-  /** What programs passed to `fact` of `cache-sim/assert`. */
+  /** The values that programs passed to `fact` from `cache-sim/assert`. */
   readonly facts: readonly Fact[];
-  /** What programs printed. */
+  /** The lines that programs printed. */
   readonly logs: readonly LogLine[];
 }

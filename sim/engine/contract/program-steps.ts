@@ -9,44 +9,44 @@ export function runsPrograms({ cluster }: Pick<Plan, "cluster">): boolean {
   return cluster.machines.at(-1) === CLIENTS;
 }
 
-/** Naming steps takes time, so a run does it only if this is true. */
+/** Whether any fault targets a step. Naming steps takes time, so other runs skip it. */
 export function needsSteps({ faults }: Pick<Plan, "faults">): boolean {
   return faults.some(({ kind, when }) => kind === "aimed" || when !== undefined);
 }
 
 export interface StepKind {
-  /** Such as `shop sends POST /charges`. */
+  /** The step's name, such as `shop sends POST /charges`. */
   readonly name: string;
   readonly effects: readonly FaultEffect[];
-  /** A request of the clients, or the answer to one. */
+  /** True for a client request, or the response to one. */
   readonly isOfClients?: boolean;
-  /** When it has happened, in order. */
+  /** The times at which the step occurred, in ascending order. */
   readonly timesUs: number[];
 }
 
 /** Where an aimed fault has hit. */
 export interface Hit {
-  /** Its index in the plan. */
+  /** The fault's index in the plan. */
   readonly fault: number;
   readonly target: string;
   /** The machine of the step, or the busiest one if the fault aims at that. */
   readonly machine: string;
   readonly atUs: number;
-  /** A fault that waits from `startUs` for the `number`-th such step hits the same one. */
+  /** To reproduce this hit, a fault must wait from `startUs` for the `number`-th occurrence of the step. */
   readonly startUs: number;
   readonly number: number;
 }
 
-/** Precedes the name of a request in that of its answer. */
+/** The step name of a response is this prefix, followed by the name of its request. */
 export const ANSWER = "the answer to ";
 
-/** What a node sends when an operation has succeeded. */
+/** The step name for the response that a node sends when an operation has succeeded. */
 export const CLIENT_RESULT = "a result to its client";
 
 /** The feature `with-fault/EFFECT/STEP` counts the runs with such a hit, and `with-fault//STEP` those that had the step. */
 export const HIT_FEATURE = "with-fault/";
 
-/** The features of something that should happen in a campaign: see `sim/campaign/search/assertion-tally.ts`. */
+/** The parts of the coverage feature names for events that a campaign expects to see: see `sim/campaign/search/assertion-tally.ts`. */
 export const WATCH = { prefix: "watch/", wanted: ": wanted", happened: ": happened" } as const;
 
 export function watchFeature(kind: string, name: string, hasHappened: boolean): string {

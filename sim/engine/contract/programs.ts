@@ -1,7 +1,7 @@
 import type { Plan, PlanOperation } from "./plan.ts";
 import type { OperationAnswer, OperationRequest } from "./workload.ts";
 
-/** One incarnation of a machine whose program is a process of this computer. */
+/** One incarnation of a machine whose program runs as a real process on this computer. */
 export interface ProcessIncarnation {
   readonly machine: string;
   /** 1 for the first incarnation, and one more after each restart. */
@@ -20,9 +20,9 @@ export interface ProcessIncarnation {
   /** The address of a SOCKS5 proxy through which the program reaches the other machines by their names. */
   readonly proxy: string;
   /**
-   * An address at which the program reaches a port of another machine, for programs that know no proxy.
+   * An address at which the program reaches a port of another machine, for programs that cannot use a proxy.
    *
-   * @param port as the machine's {@link ProgramStart} names it in `listens`
+   * @param port the port as the other machine's {@link ProgramStart} lists it in `listens`
    */
   readonly addressOf: (
     machine: string,
@@ -40,61 +40,61 @@ export interface ProgramStart {
   readonly listens: Readonly<Record<number, number>>;
 }
 
-/** @param machine the machine that the client asks */
+/** Performs a client operation. `machine` is the machine to which the client sends it. */
 export type Perform = (request: OperationRequest, machine: string) => Promise<OperationAnswer>;
 
-/** What a program can tell the simulator, through `sim/experiments/real/link.ts`. */
+/** The control connection through which a program reports to the simulator: see `sim/experiments/real/link.ts`. */
 export interface ProgramLink {
-  /** Where the simulator listens for it. */
+  /** The address at which the simulator listens for the program. */
   readonly address: string;
   /** Whether the modules of the present program have been evaluated. */
   readonly isStarted: boolean;
-  /** Whether it listens on any port. */
+  /** Whether the program listens on any port. */
   readonly isListening: boolean;
-  /** The ports on which it listens, as other machines name them. */
+  /** The ports on which the program listens, by the numbers that other machines use. */
   readonly ports: ReadonlySet<number>;
   readonly perform: Perform;
 }
 
 /**
- * The inside of programs that follow the settings of a plan, such as its `timing`, and tell the simulator about
- * their hook points: see `sim/experiments/real/link.ts`.
+ * Access to the internals of instrumented programs, which apply a plan's settings such as `timing`, and report their hook points
+ * to the simulator: see `sim/experiments/real/link.ts`.
  */
 export interface ProgramInside {
   /**
-   * Creates a reader of what one side of a connection between machines sends. For each piece it returns the
-   * kinds of the messages that end in it.
+   * Creates a parser for one direction of a connection between machines. For each chunk of bytes, the parser returns the kinds of
+   * the messages that the chunk completes.
    */
   messages(): (bytes: Uint8Array) => readonly string[];
-  /** The background processes that a fault can make fail. */
+  /** The names of the background processes that a fault can kill. */
   processes(plan: Plan): readonly string[];
 }
 
-/** Runs the machines of a system as processes of this computer. */
+/** Runs the machines of a system as real processes on this computer. */
 export interface Programs {
-  /** Without it, nothing can happen inside a program, and members do not change. */
+  /** Access to the programs' internals. Without it, no fault can act inside a program, and the membership cannot change. */
   readonly inside?: ProgramInside | undefined;
-  /** Names that stand for several machines. */
+  /** Host names that each resolve to several machines. */
   readonly groups?: Readonly<Record<string, readonly string[]>>;
   /** The machine whose program does the operations of all clients. Default: each machine has clients of its own. */
   readonly clientMachine?: string;
-  /** The subject to run if nobody names one. */
+  /** The policy to run if the user names none. */
   readonly usualPolicy?: string;
   /** Why the programs cannot run the plan at all, in one sentence. Null if they can. */
   problem?(plan: Plan): string | null;
-  /** What the plan asks for and the programs cannot do, each as a few words. The rest of the plan is done. */
+  /** Describes in a few words each feature of the plan that the programs do not support. The rest of the plan is run. */
   limits?(plan: Plan): readonly string[];
   /**
-   * The operation as clients can do it over the network. Null if they cannot: then it is done inside the program,
-   * or left out if the simulator does not know the inside. Default: as it is.
+   * Converts an operation to one that clients can send over the network. With null, it is performed inside the program, or
+   * omitted if `inside` is not set. Default: the operation is unchanged.
    */
   adapt?(operation: PlanOperation, plan: Plan): PlanOperation | null;
-  /** The plan with which the simulator comes closest to the programs. Default: the same. */
+  /** Returns the plan with which a simulated run best matches the real programs. Default: the same plan. */
   simulated?(plan: Plan): Plan;
   start(incarnation: ProcessIncarnation, plan: Plan): ProgramStart | Promise<ProgramStart>;
   /** Whether a deployment ends the programs with SIGTERM first. Default: it kills them. */
   readonly isTerminated?: boolean;
-  /** Whether the program answers clients. Time begins when all do. */
+  /** Whether the program serves clients. The run's clock starts when all programs do. */
   isReady(incarnation: ProcessIncarnation): Promise<boolean>;
   /** Creates the clients of one incarnation. The function never rejects. */
   clients(incarnation: ProcessIncarnation, plan: Plan): Promise<Perform>;

@@ -12,13 +12,13 @@ export const releaseSchema = z.strictObject({
   path: z.string().min(1),
   /** The version in the package's `package.json`. */
   version: z.string().min(1).max(100).optional(),
-  /** A digest of its code. */
+  /** A hash of the release's code. */
   content: z.string().regex(/^[0-9a-f]{16}$/, "16 hexadecimal digits"),
 });
 
 export type Release = z.infer<typeof releaseSchema>;
 
-/** By the names that the scenario uses. */
+/** Releases by the names that the scenario uses. */
 export type Releases = Readonly<Record<string, Release>>;
 
 /** The paths of releases, by the names that a scenario or a plan uses. */
@@ -28,12 +28,12 @@ export function pathsOf(releases: Releases): ReleasePaths {
   return Object.fromEntries(Object.entries(releases).map(([name, { path }]) => [name, path]));
 }
 
-/** A release that cannot be used. The message is one line and says what to do. */
+/** Thrown if a release cannot be used. The message is one line and says what to do. */
 export class ReleaseError extends RangeError {
   override readonly name = "ReleaseError";
 }
 
-/** For example "version 0.1.0 (content 0123456789abcdef)". */
+/** Describes a release, for example as "version 0.1.0 (content 0123456789abcdef)". */
 export function releaseText({ version, content }: Omit<Release, "path">): string {
   return version === undefined ? `content ${content}` : `version ${version} (content ${content})`;
 }

@@ -1,4 +1,4 @@
-/** What a passing verdict rests on. Every entry point adds up the evidence of its runs, and asks `missingEvidence`. */
+/** The evidence that a passing verdict needs. Every entry point sums the evidence of its runs, and then calls `missingEvidence`. */
 import type { Evidence } from "./invariant.ts";
 import { compareTexts } from "../kernel/collections.ts";
 
@@ -10,33 +10,36 @@ export interface GuaranteeEvidence extends Evidence {
 
 export interface FaultEvidence {
   readonly planned: number;
-  /** The others waited in vain for their trigger, or the fault budget held them back. */
+  /** How many planned faults happened. The others were never triggered, or were blocked by the fault budget. */
   readonly happened: number;
-  /** For each kind of fault that waits for a step, a crash point or a process, how many of those happened. Campaigns omit it for the package's scenarios. */
+  /**
+   * How many faults happened of each kind that waits for a step, a crash point or a process. Campaigns omit it for shipped
+   * scenarios.
+   */
   readonly triggered?: Readonly<Record<string, number>> | undefined;
-  /** Set if the user's own scenario has planned them. */
+  /** Set if the faults come from the user's own scenario. */
   readonly isRequested?: true | undefined;
 }
 
 /** The evidence of one run, or the sum of several. */
 export interface RunEvidence {
-  /** The reads that returned a stored value. */
+  /** The number of reads that returned a stored value. */
   readonly hits: number;
-  /** The reads that missed a value which should have been there. Only runs without any hit count them. */
+  /** The number of reads that missed a value which should have been there. It is counted only in runs without any hit. */
   readonly unexplainedMisses: number;
   /** The invariants whose violation would have been a failure, sorted by name. */
   readonly guarantees: readonly GuaranteeEvidence[];
-  /** Left out if no fault was planned. */
+  /** The counts of planned and actual faults. Omitted if no fault was planned. */
   readonly faults?: FaultEvidence | undefined;
 }
 
-/** So many misses without a hit, in a single run, are neither chance nor the effect of a fault. */
+/** This many misses without a hit, in a single run, cannot be explained by chance or by a fault. */
 export const MANY_MISSES = 10;
 
-/** What the user has asked to test. */
+/** The checks and faults that the user has explicitly asked to test. */
 export interface Requested {
   readonly invariants?: readonly string[] | undefined;
-  /** The package's scenarios serve all policies, so their triggers need not apply to each one. */
+  /** True for a scenario shipped with the package. It serves all policies, so its fault triggers need not apply to each one. */
   readonly isShipped?: boolean | undefined;
 }
 
@@ -60,7 +63,7 @@ export function withRequested(
   };
 }
 
-/** Associative and commutative, so the sum does not depend on workers or shards. */
+/** Sums the evidence of two runs. The sum is associative and commutative, so it does not depend on workers or shards. */
 export function mergeEvidence(
   a: RunEvidence | undefined,
   b: RunEvidence | undefined,
@@ -97,7 +100,7 @@ export function hasMissedAllFaults(evidence: RunEvidence | undefined): boolean {
 const TRIGGER_ADVICE =
   "Check that the policy has the step, crash point or process that the fault names and that the fault budget allows the fault, or run more seeds";
 
-/** The warning for scenarios whose runs have missed all their faults. */
+/** The warning for scenarios in which no planned fault ever happened. */
 export function missedFaultsText(policy: string, scenarios: readonly string[]): string {
   return `No planned fault happened under ${policy} in: ${scenarios.join(", ")}`;
 }
@@ -137,11 +140,11 @@ export function isAlwaysWaived({ checked, waived }: Evidence): boolean {
 export interface MissingEvidence {
   readonly reason: "no-hit" | "no-fault" | "no-report" | "always-waived";
   readonly summary: string;
-  /** Left out if the reason concerns all guarantees. */
+  /** The invariant that lacks evidence. Omitted if the reason concerns all guarantees. */
   readonly invariant?: string;
 }
 
-/** Why runs without a violation still do not pass. A guarantee that no operation concerned is no reason. */
+/** Lists the reasons why runs without a violation still do not pass. A guarantee that applied to no operation is not such a reason. */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];
   return [...missingChecks(evidence), ...missingReports(evidence), ...missingFaults(evidence)];

@@ -3,16 +3,16 @@ import type { Fault } from "../world/faults/index.ts";
 import type { OriginSampling } from "../world/origin/full-traffic.ts";
 
 export const REAL_KEYS_MAX = 100_000_000;
-/** The origin's queue is simulated at full size, so its cost grows with the real traffic. */
+/** Limits the real requests of a sampled workload. The origin's queue is simulated at full size, so its cost grows with them. */
 export const REAL_REQUESTS_MAX = 20_000_000;
 export const SAMPLING_FACTOR_MAX = 10_000;
 
 /** How a plan that simulates only a sample of the keys relates to the real workload. */
 export const samplingSchema = z.strictObject({
-  /** Each request stands for this many real ones, and so does each key that is not in `hotKeys`. */
+  /** Each simulated request represents this many real ones, and so does each key that is not in `hotKeys`. */
   factor: z.int().min(2).max(SAMPLING_FACTOR_MAX),
   realKeys: z.int().min(1).max(REAL_KEYS_MAX),
-  /** The keys that stand for fewer real ones, each with that number. */
+  /** The keys that represent fewer than `factor` real keys, each with its own number. */
   hotKeys: z.record(z.string(), z.int().min(1).max(SAMPLING_FACTOR_MAX)),
   /** For each hot key, the share of all requests that are writes to it. */
   hotWriteShares: z.record(z.string(), z.number().min(0)).optional(),
@@ -34,7 +34,7 @@ export function originSamplingOf(plan: {
   };
 }
 
-/** For example "0.5%". */
+/** Formats a sampling factor as a percentage, such as "0.5%". */
 export function samplingRateText(factor: number): string {
   return `${Number((100 / factor).toPrecision(3))}%`;
 }

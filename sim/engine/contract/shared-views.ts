@@ -1,13 +1,13 @@
 /**
- * Many invariants group the same history in the same way. They share that work while one run is judged, and no longer, because a
- * history may change between two checks.
+ * Caches views of a history, such as its grouping by key, which many invariants compute. The cache lasts only while one run is
+ * checked, because a history may change between two checks.
  */
 import type { History } from "./history.ts";
 import { memoized } from "../kernel/collections.ts";
 
 const viewsOf = new WeakMap<History, Map<unknown, unknown>>();
 
-/** The history must not change while `check` runs. */
+/** Runs `check` with the cache of `sharedView` enabled. The history must not change meanwhile. */
 export function withSharedViews<Result>(history: History, check: () => Result): Result {
   if (viewsOf.has(history)) return check();
   viewsOf.set(history, new Map());

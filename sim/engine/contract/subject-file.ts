@@ -16,11 +16,8 @@ export function systemFileOf(subject: string): string {
   return subject.replace(/#[^#/\\]*$/, "");
 }
 
-/**
- * A subject's file that cannot be used. The message is one line with the file, the line if known, and what to
- * do.
- */
+/** Thrown if a policy or system file cannot be used. The message is one line with the file, the line if known, and what to do. */
 export class SubjectFileError extends Error {
-  /** Programs of users may compare this name. */
+  /** The error keeps its old name, because users' programs may compare it. */
   override readonly name = "PolicyFileError";
 }

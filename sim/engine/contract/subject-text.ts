@@ -72,8 +72,9 @@ export function subjectProblem(
 }
 
 /**
- * The promises of a subject with these parameters and this number of replicas of each key. Without parameters it must keep what it
- * promises with any number of replicas: a usual value that is too small for some of them would excuse itself otherwise.
+ * The invariants that a subject guarantees with these parameters and this replication factor. Without explicit parameters, it
+ * must keep its declared guarantees at any replication factor. Otherwise a default quorum that is too small would waive its own
+ * check.
  */
 export function promisesOf(
   guarantees: SubjectGuarantees,
@@ -88,8 +89,8 @@ export function promisesOf(
 }
 
 /**
- * Whether a subject can run with another number of replicas of each key than its scenario has, and promises no less then. Its
- * parameters were chosen for that scenario, and so were the promises by which its runs are judged.
+ * Whether a subject can run with the drawn replication factor instead of its scenario's, without losing a guarantee. Its
+ * parameters were chosen for the scenario's factor, and so were the guarantees by which its runs are judged.
  */
 export function suitsReplication(
   text: string,
@@ -104,15 +105,15 @@ export function suitsReplication(
   return promisesOf(guarantees, parsed.parameters, usual).every((promise) => promises.includes(promise));
 }
 
-/** The first name of each subject that was renamed. Files, commands and programs may use either name. */
+/** The original name of each policy that was renamed. Files, commands and programs may use either name. */
 const FIRST_NAMES: ReadonlyMap<string, string> = new Map([
   ["naive", "seed"],
   ["multi-paxos", "raft"],
 ]);
 
 /**
- * A subject's text with the first name of the subject. Compare subjects by it: it is the same for all names,
- * and whatever was computed from it earlier, such as the ids of findings, stays the same.
+ * Replaces a subject's name by its original name. Use this to compare subjects: it is the same for all aliases, and values
+ * computed from it, such as the ids of findings, do not change when a policy is renamed.
  */
 export function subjectIdentity(subject: string): string {
   const name = subjectBaseName(subject);
@@ -123,7 +124,7 @@ export function isSameSubject(a: string, b: string): boolean {
   return subjectIdentity(a) === subjectIdentity(b);
 }
 
-/** Each subject once, by its present name, for lists to choose from. */
+/** Removes the old aliases from a list of subjects, so that each is listed once under its current name. */
 export function presentSubjects<Subject extends { readonly name: string }>(
   subjects: readonly Subject[],
 ): Subject[] {

@@ -1,23 +1,23 @@
 import type { Plan } from "./plan.ts";
 import { isSubjectFile } from "./subject-file.ts";
 
-/** What a run tests: a policy, or the user's own system in one of its variants. */
+/** The subject of a run, which is what it tests: a policy, or a variant of the user's own system. */
 export interface Subject {
   /** The name of the policy. For the user's own system its file, or `FILE#VARIANT`. */
   readonly policy: string;
-  /** The file of that system. */
+  /** The path of the system file, for a user's own system. */
   readonly system?: string | undefined;
 }
 
 const VARIANT = /#([^#/\\]+)$/;
 
-/** The name for reports: "abd", "careful", "my-policy.ts". */
+/** The short name of a subject for reports, such as "abd", "careful" or "my-policy.ts". */
 export function subjectName(subject: string): string {
   if (!isSubjectFile(subject)) return subject;
   return VARIANT.exec(subject)?.[1] ?? subject.slice(subject.search(/[^/\\]*$/));
 }
 
-/** The heading for a list of these: policy, variant or file. */
+/** The column heading for a list of subjects: "policy", "variant" or "file". */
 export function subjectTitle(subjects: readonly string[]): string {
   if (subjects.length === 0 || !subjects.every(isSubjectFile)) return "policy";
   return subjects.every((subject) => VARIANT.test(subject)) ? "variant" : "file";

@@ -21,7 +21,7 @@ export interface Snapshot {
   readonly variables?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** What the system runs on a machine during one incarnation. */
+/** The instance of the system that runs on a machine during one incarnation. */
 export interface SystemNode {
   /**
    * Performs an operation of a client. It never rejects: an unexpected error gives the result
@@ -34,58 +34,64 @@ export interface SystemNode {
    */
   administer?(change: MembersChange): Promise<string | null>;
   /**
-   * Ends the system on this machine, before its program ends for a while or for good. If members may change, it first hands over to
-   * the others what it holds. Returns null if it cannot do that now. Without it, the program ends at once.
+   * Shuts the node down gracefully, before its program exits. If the membership can change, it first hands its data over to the
+   * others. Returns null if it cannot do that now. Without this method, the program exits at once.
    */
   leave?(): Promise<void> | null;
   /**
-   * This machine's view of the membership, or null if it does not know yet. Operators only give up if the system has this:
-   * otherwise nobody can tell what became of the change.
+   * This machine's view of the membership, or null if it has none yet. Operators abandon a change only if the system has this
+   * method, because the outcome of the change would otherwise be unknown.
    */
   members?(): KnownMembers | null;
-  /** What this machine stores now. The convergence checks compare it. */
+  /** The records that this machine stores now. The convergence checks compare them across machines. */
   replicas(): readonly ReplicaEntry[];
   /**
    * The state now, or null if there is none yet. In a run whose states are recorded, this is called after
    * every event. So it must be fast, change nothing, and return the same object while the state is the same.
    */
   snapshot?(): Snapshot | null;
-  /** What monitoring sees: see `System.reportsStatus`. Null while the node starts. It must change nothing. */
+  /** The status that monitoring sees (see `System.reportsStatus`), or null while the node starts. It must have no side effects. */
   status?(): NodeStatus | null;
-  /** What decides how it goes on, if `boot` was asked for that. It must change nothing. */
+  /** The state that determines the node's future behaviour. Needed only with `BootOptions.recalls`. It must have no side effects. */
   recall?(): Memory;
-  /** What this incarnation has counted so far. It is called when the incarnation or the run ends, and must change nothing. */
+  /** The counters of this incarnation. It is called when the incarnation or the run ends, and must have no side effects. */
   tallies?(): readonly Tally[];
   /**
-   * The level of everything that has a bound. It is called often, also during an event, so it must be fast
-   * and change nothing.
+   * The current level of each bounded resource. It is called often, even during an event, so it must be fast and have no side
+   * effects.
    */
   gauges?(): readonly Gauge[];
   /**
-   * The level of everything that work needs only while it is under way, and how much of it background work may
-   * need at any time. It is called while the run waits until the system is quiet.
+   * The level of each resource that is held only by work in progress, and the most that background work may hold. It is called
+   * while the run waits for the system to become quiescent.
    */
   leftovers?(): readonly Gauge[];
   /**
-   * Frees what would outlive this incarnation in the process of the simulator. It is called when the incarnation or the run ends. The node does
-   * nothing more then, but may still be asked what it holds.
+   * Frees any resources in the simulator's process that would outlive this incarnation. It is called when the incarnation or the
+   * run ends. The node must do nothing afterwards, but its stored data may still be inspected.
    */
   cutOff?(): void;
-  /** Whether this machine has again all that it had confirmed in former incarnations. See `System.tellsRecovery`. */
+  /** Whether this machine has recovered all the data that it had acknowledged in earlier incarnations. See `System.tellsRecovery`. */
   hasRecovered?(): boolean;
-  /** For `among: leader`. Null unless this machine believes that it leads the key. A later leader returns a higher number. */
+  /**
+   * The term in which this machine believes that it leads the key, or null. A later leader has a higher term. Used by `among:
+   * leader`.
+   */
   termLed?(key: string): number | null;
   /** Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the fault budget. */
   isStartingOver?(): boolean;
-  /** Whether this machine has no room for a new key. Then a quorum need only read, and the machine may lack a key. */
+  /**
+   * Whether this machine has no capacity for a new key. The progress check then requires only reads, and the machine may lack
+   * keys.
+   */
   isFull?(): boolean;
-  /** The background processes that a fault can make fail, each once. */
+  /** The distinct names of the background processes that a fault can kill. */
   processes?(): readonly string[];
   /** Makes a background process fail, as an error in its own code would. The system must cope with it. */
   kill?(process: string): void;
 }
 
-/** The machine with the latest claim to lead the key, if any has one. */
+/** The machine that claims to lead the key in the highest term, if any machine claims to. */
 export function leaderAmong(
   nodes: Iterable<readonly [string, Pick<SystemNode, "termLed">]>,
   key: string,

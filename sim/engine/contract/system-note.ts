@@ -2,24 +2,24 @@ import type { JournalNote } from "../world/machines/machine-env.ts";
 
 /** An entry of a machine's journal, with the fields that the harness uses. */
 export interface SystemNote extends JournalNote {
-  /** How many things the entry reports. Default: 1. */
+  /** The number of items that the entry reports, for comparison with counters. Default: 1. */
   readonly amount?: number | undefined;
-  /** For an entry about a round of health checks: its results. */
+  /** The results, if the entry reports a round of health checks. */
   readonly checked?: readonly CheckedPeer[] | undefined;
-  /** For an entry about a new state of something: the `aspect`, what it is the state `of`, and the `state`. */
+  /** The new state, if the entry reports a state change. */
   readonly becomes?: AspectChange | undefined;
-  /** For an entry about an error that the machine has survived, and that only a defect in its code explains. */
+  /** The error's text, if the entry reports an error that the machine survived but that indicates a bug. */
   readonly survived?: string | undefined;
-  /** For an entry about machines that contradict each other. Only a defect in their code explains it. */
+  /** A description, if the entry reports that machines contradict each other, which indicates a bug. */
   readonly contradiction?: string | undefined;
 }
 
-/** Of machines that contradict each other: the run breaks `no-contradiction`. */
+/** Creates a journal entry which reports that machines contradict each other. It violates `no-contradiction`. */
 export function contradictionNote(contradiction: string): SystemNote {
   return { type: "contradiction", operation: null, edge: null, data: { contradiction }, contradiction };
 }
 
-/** Of an error that the machine has survived: the run breaks `no-unhandled-rejection`. */
+/** Creates a journal entry for an unexpected error that the machine survived. It violates `no-unhandled-rejection`. */
 export function mistakeNote(survived: string): SystemNote {
   return { type: "mistake", operation: null, edge: null, data: { survived }, survived };
 }
@@ -27,19 +27,19 @@ export function mistakeNote(survived: string): SystemNote {
 /** A health check of a peer, and what the machine concluded. */
 export interface CheckedPeer {
   readonly peer: string;
-  /** How long the answer took, in milliseconds. Null if there was none. */
+  /** How long the response took, in milliseconds. Null if there was none. */
   readonly latencyMs: number | null;
-  /** The status of the peer from then on. */
+  /** The peer's health status after this check. */
   readonly status: string | null;
-  /** The mean latency of the peer from then on, in milliseconds. Null before the first measurement. */
+  /** The peer's mean latency after this check, in milliseconds. Null before the first measurement. */
   readonly meanMs: number | null;
 }
 
-/** For example the leadership (`aspect`) of the key k1 (`of`), and who has it (`state`). */
+/** A state change that a machine reports. For example, its leadership (`aspect`) of the key k1 (`of`) becomes "leads" (`state`). */
 export interface AspectChange {
   readonly aspect: string;
   readonly of: string;
-  /** One of a few words. */
+  /** The new state, from a small fixed set of words. */
   readonly state: string;
 }
 

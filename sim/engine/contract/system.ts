@@ -34,7 +34,7 @@ export interface System extends Messaging, FaultTargets, Tuning, Checking, Loadi
 interface Messaging {
   /** The kinds of messages that machines send. A plan can give each its own latency. */
   readonly messages?: readonly string[];
-  /** The kinds among `messages` that are sent all the time, and so say nothing about the progress of the protocol. */
+  /** The kinds among `messages` that are sent periodically, such as heartbeats, and so do not indicate protocol progress. */
   readonly backgroundMessages?: ReadonlySet<string>;
   /**
    * The kind of message in a frame, one of `messages`, or null if it cannot be read. It is called for every
@@ -58,23 +58,23 @@ interface Messaging {
   connect?(machine: MachineEnv, plan: Plan): NetworkPort;
 }
 
-/** The places inside a system at which faults can strike, and the faults that it can take. */
+/** The places inside a system at which faults can be injected, and the faults that it tolerates. */
 interface FaultTargets {
   readonly hooks?: SystemHooks;
   /** The names of all background processes that machines may run. */
   readonly processes?: readonly string[];
   /** The states that machines report, as `aspect state`. A fault can wait for one. */
   readonly states?: readonly string[];
-  /** The changes of state, as `aspect before>after`, that every campaign with faults should have met. */
+  /** The state changes, written as `aspect before>after`, that every campaign with faults is expected to cover. */
   readonly stateChanges?: readonly string[];
   /**
-   * Whether the system keeps its promises if this machine loses synced data in this way. If not, the machine only crashes.
+   * Whether the system keeps its guarantees if this machine loses synced data in this way. If not, the machine only crashes.
    * Default: it does, within the fault budget.
    */
   readonly survives?: (loss: DataLoss, machine: string) => boolean;
   /**
-   * Whether all machines have `hasRecovered`. Then faults that wait for a step happen as often as the system can
-   * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
+   * Whether all nodes implement `hasRecovered`. If so, faults that wait for a step happen as often as the system can survive.
+   * Otherwise they are spaced out by their maximum length when the plan is drawn.
    */
   readonly tellsRecovery?: boolean;
   /** Whether a run of this plan polls `SystemNode.status`, because one of its invariants reads the samples. */
@@ -90,17 +90,17 @@ interface Tuning {
   /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
   readonly protocols?: Readonly<Record<string, string>>;
   /**
-   * Values at which rare things are common: pages with a single record, short periods. The system must keep
-   * its promises with all of them. Scenarios with `worlds: small` draw them.
+   * Extreme settings that make rare code paths common, such as one-record pages and short intervals. The system must keep its
+   * guarantees with all of them. Scenarios with `worlds: small` draw them.
    */
   readonly smallWorld?: SmallWorld;
-  /** For a system whose reads may miss. Runs that have unexplained misses and no hit fail as untested. */
+  /** Counts hits and unexplained misses, for a system whose reads may miss. Runs with such misses and no hit fail as untested. */
   readonly countHits?: (run: RunRecord) => Pick<RunEvidence, "hits" | "unexplainedMisses">;
   /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
   readonly samplesMonitors?: boolean;
   /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */
   parametersOf?(plan: Plan): SubjectParameters;
-  /** The `rules` of a plan that has just been drawn. Default: none. */
+  /** Chooses the `rules` for a newly drawn plan. Default: none. */
   readonly rulesOf?: (plan: Plan) => Plan["rules"];
   /** The wall time at the start of each run. Default: `WALL_START_MS`. */
   readonly wallStartMs?: number | undefined;
@@ -112,11 +112,14 @@ interface Checking {
   readonly invariants?: readonly Invariant[];
   /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
   recoveryOf?(plan: Plan): Recovery | undefined;
-  /** The machines without which the operations of `progress` on a key fail, if a subject needs its `primary`. Default: the first owner. */
+  /**
+   * The machines that a key's operations cannot succeed without, for a subject that declares `needs: "primary"`. Default: the
+   * first owner.
+   */
   readonly primaries?: (key: string, plan: Plan) => readonly string[];
 }
 
-/** For a system that loads code from files. */
+/** The capabilities of a system that loads code from files. */
 interface Loading {
   /**
    * Loads what this plan needs, such as a large module. It is awaited before each run of the plan, while real I/O is still allowed.
@@ -132,11 +135,11 @@ interface Loading {
    */
   withPolicy?: (file: string, module: object) => System;
   /**
-   * Returns the same system with other releases added. `boot` finds the name of the one to run in
-   * `machine.release`. Left out if the system supports no releases.
+   * Returns the same system with other releases added. `boot` finds the name of the one to run in `machine.release`. Omitted if
+   * the system supports no releases.
    *
-   * @param builds by name
-   * @param subject which all of them must have
+   * @param builds the loaded releases, by name
+   * @param subject the policy or variant under test, which every release must have
    * @throws ReleaseError
    */
   withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, subject: string) => System;
@@ -146,13 +149,13 @@ interface Loading {
   readonly shortfall?: string | undefined;
 }
 
-/** For a system whose machines run whole programs. A run of plain nodes uses none of this. */
+/** The capabilities of a system whose machines run whole programs. A run of plain nodes uses none of them. */
 interface Hosting {
   /** The machines of the system, if a scenario cannot choose them. */
   readonly machines?: SystemMachines;
   /** Creates the host of one run, which boots the machines in place of `boot`. @throws RangeError if the plan has other machines */
   host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
-  /** How the machines run as processes of this computer, if they can. */
+  /** How to run the machines as real processes on this computer, if that is supported. */
   readonly programs?: Programs;
   readonly fitPlan?: FitPlan | undefined;
   /** Replaces the names of secrets in a saved plan by their values. */
@@ -178,9 +181,9 @@ export type FitPlan = (
 /** A parameter of a subject: a whole number. */
 export interface SubjectParameter {
   readonly name: string;
-  /** One line, for lists and errors. */
+  /** A one-line description, for lists and error messages. */
   readonly summary: string;
-  /** Words that stand for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
+  /** Names for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
   readonly names?: readonly string[] | undefined;
   readonly min: number;
   readonly maxFor: (replication: number) => number;
@@ -198,22 +201,22 @@ export type Needs = (typeof NEEDS)[number];
 export interface SubjectGuarantees {
   readonly name: string;
   readonly summary: string;
-  /** The invariants that the subject promises. A violation of any other one is a measurement, not a failure. */
+  /** The invariants that the subject guarantees. A violation of any other one is a measurement, not a failure. */
   readonly promises: readonly string[];
-  /** By probe: further invariants that the subject guarantees as long as that probe does not fire. */
+  /** Conditional guarantees: maps a probe to the invariants that the subject guarantees as long as that probe does not fire. */
   readonly promisesUntil?: Readonly<Partial<Record<string, readonly string[]>>>;
-  /** The faults that the subject tolerates. Beyond them its promises no longer hold. */
+  /** The faults that the subject tolerates. Beyond them its guarantees no longer hold. */
   readonly faultBudget?: {
     /** The largest share of lost messages at which the guarantees that depend on delivery still hold. Default: any. */
     readonly lossMax?: number;
-    /** Which machines it needs to make progress. Default: all but `ownersLost`. */
+    /** Which machines the subject needs to make progress. Default: all but `ownersLost`. */
     readonly needs?: Needs;
     /** @deprecated No check reads it. A scenario bounds `failover-gap` with `expect`. */
     readonly failoverMs?: number;
     /** How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0. */
     readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
   };
-  /** How many round trips each operation needs at most while nothing is wrong. Default: unknown. */
+  /** The maximum number of round trips that each operation needs in the absence of faults. Default: unknown. */
   readonly roundTrips?: RoundTrips | undefined;
   readonly parameters?: readonly SubjectParameter[];
   /** Which clocks may decide that a value has expired. Default: only wall clocks (`absolute`). */
@@ -222,11 +225,11 @@ export interface SubjectGuarantees {
   readonly reach?: readonly string[];
   /** The kinds of the subject's own messages: see `System.ownKindOf`. Default: unknown. */
   readonly messageKinds?: readonly string[] | undefined;
-  /** Each feature defaults to true. */
+  /** The optional features that the subject supports. Each defaults to true. */
   readonly supports?: Readonly<Partial<Record<"membershipChanges" | "diskLoss" | "clockFaults", boolean>>>;
   /** Where the subject can keep its data. Default: in both places. */
   readonly durability?: readonly ("memory" | "journal")[];
-  /** The promises with other parameters than the default ones, if they differ. */
+  /** Computes the guarantees for non-default parameters, if they differ from `promises`. */
   readonly promisesOf?: (parameters: SubjectParameters, replication: number) => readonly string[];
 }
 
@@ -244,7 +247,7 @@ export interface SystemHooks {
   readonly detours: HookPoints;
   readonly probes: HookPoints;
   readonly crashpoints: HookPoints;
-  /** By hook point, its precondition: `changes` or `ttl` in the scenario, or a parameter of the subject above 0. */
+  /** The precondition of each hook point that has one: `changes` or `ttl` in the scenario, or a subject parameter that is above 0. */
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
@@ -252,13 +255,13 @@ export interface SystemHooks {
 export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
-  /** Whether values can expire by monotonic clocks: in some worlds they do. */
+  /** Whether the system supports TTLs on monotonic clocks. If so, some small worlds use them. */
   readonly hasRelativeTtl?: boolean;
   /** Realistic names for machines and keys, which some worlds use in place of n1, s1 and k1. */
   readonly names?: { readonly machines: readonly string[]; readonly keys: readonly string[] };
 }
 
-/** Something in a trace whose format only the system knows. */
+/** A trace event whose data format only the system knows. */
 export interface SystemEvent {
   /** A frame as `describeFrame` returns it, or a journal entry. */
   readonly kind: "message" | "journal";
@@ -274,9 +277,9 @@ export type DescribeEvent = (event: SystemEvent) => string | null;
 
 /** Another release of the system than the present one. */
 export interface LoadedRelease {
-  /** The path, for messages. */
+  /** The release's path, for error messages. */
   readonly path: string;
-  /** The exports of its module. */
+  /** The exports of the release's module. */
   readonly module: object;
 }
 
@@ -284,13 +287,13 @@ export interface SystemMachines {
   readonly services: readonly string[];
   /** Stubs of third-party services. Faults can cut them off, but do not crash them. */
   readonly outside?: readonly string[];
-  /** The machine of the clients. Faults do not crash it either. */
+  /** The machine on which the clients run. Faults never crash it. */
   readonly clients: string;
-  /** For each of the user's programs that runs on several machines: those machines. */
+  /** The machines of each program that has several instances. */
   readonly replicas?: readonly (readonly string[])[];
-  /** Only if no program has several instances: the machine that `scale-out` adds to the first service. */
+  /** The machine that `scale-out` adds to the first service. Set only if no program has several instances. */
   readonly addedInstance?: string | undefined;
-  /** By how many millionths the shipped scenarios let a clock run fast or slow. Default: what each of them says. */
+  /** The clock drift that shipped scenarios apply, in parts per million. Default: each scenario's own value. */
   readonly clockDriftPpm?: number | undefined;
 }
 

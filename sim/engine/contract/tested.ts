@@ -1,4 +1,4 @@
-/** What runs of services have really tested. Verdicts say it, and fail if it is nothing. */
+/** Records which operations and checks the runs of services have really exercised. Verdicts report this, and fail if it is empty. */
 import { compareTexts, groupBy, sumOf } from "../kernel/collections.ts";
 
 export const TESTED_LISTS = {
@@ -14,23 +14,23 @@ export const TESTED_LISTS = {
   invariants: "The user's own invariants that were checked.",
 } as const;
 
-/** Sorted lists of names. That of several runs is their union. */
+/** The sorted lists of names that `TESTED_LISTS` describes. For several runs, each list is the union of theirs. */
 export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>> & {
-  /** Of services with an installed database: whether runs have `skipped` the first start, or `tried` it with faults or replicas. */
+  /** For services with an installed database: whether runs have `skipped` the first start, or `tried` it with faults or replicas. */
   readonly firstStarts?: readonly string[] | undefined;
   /** The kinds of bugs that a backend such as PGlite cannot show. */
   readonly hiddenKinds?: readonly string[] | undefined;
 };
 
-/** Why a run has done no work, although some requests may have succeeded. */
+/** Explains why a run exercised no real work of the service, although some requests may have succeeded. */
 export interface Blocked {
   readonly reason: "no-write" | "no-sign-up" | "only-health";
   readonly title: string;
-  /** The answers, and what to do. */
+  /** The responses that the service gave, and advice on what to do. */
   readonly cause: string;
 }
 
-/** Requests may have values in their names. */
+/** Limits each list, because request names may contain ids and so be unbounded in number. */
 const NAMES_MAX = 2000;
 
 export const sortedNames = (names: Iterable<string>): string[] =>
@@ -49,7 +49,7 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
   };
 }
 
-/** Whether what blocked one run is true of all those that `tested` stands for. */
+/** Whether the reason that blocked one run also holds for all the runs that are merged in `tested`. */
 export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (tested === undefined) return false;
   if (reason === "no-write") return !tested.successes.includes("write");
@@ -57,19 +57,19 @@ export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   return reason === "only-health" && tested.successes.length === 0;
 }
 
-/** One operation of the clients. */
+/** The results of one kind of client request. */
 export interface Route {
-  /** Such as `POST /orders`. */
+  /** The request's name, such as `POST /orders`. */
   readonly request: string;
   readonly hasWorked: boolean;
-  /** What it got instead, by status. Empty if it has worked, or was never sent. */
+  /** The error responses to the request, grouped by status. Empty if it ever succeeded, or was never sent. */
   readonly refusals: readonly Refusal[];
 }
 
 export interface Refusal {
   readonly status: string;
   readonly count: number;
-  /** The answer that sorts first. */
+  /** One of the responses: the first in sort order, so that the choice is deterministic. */
   readonly example: string;
 }
 

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 
-/** A million, with room for a warm-up and the settle phase. */
+/** The operation limit of a run: one million, plus a margin for the warm-up and the settle phase. */
 export const OPERATIONS_MAX = 1_100_000;
 export const KEYS_MAX = 100_000;
 export const RATE_CHANGES_MAX = 1000;
@@ -14,10 +14,10 @@ const share = amount.max(1);
 const range = z.strictObject({ min: amount, max: amount });
 
 const rateSchema = z.strictObject({
-  /** Of all clients together, until the first change. */
+  /** The initial request rate of all clients together. */
   perSecond: amount,
   arrivals: z.enum(["poisson", "even"]),
-  /** In time order. From `atMs` on, the rate moves linearly to `perSecond`, which takes `rampMs`. */
+  /** The rate changes, in time order. From `atMs` on, the rate moves linearly to `perSecond`, which takes `rampMs`. */
   changes: z
     .array(z.strictObject({ atMs: amount, perSecond: amount, rampMs: amount }))
     .max(RATE_CHANGES_MAX)
@@ -31,10 +31,10 @@ export const trafficSchema = z.strictObject({
   rate: rateSchema,
   fromMs: amount,
   untilMs: amount,
-  /** The clients are c1, c2 and so on. Each sends at most `operations`. */
+  /** The number of clients, which are named c1, c2 and so on. Each sends at most `operations` operations. */
   clients: z.int().min(1).max(10_000),
   operations: z.int().min(0).max(OPERATIONS_MAX),
-  /** A number stands for k1, k2 and so on. */
+  /** The list of keys, or their number, in which case they are named k1, k2 and so on. */
   keys: z.union([z.int().min(1).max(KEYS_MAX), z.array(z.string().min(1).max(1024)).min(1).max(KEYS_MAX)]),
   // The other fields are those of the scenario's workload, with times in milliseconds.
   popularity: z

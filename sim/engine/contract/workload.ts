@@ -15,19 +15,19 @@ export interface OperationRequest {
   readonly f: string;
   readonly key: string;
   readonly input: Data;
-  /** How long the system may take to answer. */
+  /** How long the system may take to respond. */
   readonly deadlineMs: number;
-  /** Only in trials, which have two users. */
+  /** The number of the user who sends the request. Set only in trials, which have two users. */
   readonly user?: number | undefined;
 }
 
-/** The answer of a machine. A system may add fields for its clients. */
+/** A machine's response to an operation. A system may add fields for its clients. */
 export interface OperationAnswer {
   readonly result: ResultKind;
   /** What the operation returned; null by default. */
   readonly output?: Data;
   readonly error: string | null;
-  /** The system's own client has given up at the deadline. */
+  /** True if the system's own client library gave up at the deadline. */
   readonly isTimedOut?: boolean;
   /** For a getOrLoad that missed: the value that a loader returned. */
   readonly loaded?: string | undefined;
@@ -40,12 +40,12 @@ export interface LoadingOperation extends PlanOperation {
 
 /** One client's turn in a round: when it acts, and what the operation may depend on. */
 export interface Turn {
-  /** What the operation should do if it has several parts, as a transaction has. By default, that is drawn too. */
+  /** The access pattern of an operation with several parts, such as a transaction. By default, it is drawn at random. */
   readonly scope?: "writes-all" | "writes-one" | "reads-all" | undefined;
   /** The name of the operation, such as `c1#7`, unique in the run. */
   readonly id: string;
   readonly client: string;
-  /** Counted from 1. */
+  /** The operation's number within its client, counted from 1. */
   readonly number: number;
   readonly atMs: number;
   /** The source of everything random in the operation. */
@@ -54,7 +54,7 @@ export interface Turn {
   readonly rounds: readonly Round[];
   /** The name of the operation in the recorded trace, if there is one. */
   readonly recorded: string | undefined;
-  /** The `workload` of the scenario. */
+  /** The `workload` section of the scenario. */
   readonly words: object;
 }
 
@@ -69,7 +69,7 @@ export interface Round {
 /** The name and input of an operation. */
 export type Asked = Pick<PlanOperation, "f" | "input">;
 
-/** What the clients of a system do. */
+/** Defines the operations that the clients of a system send. */
 export interface Workload {
   /** False if all operations concern one object. All of them then have the first key of the scenario. */
   readonly isKeyed: boolean;
@@ -78,9 +78,9 @@ export interface Workload {
    * none.
    */
   readonly audit: string | null;
-  /** Operations that test something of their own, and never use the cluster or the policy of the run. */
+  /** Self-contained operations, such as component fuzzers, which never use the run's cluster or policy. */
   readonly standalone?: readonly string[];
-  /** Only for a system that can stand in front of an origin. Returns undefined if the plan has no application. */
+  /** Creates the application, for a system that can cache an origin database. Returns undefined if the plan has no application. */
   createApplication?(kernel: Kernel, plan: Plan, world: World, call: MeasuredCall): Application | undefined;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
@@ -89,20 +89,20 @@ export interface Workload {
   /** True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list. */
   readonly drawsLazily?: boolean;
   /**
-   * What a client of a healed quorum must get done, one operation after the other, on a key of its own. Each is repeated until it
-   * succeeds. Without this, only the final reads show progress.
+   * The operations that a client of a healed quorum must complete in order, on its own key. Each is retried until it succeeds.
+   * Without this method, only the final reads show progress.
    *
    * @param id the name of the attempt, unique in the run
    */
   progress?(plan: Plan, id: string, draw: Draw): readonly Asked[];
   /** How to probe for lost writes. Without this, only the last write of each key can be checked. */
   readonly durabilityProbe?: {
-    /** A write of the same value that is unconditional and never expires. Null if the operation stores no value. */
+    /** Converts an operation to an unconditional write of the same value without a TTL. Returns null if it stores no value. */
     write(operation: PlanOperation): Asked | null;
     /** The thresholds that limit capacity. Probes need more keys than the workload, so they run without these. */
     readonly capacityLimits: readonly string[];
   };
-  /** The same workload, in which rare operations are as frequent as the others. */
+  /** Returns a copy of the workload in which all operations are equally frequent. */
   evened?(): Workload;
   /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */
   complete?(plan: Plan): Plan;
@@ -124,11 +124,11 @@ export interface OperationProblem {
   /** Whether the key at that path is wrong, or its value. */
   readonly at: "key" | "value";
   readonly message: string;
-  /** True if the system could not even be called. */
+  /** True if the operation is so malformed that it cannot be sent to the system at all. */
   readonly isVoid?: true;
 }
 
-/** The clients of a system that remember answers, or that machines call back. */
+/** Client-side state and callbacks, for a system whose clients remember responses or are called back by machines. */
 export interface ClientSide {
   /** Operations that the given calls started without waiting for them. The history includes these too. */
   backgroundOperations?(calls: readonly Operation[]): Operation[];
@@ -145,12 +145,12 @@ export interface ClientSide {
   ): OperationRequest;
   answered(operation: PlanOperation, answer: OperationAnswer): void;
   machineCrashed(machine: string): void;
-  /** What the trace records of a call, in addition to the client. */
+  /** Returns the fields of a call to record in the trace, in addition to the client. */
   traceCall(operation: PlanOperation): object;
-  /** What the trace records of an answer. */
+  /** Returns the fields of a response to record in the trace. */
   traceAnswer(answer: OperationAnswer): object;
   /**
-   * What the history records of an operation, in addition to the client, the times and the input.
+   * Returns the fields of an operation to record in the history, in addition to the client, the times and the input.
    *
    * @param request null if no machine was up
    */
@@ -159,7 +159,7 @@ export interface ClientSide {
     answer: OperationAnswer,
     request: OperationRequest | null,
   ): RegisterView & Pick<Operation, "output">;
-  /** The calls of the clients' loaders. */
+  /** The calls that the system made to the clients' loader functions. */
   loads(): readonly Load[];
 }
 
@@ -174,7 +174,7 @@ export interface Application {
   start(): void;
   /** Begins a request that is due now, and calls `done` when it has its response. */
   readonly request: (planned: PlanOperation, done: () => void) => void;
-  /** Whether no request and no call to the system is open. */
+  /** Whether no request and no call to the system is in progress. */
   isIdle(): boolean;
   machineCrashed(machine: string): void;
   record(): OriginRecord;

@@ -1,4 +1,4 @@
-/** The shipped scenarios are written for the built-in system. For a user's they leave out what it does not have. */
+/** Adapts the shipped scenarios, which are written for the cache, to a user's system by omitting features that it lacks. */
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { hasQuorums, type System } from "../contract/system.ts";
@@ -6,25 +6,28 @@ import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
 import { faultKind } from "../world/faults/index.ts";
 
-/** The weight of a scenario that has no fault for the system. One with faults has 1. */
+/** The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has weight 1. */
 const CALM_WEIGHT = 0.1;
-/** Two replicas mostly share a database, and the set `dense` finds more of their bugs. */
+/**
+ * The weight of `replicas` scenarios for a system without quorums. Its replicas mostly share a database, and `dense` finds more
+ * such bugs.
+ */
 const PAIR_WEIGHT = 0.5;
 
 /**
- * A small world may have one key, and clients that give up early. With more of them, so many operations stay open that
- * the search for a linearization cannot decide some runs.
+ * Limits the clients of a small world, which may have one key and short deadlines. With more clients, so many operations remain
+ * indeterminate that the linearizability search cannot decide some runs.
  */
 const SMALL_WORLD_CLIENTS_MAX = 4;
 
-/** What every shipped scenario has in its mix. It stands for the operations of whatever system is tested. */
+/** The operations in the mix of every shipped scenario. A user's system substitutes its own, so they are not reported as omitted. */
 const PLAIN_OPERATIONS: ReadonlySet<string> = new Set(["get", "set", "delete"]);
 
 function isAdapted({ isShipped }: Scenario, { name }: System): boolean {
   return isShipped === true && isSubjectFile(name);
 }
 
-/** The scenario as it happens to a system. The built-in one, and a user's own scenario, get it as it is written. */
+/** Adapts a shipped scenario to a user's system. A user's own scenario, and any scenario for the cache, is returned unchanged. */
 export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   if (!isAdapted(scenario, system)) return scenario;
   const { cluster, faults, workload } = scenario;
@@ -36,12 +39,12 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     cluster: { ...staticCluster, spares: [] },
     disk: { sync: scenario.disk.sync },
     changes: [],
-    // The bounds of shipped scenarios are for the built-in policies.
+    // The performance bounds in shipped scenarios apply only to the built-in policies.
     measure: false,
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
     timing: undefined,
     thresholds: undefined,
-    // Most systems rely on the checksums of UDP and TCP, which drop what is damaged.
+    // Corruption becomes loss, because most systems rely on UDP and TCP checksums to drop damaged packets.
     faults: possible.map((fault) => (fault.kind === "corrupt" ? { ...fault, kind: "loss" } : fault)),
     invariants: adaptedInvariants(scenario, invariantNames(system)),
     weight: possible.length > 0 ? weightOf(scenario, system) : CALM_WEIGHT,
@@ -49,13 +52,19 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   return withDrift(adapted, system.machines?.clockDriftPpm);
 }
 
-/** The weights in the files say where bugs of the built-in system are found. Those of the set `replicas` are for programs that vote. */
+/**
+ * Scenario weights are tuned for the cache, so they are ignored, except in the set `replicas`, which is tuned for programs with
+ * quorums.
+ */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {
   if (!tags.includes(SCENARIO_SETS.replicas)) return 1;
   return hasQuorums(machines) ? weight : PAIR_WEIGHT;
 }
 
-/** One clock at a time drifts, by up to what the system says it survives. Wall clocks may get as far apart as that makes them. */
+/**
+ * Limits clock drift to one clock at a time, at the rate that the system declares it tolerates, and raises the skew budget to
+ * match.
+ */
 function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
   const { faults, budget, phases } = scenario;
   if (ppm === undefined || !faults.some(({ kind }) => kind === "clock-drift")) return scenario;
@@ -75,8 +84,8 @@ function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
 }
 
 /**
- * The invariants to check of those that a system has. A shipped scenario that lists invariants leaves out those that
- * its faults make impossible to keep. It cannot list the system's own: they are checked wherever `linearizable` is.
+ * Selects which of a system's invariants to check. A shipped scenario that lists invariants omits those that its faults make
+ * impossible to keep. It cannot name the system's own invariants, so these are checked whenever `linearizable` is.
  */
 export function adaptedInvariants(
   { invariants: listed }: Scenario,
@@ -90,7 +99,7 @@ export function adaptedInvariants(
   );
 }
 
-/** What a scenario leaves out for a system, by the names in its file. */
+/** The parts of a scenario that are omitted for a system, named as in the scenario file. */
 export interface LeftOut {
   readonly invariants: readonly string[];
   readonly operations: readonly string[];

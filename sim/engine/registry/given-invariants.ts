@@ -9,12 +9,12 @@ import type { Registry } from "./registry.ts";
 /** An invariant object, the name of a built-in invariant, or the path of an invariant file. */
 export type GivenInvariant = Invariant | NamedInvariant | string;
 
-/** @throws RangeError */
+/** @throws RangeError unless `given` is an array */
 export function requireInvariantList(given: unknown): void {
   if (!Array.isArray(given)) throw new RangeError(`invariants: expected a list of them, got ${shown(given)}`);
 }
 
-/** A modified copy, as in `{ ...linearizable, check }`, counts as its original. */
+/** Whether an invariant is one of `known`. A modified copy, as in `{ ...linearizable, check }`, counts as its original. */
 const isAmong = (given: Pick<NamedInvariant, "name" | "summary">, known: readonly Invariant[]): boolean =>
   known.some(({ name, summary }) => name === given.name && summary === given.summary);
 

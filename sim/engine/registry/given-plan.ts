@@ -12,9 +12,9 @@ import type { System } from "../contract/system.ts";
 import { findSubject, namesOf } from "./registry.ts";
 
 /**
- * Checks a plan that a program passes, or the result of loading one. Plans of programs may exceed the limits
- * for files, for example with more faults than any system can survive. But they must have the shape of a
- * plan, because otherwise a typing error would change the run without notice.
+ * Validates a plan that a program passes to the library, or the result of loading one. Such a plan may exceed the limits for plan
+ * files, for example with more faults than any system can survive. But it must have the right shape, or a typo would silently
+ * change the run.
  *
  * @throws RangeError with a line for each problem
  */
@@ -32,7 +32,7 @@ export function planGiven(given: AnyPlan | Loaded<AnyPlan>, schema = planSchema)
 }
 
 /**
- * Refuses a plan with an unknown name of a subject, a machine or a setting.
+ * Rejects a plan that names an unknown policy, machine or setting.
  *
  * @throws RangeError with a line for each problem
  */
@@ -43,7 +43,7 @@ export function requireKnownNames(plan: Plan, system: System): void {
   throw new RangeError(`plan policy: ${plan.policy} is not a policy of the system ${system.name}`);
 }
 
-/** Programs that were written for version 1 of plans may pass some or all operations in its form. */
+/** Upgrades operations in the version 1 plan format, which older programs may still pass. */
 function asPresent(plan: AnyPlan): Plan {
   const operations: unknown = plan?.operations;
   const isReadable =
@@ -76,12 +76,12 @@ function shapeFindings(plan: Plan, schema: typeof planSchema): ContentProblem[] 
 }
 
 const SHAPES: ReadonlySet<string> = new Set(["invalid_type", "invalid_value", "invalid_union"]);
-/** The fields that only matter in files and for people. */
+/** The plan fields that do not affect a run. */
 const NOT_RUN: ReadonlySet<string> = new Set(["format", "version", "scenario", "swarm", "regression"]);
 
 /**
- * The names that the plan may use. If the system takes no policy files, only it knows its subjects, so they
- * are not checked.
+ * The names that the plan may use. The policy name is not checked for a system that takes no policy files, since only that system
+ * knows it.
  */
 function knownOf(plan: Plan, system: System): KnownNames {
   const others = { systems: [plan.system], invariants: plan.invariants };

@@ -7,10 +7,7 @@ import { createOwnWorkload } from "./custom/own-workload.ts";
 import { withNormalizedInvariants } from "./given-invariants.ts";
 import type { Registry } from "./registry.ts";
 
-/**
- * A system as a program passes it. Without a workload, its clients do the same as those of the registry's
- * first system.
- */
+/** A system object that a program passes to the library. If it has no workload, it uses that of the registry's first system. */
 export type GivenSystem = Omit<Opaque<"givenSystem", System>, "workload"> & {
   readonly workload?: Workload | OperationList | undefined;
 };
@@ -28,7 +25,7 @@ export interface OperationList {
   readonly audit: string | null;
 }
 
-/** @throws RangeError if it is not a system */
+/** @throws RangeError if `given` is not a system */
 export function systemGiven(given: GivenSystem, systems: readonly System[]): System {
   if (typeof given?.boot !== "function" || !Array.isArray(given.policies)) {
     throw new RangeError(`system: expected a System, such as cacheSystem, or its name, got ${shown(given)}`);

@@ -21,17 +21,20 @@ export function overridesOf({ strategy, monitors }: ScenarioOverrides): {
 export interface Job extends ScenarioOverrides {
   readonly scenario: Scenario;
   readonly policy: string;
-  /** The path of the system, if it is the user's own. */
+  /** The path of the system file, if the job tests a user's own system. */
   readonly system?: string | undefined;
-  /** Its share of a hunt or a time budget. Default: the weight of the scenario. */
+  /** The job's share of a hunt or a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
-  /** When its first run is due in a hunt or a time budget. At 1, a job of weight 1 has earned the time of an average run. */
+  /**
+   * When the job's first run is due in a hunt or a time budget. The unit is the time in which a job of weight 1 earns one average
+   * run.
+   */
   readonly firstTurn?: number | undefined;
-  /** Whether its tally counts what runs of the user's code. */
+  /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;
-  /** For a scenario of trials: the pairs of requests, whose numbers are its seeds. */
+  /** For a scenario of trials: the catalog of request pairs. Each seed is the number of one pair. */
   readonly trials?: Opaque<"catalog", object> | undefined;
-  /** Its own seeds. Default: those of the campaign, or of its shard. */
+  /** The seeds of this job. Default: the seeds of the campaign or its shard. */
   readonly seeds?: SeedRange | undefined;
   /** Called for each fault that is left out when a plan is drawn. A job with it cannot be sent to a worker. */
   readonly onDropped?: ((dropped: DroppedFault) => void) | undefined;
@@ -39,20 +42,20 @@ export interface Job extends ScenarioOverrides {
   readonly invariantFiles?: readonly string[] | undefined;
 }
 
-/** Both ends belong to the range. */
+/** A range of seeds, including both ends. */
 export interface SeedRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** The most seeds of one campaign. They take hours, and a larger number is most likely a typing error. */
+/** The maximum number of seeds in one campaign. So many take hours, and a larger number is most likely a typo. */
 export const SEEDS_MAX = 10_000_000;
 
 export function countSeeds({ first, last }: SeedRange): number {
   return last - first + 1;
 }
 
-/** Every 50th seed runs twice. */
+/** Every 50th seed runs twice, to check determinism. */
 const RERUN_EVERY = 50;
 
 /**
@@ -67,12 +70,18 @@ export function isRerun(seed: number, seeds: SeedRange, withFirst: boolean): boo
 
 const CHECKED = { allUpTo: 20, every: 8 };
 
-/** Whether a run decodes its calls just for the warnings of built-in checks. That takes time, so a long campaign has a sample. */
+/**
+ * Whether this seed's run decodes its calls for the warnings of built-in checks. That is slow, so a long campaign checks only a
+ * sample.
+ */
 export function isChecked(seed: number, seeds: SeedRange): boolean {
   return countSeeds(seeds) <= CHECKED.allUpTo || (seed - seeds.first) % CHECKED.every === 0;
 }
 
-/** A run with aimed faults decodes the kinds of its calls anyway. The rest adds a tenth, which the first seeds can afford. */
+/**
+ * Whether to fully check a run with aimed faults. It decodes call kinds anyway, so checking costs only 10% more, and the first
+ * seeds do it.
+ */
 export const isCheckedIfAimed = (seed: number, seeds: SeedRange): boolean =>
   seed - seeds.first < CHECKED.allUpTo;
 

@@ -7,7 +7,7 @@ import { SubjectFileError } from "../contract/subject-file.ts";
 import { builtModule } from "../files/package-files.ts";
 import * as hooks from "./own-modules/module-hooks.ts";
 
-/** Since Node 22.15. */
+/** The type of `module.registerHooks`, which exists since Node 22.15. */
 type RegisterHooks = (hooks: { readonly resolve: unknown; readonly load: unknown }) => void;
 
 let areInUse = false;
@@ -44,7 +44,7 @@ function explainImport(file: string, path: string, href: string, thrown: unknown
   return `${where}: it threw ${thrown.name} while it was loaded: ${message}`;
 }
 
-/** The error of a module with wrong syntax has no line number, but the text that Node prints for it has one. */
+/** Returns the output of `node --check`, which has the line number that an imported module's SyntaxError lacks. */
 function checkSyntax(path: string): string {
   return spawnSync(process.execPath, ["--check", path], { encoding: "utf8", timeout: CHECK_MS }).stderr ?? "";
 }

@@ -5,13 +5,13 @@ import type { LoadedRelease, System } from "../contract/system.ts";
 import { loadRelease } from "./release-code.ts";
 import { requireBuild } from "./releases.ts";
 
-/** By content and path. */
+/** The loaded releases, keyed by content hash and path. */
 export type LoadedReleases = ReadonlyMap<string, LoadedRelease>;
 
 /**
- * Loads these releases, unless they are loaded already.
+ * Loads the releases that are not loaded yet.
  *
- * @throws ReleaseError if one does not exist, or is another build now
+ * @throws ReleaseError if a release's path does not exist, or now holds a different build
  */
 export async function loadReleases(
   known: LoadedReleases | undefined,
@@ -27,7 +27,7 @@ export async function loadReleases(
   return loaded;
 }
 
-/** Returns the system with the releases that its machines run under a subject. Throws `ReleaseError`. */
+/** Returns the system bound to the other releases that a plan names. Throws `ReleaseError`. */
 export function withLoaded(
   system: System,
   loaded: LoadedReleases | undefined,

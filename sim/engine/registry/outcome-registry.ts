@@ -1,4 +1,4 @@
-/** An outcome is plain data. Whether its violations are failures depends on the system and invariants that it ran with. */
+/** Remembers the system and invariants of each outcome, which is plain data. They decide whether its violations are failures. */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { RunOptions } from "../run/run-options.ts";

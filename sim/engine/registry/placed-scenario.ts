@@ -1,4 +1,4 @@
-/** A scenario speaks of machines that are alike, and says how many there are. Here it happens to those of one system. */
+/** Maps a scenario, which is written for interchangeable machines, onto the named machines of one system. */
 import { withRegionLinks } from "../plan/scenario/scenario-regions.ts";
 import type { StopsSpec } from "../world/faults/crash-fields.ts";
 import type { System } from "../contract/system.ts";
@@ -7,12 +7,12 @@ import type { Scenario } from "../plan/scenario/scenario.ts";
 import { kindOfFault } from "../world/faults/index.ts";
 import { without } from "../kernel/collections.ts";
 
-/** How long a program has to end after SIGTERM. */
+/** How long a program may take to exit after SIGTERM. */
 const GRACE_MS = 2000;
 
 /**
- * The scenario with the machines of a system. Where it names one, the machine at the same place among the others takes the part;
- * machines that have the same name keep theirs.
+ * Returns the scenario with its machines replaced by those of the system. A machine that the scenario names is mapped to the
+ * system's machine of the same name, or else to the one at the same index.
  */
 export function placedScenario(scenario: Scenario, system: Pick<System, "machines" | "survives">): Scenario {
   if (system.machines === undefined) return scenario;
@@ -32,7 +32,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     return known.includes(machine) ? machine : (known[index % known.length] as string);
   }
 
-  /** The name of a machine or a zone, as it is called here. */
+  /** Maps a machine or zone name of the scenario to its name in the system. */
   function placed(name: string): string {
     if (name === "*" || machines.includes(name) || Object.hasOwn(zones, name)) return name;
     const index = cluster.machines.indexOf(name);
@@ -40,7 +40,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
   }
 
   function placedFault(spec: FaultSpec & StopsSpec & { readonly grace?: number | undefined }): FaultSpec {
-    // The checksum of TCP finds what is damaged, and drops it.
+    // Corruption becomes loss, because the TCP checksum detects and drops damaged packets.
     const kind = spec.kind === "corrupt" ? "loss" : spec.kind;
     const { specShape } = kindOfFault({ kind });
     const { among, from, to } = spec;
@@ -52,11 +52,11 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...(from !== undefined && { from: placed(from) }),
       ...(to !== undefined && { to: placed(to) }),
       ...(kind === "power-loss" && outside.length > 0 && { spared: outside }),
-      // As in a deployment: Docker waits for ten seconds, and a run is short.
+      // Give programs a grace period, as a deployment does. It is shorter than Docker's ten seconds, because runs are short.
       ...("grace" in specShape && { grace: spec.grace ?? GRACE_MS }),
       // Services are killed far more often than their hosts fail, and power cuts have faults of their own.
       ...("stops" in specShape && { stops: spec.stops ?? "process" }),
-      // A machine that restarts still has its disk: what a service keeps is its own business.
+      // A restarted machine keeps its disk, unless the system declares that it survives disk loss.
       ...("disk" in specShape && !losesDisks && { disk: "kept" }),
     };
   }

@@ -1,4 +1,4 @@
-/** Fits the shipped scenarios to a user's policy: which of them it skips, how they change, and how they share the time. */
+/** Fits the shipped scenarios to a user's policy: which are skipped, how they change, and how they are weighted. */
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
@@ -11,7 +11,7 @@ import type { Plan } from "../contract/plan.ts";
 
 type Declarations = Pick<SubjectGuarantees, "supports" | "durability">;
 
-/** Whether a job or a finding is of a user's policy. A variant of a user's system also names that system. */
+/** Whether a job or a finding belongs to a user's policy file, rather than to a built-in policy or a variant of a user's system. */
 export function isOfPolicyFile({
   policy,
   system,
@@ -22,9 +22,9 @@ export function isOfPolicyFile({
   return isSubjectFile(subjectBaseName(policy)) && (system === undefined || !isSubjectFile(system));
 }
 
-/** In a longer run, a timer with a period of milliseconds takes most of the CPU time. */
+/** In runs longer than this, a timer with a period of a few milliseconds takes most of the CPU time. */
 const LONG_RUN_MS = 3_600_000;
-/** How often a retry timer fires in such a run. */
+/** The retry interval of a long run is set so that the timer fires this many times. */
 const RETRIES_PER_LONG_RUN = 5000;
 
 const lengthMs = ({ phases }: Scenario): number => phases.safetyMs + phases.settleMs + phases.auditMs;
@@ -48,7 +48,10 @@ function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarat
   return !diskLoss && losesData ? "supports.diskLoss is false" : null;
 }
 
-/** The set `protocol` leaves out what the policy does not support, so that every policy can run it. */
+/**
+ * Adapts a shipped scenario to a user's policy. Scenarios of the set `protocol` drop unsupported faults, so every policy can run
+ * them.
+ */
 export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Scenario {
   if (scenario.isShipped !== true) return scenario;
   if (lengthMs(scenario) > LONG_RUN_MS) {
@@ -64,8 +67,8 @@ export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Sce
 }
 
 /**
- * Gives a journal to a policy that cannot run in memory. A plan for memory says nothing about disks, so its crashes keep them if the
- * policy does not support their loss.
+ * Switches the plan to journal durability if the policy cannot run in memory. An in-memory plan does not say what a crash does to
+ * the disk, so crashes keep the disk if the policy does not support disk loss.
  */
 export function withRequiredJournal(
   plan: Plan,
@@ -73,7 +76,7 @@ export function withRequiredJournal(
   disk?: Plan["disk"],
 ): Plan {
   if (plan.cluster.durability === "journal" || durability?.includes("memory") !== false) return plan;
-  // A journal needs wall clocks.
+  // Drop the settings for relative TTLs, because journal durability needs wall-clock expiry times.
   const { ttlMode: _ttlMode, uptimesMs: _uptimesMs, ...cluster } = plan.cluster;
   const faults = plan.faults.map((fault) =>
     supports?.diskLoss === false && dataLossOf(fault) === "disk-loss" ? { ...fault, keepsDisk: true } : fault,
@@ -119,7 +122,10 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
 
 const WEIGHTS = { protocolFactor: 7, core: 3, otherMax: 3 };
 
-/** The weights in the files say where bugs of the built-in policies are found. A new protocol has most of its bugs in its messages. */
+/**
+ * Reweights a shipped scenario for a user's policy. A new protocol has most of its bugs in message handling, unlike the built-in
+ * policies.
+ */
 export function weightForPolicy({ isShipped, tags, weight }: Scenario): number {
   if (isShipped !== true) return weight;
   if (tags.includes(SCENARIO_SETS.protocol)) return WEIGHTS.protocolFactor * weight;

@@ -1,6 +1,7 @@
 /**
- * The one way from a scenario to a plan. It fits the scenario to the system and to what the policy declares, so that a seed means the
- * same run in every command and library function. Most callers reach it through `planOf`, which finds the policy in a registry.
+ * Turns a scenario into a plan, after fitting it to the system and to the policy's declarations. Every command and library
+ * function does it here, so that a seed means the same run everywhere. Most callers use `planOf`, which finds the policy in a
+ * registry.
  */
 import type { Plan } from "../contract/plan.ts";
 import { stepNamesOf, type SubjectGuarantees, type System } from "../contract/system.ts";
@@ -33,13 +34,13 @@ export function preparePlan(scenario: Scenario, { systems = [], ...choice }: Pre
   return withRequiredJournal(plan, declared, scenario.disk);
 }
 
-/** Empty for a policy file that has not been loaded. */
+/** Returns what a policy declares about itself. The result is empty for a policy file that has not been loaded. */
 export function declarationsOf({ policies }: System, policy: string): Partial<SubjectGuarantees> {
   const wanted = subjectBaseName(policy);
   return policies.find(({ name }) => name === wanted) ?? {};
 }
 
-/** A policy that declares no message kinds has those that the scenario names. */
+/** Adds the policy's message kinds to the system. If the policy declares none, the kinds that the scenario names are used. */
 function withOwnKinds(
   system: System,
   { messageKinds }: Partial<SubjectGuarantees>,
@@ -53,7 +54,7 @@ function withOwnKinds(
   return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
 }
 
-/** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
+/** Programs declare no protocol steps, so this accepts the step names in the scenario, except those that belong to another system. */
 function withNamedSteps(system: System, { faults }: Scenario, systems: readonly System[]): System {
   if (system.machines === undefined) return system;
   const others = new Set([ANY_STEP, ...Object.values(stepNamesOf(systems)).flat()]);

@@ -24,7 +24,7 @@ export interface RunSubject {
 /** A plan that can run, with everything that it needs. */
 export interface Ready extends Pick<RunOptions, "system" | "invariants" | "exposePlan"> {
   readonly plan: Plan;
-  /** Includes all files that the plan names. */
+  /** The registry, extended by all files that the plan names. */
   readonly registry: Registry;
 }
 
@@ -44,12 +44,12 @@ export async function readyPlan(
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
   const subjects = isOwn || !isSubjectFile(subjectBaseName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
-  // Loaders take turns of their own.
+  // Load these outside `takeTurn`, because loaders acquire that lock themselves.
   const ofLoaders = subjects.filter((subject) =>
     among.loaders?.some((loader) => loader.accepts(systemFileOf(subjectBaseName(subject)))),
   );
   const withServices = await withSubjectFiles(among, ofLoaders);
-  // Runs take turns, because no file may be read during a run.
+  // Wait for other runs to finish, because no file may be read during a run.
   const registry =
     files.length + subjects.length > 0 || releases !== undefined
       ? await takeTurn(async () =>
@@ -68,7 +68,7 @@ export async function readyPlan(
   const listed = wanted.map((each) =>
     resolveInvariant(each, typeof each === "string" ? known : [...known, ...registry.invariants]),
   );
-  // A system may gather what an opt-in invariant needs only if the plan names it.
+  // Add opt-in invariants to the plan, because a system may record their evidence only if the plan names them.
   const added = listed.flatMap(({ name, isOptIn }) =>
     isOptIn === true && !plan.invariants.includes(name) ? name : [],
   );

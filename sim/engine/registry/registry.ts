@@ -29,7 +29,7 @@ export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly invariants: readonly Invariant[];
   /** The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan lists. */
   readonly alwaysChecked?: readonly Invariant[] | undefined;
-  /** For systems whose files are not imported as modules. */
+  /** Loaders for systems whose files are not imported as modules. */
   readonly loaders?: readonly SystemLoader[] | undefined;
   /** Other releases of the systems, for plans that name them. */
   readonly releases?: LoadedReleases | undefined;
@@ -43,7 +43,7 @@ export interface ConfigurableSystem extends System {
 /** Reads one kind of file that describes a system, such as a machine file. */
 export interface SystemLoader {
   accepts(file: string): boolean;
-  /** It may run plans, so nobody may call it during a turn. */
+  /** Loading may run plans, so it must not be called inside `takeTurn`, which would deadlock. */
   load(file: string): Promise<System>;
   readonly planSchema?: KnownNames["planSchema"];
   /** Gives a user's system object the capabilities of the loader's own systems, where its hooks need them. */
@@ -63,7 +63,7 @@ export interface FoundSubject {
   readonly guarantees: SubjectGuarantees;
 }
 
-/** @param subject its name, also with parameters */
+/** @param subject the name of a policy or variant, with or without parameters */
 export function findSubject(systems: readonly System[], subject: string): FoundSubject | undefined {
   const name = parseSubject(subject)?.name;
   for (const system of systems) {
@@ -73,7 +73,7 @@ export function findSubject(systems: readonly System[], subject: string): FoundS
   return undefined;
 }
 
-/** Everything that a subject promises with this number of replicas of each key, in all runs or only in some. */
+/** The invariants that a subject guarantees at this replication factor, including those that it guarantees only conditionally. */
 export function promisesFor(
   systems: readonly System[],
   subject: string,
@@ -84,14 +84,14 @@ export function promisesFor(
   return [...promisesAlways(systems, subject, replication), ...promisedUntil(guarantees)];
 }
 
-/** What a subject promises in every run. */
+/** The invariants that a subject guarantees in every run. */
 function promisesAlways(systems: readonly System[], subject: string, replication: number): readonly string[] {
   const guarantees = findSubject(systems, subject)?.guarantees;
   if (guarantees === undefined) return [];
   return promisesOf(guarantees, parseSubject(subject, guarantees.parameters)?.parameters ?? {}, replication);
 }
 
-/** Draws the plan of one seed of a job. @param suspect for the plan of a pair */
+/** Draws the plan for one seed of a job. `suspect` applies only to the trial of a request pair. */
 export function planOf(
   registry: Registry,
   { scenario, policy, trials, invariantFiles = [], onDropped }: Job,
@@ -158,7 +158,10 @@ export function optionsFor(registry: Registry, plan: Plan): RunOptions {
   };
 }
 
-/** Trials restore stored state between requests, so a user's invariant cannot judge their history. */
+/**
+ * Adds the user's always-checked invariants, except for trials, whose history they cannot judge: trials restore state between
+ * requests.
+ */
 export function withAlwaysChecked(
   { alwaysChecked }: Registry,
   { trials }: Plan,
@@ -181,7 +184,7 @@ export function invariantsOf(
   return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name)), ...alwaysChecked];
 }
 
-/** The names that a user's scenario may use with a subject. Of the invariants, these are those of its system. */
+/** The names that a user's scenario may use with a subject. Only the invariants of the subject's system are included. */
 export function namesFor(registry: Registry, subject: string): KnownNames {
   const { system, guarantees } = findSubject(registry.systems, subject) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);
@@ -197,7 +200,7 @@ export function namesFor(registry: Registry, subject: string): KnownNames {
   return withMessages(names, own && [...own, ...(system?.messages ?? [])]);
 }
 
-/** The names that files may use. */
+/** The names that scenario and plan files may use. */
 export function namesOf({ systems, invariants, loaders }: Registry): KnownNames {
   const guarantees = systems.flatMap((system) => system.policies);
   const subjects = presentSubjects(guarantees).map(({ name }) => name);

@@ -18,7 +18,7 @@ interface Code {
   readonly version?: string | undefined;
 }
 
-/** The release at a path now: the folder of a built package, or the file of a system. Throws `ReleaseError`. */
+/** Identifies the release at a path (a built package's folder, or a system file) by hashing its code. Throws `ReleaseError`. */
 export function releaseAt(path: string): Release {
   const { entry, files, version } = codeOf(path);
   const digest = createHash("sha256");

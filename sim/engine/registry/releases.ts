@@ -15,9 +15,10 @@ import { didYouMean, oneOf } from "../text/suggest.ts";
 import { releaseAt } from "./release-code.ts";
 
 /**
- * Adds the paths of the releases that a scenario names. Without any of them, its machines only restart.
+ * Adds the releases that a scenario names, from their paths. If no path is given, an upgrade in the scenario only restarts the
+ * machine.
  *
- * @throws ReleaseError if only some are given, or one cannot be used
+ * @throws ReleaseError if only some paths are given, or a release cannot be used
  */
 export function withReleasePaths(scenario: Scenario, paths: ReleasePaths): Scenario {
   const names = releaseNamesOf(scenario);
@@ -32,7 +33,7 @@ export function withReleasePaths(scenario: Scenario, paths: ReleasePaths): Scena
   return { ...scenario, releases: Object.fromEntries(releases) as Releases };
 }
 
-/** The same for a program that passes a single scenario. */
+/** Like `withReleasePaths`, but also rejects release names that this scenario does not use. */
 export function withReleasesGiven(scenario: Scenario, paths: ReleasePaths = {}): Scenario {
   requireReleaseNames(Object.keys(paths), releaseNamesOf(scenario));
   return withReleasePaths(scenario, paths);
@@ -41,7 +42,7 @@ export function withReleasesGiven(scenario: Scenario, paths: ReleasePaths = {}):
 /**
  * Replaces the paths of some releases of a plan.
  *
- * @throws ReleaseError if one is not the build with which the plan was made
+ * @throws ReleaseError if a path does not hold the build with which the plan was made
  */
 export function movedReleases(releases: Releases, paths: ReleasePaths): Releases {
   requireReleaseNames(Object.keys(paths), Object.keys(releases));
@@ -54,7 +55,7 @@ export function movedReleases(releases: Releases, paths: ReleasePaths): Releases
   );
 }
 
-/** Refuses unknown names, which would otherwise have no effect. */
+/** Rejects unknown release names, which would otherwise be ignored silently. */
 export function requireReleaseNames(given: readonly string[], known: readonly string[]): void {
   const unknown = given.find((name) => !known.includes(name));
   if (unknown === undefined) return;

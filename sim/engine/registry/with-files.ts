@@ -16,9 +16,9 @@ import { loadReleases } from "./loaded-releases.ts";
 import { findSubject, type Registry } from "./registry.ts";
 
 /**
- * Adds those of the subjects that are files.
+ * Loads the subjects that are file paths, and adds them to the registry.
  *
- * @throws SubjectFileError if one cannot be loaded, or promises an unknown invariant
+ * @throws SubjectFileError if a file cannot be loaded, or guarantees an unknown invariant
  */
 export async function withSubjectFiles(registry: Registry, subjects: readonly string[]): Promise<Registry> {
   let { systems } = registry;
@@ -79,7 +79,7 @@ export async function systemSubjectsOf(registry: Registry, file: string): Promis
 }
 
 async function systemIn(file: string, module: { readonly system: unknown }): Promise<System> {
-  // It brings the checkers of all models and of transactions, which the built-in systems do not need.
+  // Imported lazily, because it loads the checkers for all models and for transactions, which the built-in systems do not need.
   const { bindSystem } = await import("./custom/bind-system.ts");
   try {
     return bindSystem(file, module);
@@ -88,13 +88,16 @@ async function systemIn(file: string, module: { readonly system: unknown }): Pro
   }
 }
 
-/** Whether a file has no system for certain. It may be a program, which must not be started on this computer. */
+/**
+ * Whether a file's text shows that it exports no system. Such a file may be a program, which importing would start on this
+ * computer.
+ */
 function hasNoSystem(file: string): boolean {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
   return !/\bsystem\b|\bexport\s*\*/.test(readFileSync(file, "utf8"));
 }
 
-/** Null for a file that no loader accepts. */
+/** Loads a system with the first loader that accepts the file. Returns null if none does. */
 async function fromLoader({ loaders = [] }: Registry, file: string): Promise<System | null> {
   const loader = loaders.find((each) => each.accepts(file));
   if (loader === undefined) return null;
@@ -124,9 +127,9 @@ function requireVariant({ name, policies }: System, subject: string): void {
 }
 
 /**
- * Adds those of the invariants that are files.
+ * Loads the invariants that are file paths, and adds them to the registry.
  *
- * @throws InvariantFileError if one cannot be loaded or is no invariant
+ * @throws InvariantFileError if a file cannot be loaded or exports no invariant
  */
 export async function withInvariantFiles(
   registry: Registry,
@@ -154,9 +157,9 @@ export async function withFilesOfPlan(registry: Registry, plan: Plan): Promise<R
 }
 
 /**
- * Adds these releases.
+ * Loads the wanted releases, and adds them to the registry.
  *
- * @throws ReleaseError if one does not exist, or is another build now
+ * @throws ReleaseError if a release's path does not exist, or now holds a different build
  */
 export async function withReleases(registry: Registry, wanted: Releases | undefined): Promise<Registry> {
   const releases = await loadReleases(registry.releases, wanted);

@@ -1,4 +1,4 @@
-/** A kept plan outlives the code that it was found with. This says what it aims at and no longer meets. */
+/** The faults and operations of a saved plan that no longer take place, because the code has changed since the plan was saved. */
 import { untestedIn } from "../check/untested.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Outcome } from "../run/outcome.ts";
@@ -9,7 +9,7 @@ import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];
-  /** A fault or an operation that the failure needs is missing, or its trials were refused. A pass then proves nothing. */
+  /** True if a fault or an operation that the failure needs is missing, or the trials were rejected. A pass then proves nothing. */
   readonly isUntested: boolean;
 }
 
@@ -37,7 +37,7 @@ export function gapsIn(outcome: Outcome): Gaps {
     ...firstOf(unfinishedOperations(plan, record), "did not complete"),
     ...waiverIn(outcome),
   ];
-  // The repair of a crash may be to refuse the request, so this alone is no failure.
+  // Rejected requests are reported but do not make the plan untested, because rejecting a request may be the fix for a crash.
   const refusal = runsPrograms(plan) ? untestedIn(record) : null;
   return {
     phrases: [
@@ -51,10 +51,13 @@ export function gapsIn(outcome: Outcome): Gaps {
   };
 }
 
-/** A drawn plan has faults that never happen, even in its failing run. Shrinking removes these, and all invariants but one. */
+/**
+ * Whether the plan looks shrunk, so that its failure needs every fault. A drawn plan has faults that never happen, even when it
+ * fails.
+ */
 function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan): boolean {
   if (operations.length > SMALL.operationCount && invariants.length > 1) return false;
-  // Earlier versions kept faults that wait in vain if shrinking stopped before it reached the choices.
+  // Earlier versions saved faults that never trigger if shrinking stopped before it simplified the random choices.
   return (
     otherChoices === "mildest" ||
     faults.length <= SMALL.faultCount ||
@@ -62,7 +65,7 @@ function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan):
   );
 }
 
-/** The invariant that the failure of a saved plan has violated, if the plan shows that. */
+/** The invariant that a saved plan violated when it was saved, if that can be determined from the plan. */
 export function savedInvariantOf({ regression, invariants }: Plan): string | undefined {
   return regression?.invariant ?? (invariants.length === 1 ? invariants[0] : undefined);
 }
@@ -79,7 +82,7 @@ function firstOf(phrases: readonly string[], what: string): string[] {
   return [...phrases.slice(0, SHOWN_MAX), ...(hiddenCount > 0 ? [`${hiddenCount} more ${what}`] : [])];
 }
 
-/** A phrase that follows the name of the plan. */
+/** Explains why a plan no longer tests anything. The text is printed after the plan's name. */
 export function untestedText({ phrases }: Gaps): string {
   return `no longer tests anything: ${phrases.join("; ")}. To update it: npx cache-sim verify FILE --save NAME --force`;
 }

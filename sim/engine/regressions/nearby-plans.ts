@@ -1,4 +1,4 @@
-/** Plans near a failing one: a fault at another step, at another time, or for longer. */
+/** Generates plans similar to a failing one, in which a fault hits another step, starts at another time, or lasts longer. */
 import type { Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import { cut } from "../shrink/earlier-times.ts";
@@ -7,14 +7,14 @@ import type { AimedFault } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
-/** A repair may have put off some work, so steps are followed this long after the faults of the plan. */
+/** A fix may have postponed some work, so program steps are recorded for this long after the plan's faults have ended. */
 const LATER_STEPS_MS = 5000;
-/** Longer than the usual timeouts, and than three retries. */
+/** The length of a prolonged fault. It exceeds common timeouts, and the time for three retries. */
 const LONG_MS = 12_000;
 const WAITS_MS = [30, 300, 1000];
 const SHIFTS_MS = [1, -1, 10, -10, 100, -100];
 
-/** A run follows the steps of programs only for an aimed fault. This one hits none. */
+/** An aimed fault that never hits. It is added because a run records the steps of programs only if it has an aimed fault. */
 const PROBE: AimedFault = {
   kind: "aimed",
   effect: "overlap",
@@ -25,7 +25,7 @@ const PROBE: AimedFault = {
   lastsMs: 50,
 };
 
-/** The plan with these faults. Its record has the steps of its programs. */
+/** Returns the plan with the given faults plus the probe, so that its run records the steps of its programs. */
 export function probing(plan: Plan, faults: readonly Fault[]): Plan {
   return lastingUntil({ ...plan, faults: [...faults, PROBE] }, plan.phases.healMs + LATER_STEPS_MS);
 }
@@ -36,14 +36,15 @@ export const withoutProbe = (plan: Plan): Plan => ({
 });
 
 /**
- * The plan with one fault at each of the steps. Each kind of step comes once before any comes again, the nearest first.
+ * Returns one plan per step, with the fault at `index` moved to that step. They are ordered so that every kind of step is tried
+ * once before any is tried again, nearest first.
  *
- * @param steps of a run without that fault
+ * @param steps the steps recorded in a run without that fault
  */
 export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): Plan[] {
   const fault = plan.faults[index] as Fault;
   const fromUs = fault.startMs * 1000;
-  // A step before the fault's time is most often of another request, or of the start.
+  // Steps before the fault's time count as farther away, because they mostly belong to another request or to startup.
   const distanceOf = (atUs: number): number => (atUs >= fromUs ? atUs - fromUs : 4 * (fromUs - atUs));
   const moments = steps
     .filter(({ effects }) => fault.kind !== "aimed" || effects.includes(fault.effect))
@@ -56,20 +57,23 @@ export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): 
   return moments.flatMap(({ step, atUs }) => {
     if (fault.kind !== "aimed") return replaced(plan, index, timed(fault, (atUs + 1) / 1000));
     const { pick: _, share: __, ...rest } = fault;
-    // Half way from the step before, as shrinking does.
+    // Start waiting halfway between the previous occurrence of the step and this one, as shrinking does.
     const startMs = Math.ceil(((step.timesUs.findLast((each) => each < atUs) ?? 0) + atUs) / 2) / 1000;
     const endMs = wholeMicros(Math.max(fault.endMs, atUs / 1000 + fault.lastsMs + 1));
     return replaced(plan, index, { ...rest, target: step.name, number: 1, startMs, endMs });
   });
 }
 
-/** A plan without faults has failed by the order of its requests. This holds one at each step, and lets the next overtake it. */
+/**
+ * For a plan that failed without faults, by a race: returns plans that each hold a request at one step, so the next can overtake
+ * it.
+ */
 export function overlapping(plan: Plan, steps: readonly StepKind[]): Plan[] {
   const startMs = plan.operations.reduce((first, { atMs }) => Math.min(first, atMs), plan.phases.healMs);
   return atSteps({ ...plan, faults: [{ ...PROBE, startMs, endMs: startMs }] }, 0, steps);
 }
 
-/** A repair may only have raised a timeout. */
+/** Returns plans in which one fault lasts longer, in case a fix has only raised a timeout. */
 export function longer(plan: Plan, index: number): Plan[] {
   const fault = plan.faults[index] as Fault;
   const lengths = [LONG_MS, 4 * lengthOf(fault)].filter((ms) => ms > lengthOf(fault) && ms <= LONG_MS);
@@ -84,7 +88,7 @@ export function longer(plan: Plan, index: number): Plan[] {
   });
 }
 
-/** A little earlier or later. One that waits for a step takes the occurrence before or after. */
+/** Returns plans in which one fault starts slightly earlier or later, or at the previous or next occurrence of its trigger step. */
 export function shifted(plan: Plan, index: number): Plan[] {
   const fault = plan.faults[index] as Fault;
   const { when, startMs } = fault;
@@ -112,13 +116,13 @@ function timed(fault: Fault, startMs: number): Fault {
   return { ...rest, startMs: wholeMicros(startMs), endMs: wholeMicros(startMs + lengthOf(fault)) };
 }
 
-/** None if a correct system might not survive it. */
+/** Returns the plan with one fault replaced, or an empty list if even a correct system might not survive that plan. */
 function replaced(plan: Plan, index: number, fault: Fault): Plan[] {
   const changed = lastingUntil({ ...plan, faults: plan.faults.with(index, fault) }, fault.endMs);
   return isFair(plan, changed) ? [changed] : [];
 }
 
-/** Faults may last until this time. The system keeps its time to recover, and the last reads still come after it. */
+/** Extends the fault phase to `untilMs`. The recovery phase keeps its length, and the final reads still come after it. */
 function lastingUntil(plan: Plan, untilMs: number): Plan {
   const { healMs, settleMs, endMs } = plan.phases;
   if (untilMs <= healMs) return plan;

@@ -1,4 +1,4 @@
-/** Plans that are kept, each with its expected result. */
+/** Reads, creates and replays regressions: saved plans with an expected result. */
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
@@ -12,7 +12,6 @@ import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
 import { plannedIdOf } from "./unfinished-operations.ts";
 
-/** A plan with an expected result. */
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
 
 export function readRegression(file: string, registry: Registry): Loaded<RegressionPlan> {
@@ -41,7 +40,10 @@ export function toRegression(
 
 const VARIATIONS = 100;
 
-/** What later runs need to tell a fix from a miss. Programs get no variations, because each of their runs takes about a second. */
+/**
+ * The fields that later runs need to distinguish a fixed bug from a missed one. Programs get no variations: a run takes about a
+ * second.
+ */
 export function retestFields(
   plan: Plan,
   violation?: Violation,
@@ -56,16 +58,15 @@ export function retestFields(
   };
 }
 
-/** The result of replaying a regression. */
 export interface RegressionResult {
   readonly isAsExpected: boolean;
-  /** A phrase that follows its name. */
+  /** The result in words, to be printed after the regression's name. */
   readonly summary: string;
   readonly violation: Violation | null;
   /** The choices that the plan sets and the run never made, because the code has changed since. */
   readonly notApplied: readonly string[];
   readonly appliedCount: number;
-  /** What the plan aims at and the run no longer has, one phrase each. */
+  /** One phrase for each fault or operation of the plan that no longer takes place. */
   readonly gaps?: readonly string[];
 }
 
@@ -79,8 +80,8 @@ export async function replayRegression(
 }
 
 /**
- * A plan that must pass must not break its invariant in any way, and must still test something. One that must fail must do so
- * in the way for which it was kept.
+ * Compares a run with the expected result. A plan that must pass may not violate its invariant in any way, and must still test
+ * something. A plan that must fail has to fail in the way that was saved.
  */
 export function judgeRegression(
   plan: RegressionPlan,
@@ -94,7 +95,7 @@ export function judgeRegression(
       isSameFingerprint(fingerprint, wanted) || formerShapeOf(violation)?.join() === shape.join(),
   );
   const violation = (same ?? broken[0])?.violation ?? null;
-  // The only violation of a trial that has tested nothing says just that.
+  // A trial that tested nothing reports that as its only violation, which is not a real failure.
   if (gaps.isUntested && (violation === null || plan.trials !== undefined))
     return {
       isAsExpected: false,

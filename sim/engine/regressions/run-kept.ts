@@ -1,4 +1,4 @@
-/** Runs a kept plan. Workers load this file without the code that reads plans. */
+/** Runs a saved regression plan. This is a separate file so that workers need not load the code that parses plans. */
 import type { HandSetChoices } from "../kernel/choices.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
@@ -12,7 +12,7 @@ import { type Registry, optionsFor } from "../registry/registry.ts";
 import { type Gaps, gapsIn } from "./gaps.ts";
 import { variationOf } from "./variations.ts";
 
-/** What a run of a kept plan has broken. It is plain data, so a worker thread can return it. */
+/** The violations found by running a saved plan. It is plain data, so that a worker thread can return it. */
 export interface KeptRun {
   readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
   readonly choices: HandSetChoices;
@@ -42,10 +42,10 @@ export async function runKept(
   return { broken, choices, gaps: gapsIn(outcome), variation };
 }
 
-/** How much a run says about a regression. */
+/** Ranks the outcomes of a regression's runs. The run with the highest rank decides the result. */
 const RANK = { untested: 0, passed: 1, failedOtherwise: 2, failed: 3 };
 
-/** Whether `decisiveRun` may run other plans than this one. */
+/** Whether `decisiveRun` may also run a longer version or variations of this plan. */
 export function hasOtherRuns(plan: Plan): boolean {
   const { regression, trials } = plan;
   if (regression === undefined || trials !== undefined) return false;
@@ -53,8 +53,8 @@ export function hasOtherRuns(plan: Plan): boolean {
 }
 
 /**
- * Runs a regression, again with more time if that was too short, and then its variations. Returns the first run that fails, or else the
- * first that tests it.
+ * Runs a regression, then runs it with more time if it was too short, and then runs its variations. Returns the first run that
+ * fails, or else the first in which the plan's faults and operations all took place.
  */
 export async function decisiveRun(
   plan: Plan,

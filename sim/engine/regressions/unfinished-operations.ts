@@ -4,7 +4,7 @@ import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { groupBy } from "../kernel/collections.ts";
 
-/** A plan within these bounds has been shrunk or written by hand, so its failure needed each part. */
+/** A plan within these bounds was shrunk or written by hand, so its failure is assumed to need every fault and operation. */
 export const SMALL = { faultCount: 3, operationCount: 12 };
 
 /** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */
@@ -19,8 +19,8 @@ function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
 }
 
 /**
- * The operations that succeeded in the counterexample. An older regression names only their kinds, and a plain plan not even those.
- * The last operation of each kind then stands for them.
+ * The planned operations that succeeded in the counterexample. An older regression records only their kinds, and a plain plan
+ * records nothing. In those cases the last operation of each kind is used.
  */
 export function decisiveOperations({ operations, regression }: Plan): readonly PlanOperation[] {
   if (regression === undefined) return lastOfEachKind(operations);
@@ -32,7 +32,7 @@ export function decisiveOperations({ operations, regression }: Plan): readonly P
   });
 }
 
-/** One phrase for each operation that the failure may need, and that has not completed. */
+/** Describes each operation that the failure may need and that did not complete in this run. */
 export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
   const decisive = new Set(decisiveOperations(plan));
   const isKnown = plan.regression?.operations !== undefined;

@@ -11,9 +11,9 @@ import type { Fault } from "../world/faults/index.ts";
 import { MESSAGES_MAX, type TermFault } from "../world/faults/term.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
-/** How far the pace of a variation may be from that of the plan. Most changes are small. */
+/** The relative amounts by which successive variations may change the pace of the plan. Most are small. */
 const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
-/** With a spread of 1, a pause may also grow by this much. Scaling alone would hardly change a pause of 1 ms. */
+/** The maximum time added to a pause, at a spread of 1. Scaling alone would hardly change a pause of 1 ms. */
 const PAUSE_MS = 60;
 
 /** @param number counts from 1. The same number always gives the same variation */
@@ -31,7 +31,7 @@ export function variationOf(plan: Plan, number: number): Plan {
   return { ...without(timed, "otherChoices"), seed };
 }
 
-/** The identity of a choice ends with an ordinal, which shifts when the code sends one more message or draws one more number. */
+/** Shifts the ordinals in the identities of the plan's choices, as happens when changed code sends or draws one more time. */
 function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const common = draw.pick("offsets", [
     [1],
@@ -46,14 +46,14 @@ function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const choices = Object.entries(plan.choices ?? {}).flatMap(([identity, quantile]) => {
     const place = identity.replace(/\d+$/, "");
     const ordinal = Number(identity.slice(place.length));
-    // The later a choice is, the more can have been added before it.
+    // Later choices may shift further, because more new choices can have been inserted before them.
     const offsets = common ?? [Math.floor(draw.uniform(place) * (2 + ordinal / 2))];
     return offsets.map((offset) => [`${place}${Math.max(0, ordinal + offset)}`, quantile] as const);
   });
   return { ...plan, choices: Object.fromEntries(choices) };
 }
 
-/** The machines draw their random numbers from the seed, and the network behaves as before. */
+/** Makes the machines draw their random numbers from the seed, while the network keeps the plan's choices. */
 function withOtherRandomNumbers(plan: Plan): Plan {
   const choices = Object.entries(plan.choices ?? {}).filter(([identity]) => !identity.startsWith("random/"));
   return {
@@ -63,18 +63,24 @@ function withOtherRandomNumbers(plan: Plan): Plan {
   };
 }
 
-/** Shrinking removes a term's partition if the leader happens to change without it. With other timeouts, it may not. */
+/**
+ * Sometimes isolates the leader again. Shrinking removes that partition if the leader changed anyway, but with other timeouts it
+ * may not.
+ */
 function withForcedElection(term: TermFault, draw: Draw): TermFault {
   return term.cut === undefined && draw.uniform("cuts") < 0.3 ? { ...term, cut: "leader" } : term;
 }
 
-/** A fix can change which operations return first. The term would then end before it has sent those that the failure needs. */
+/**
+ * Sometimes lets a term wait for more responses. A fix can reorder them, so that the term would end before the operations that
+ * matter.
+ */
 function withMoreResponses(term: TermFault, draw: Draw): TermFault {
   if (term.responses === undefined || draw.uniform("keeps responses") < 0.7) return term;
   return { ...term, responses: Math.min(MESSAGES_MAX, term.responses + draw.int("responses", 1, 3)) };
 }
 
-/** Other code may need more messages, or more time, to get as far in a term. */
+/** Varies a term's message count and lingering time, because changed code may need more of either to reach the same state. */
 function variedTerm(term: TermFault, draw: Draw): TermFault {
   const { messages } = term;
   const lingerMs = term.lingerMs + draw.pick("linger", [0, 0, 1, 10]);
@@ -86,11 +92,11 @@ function variedTerm(term: TermFault, draw: Draw): TermFault {
   };
 }
 
-/** Changes the pause between each two moments of the plan. The time to recover never gets shorter. */
+/** Changes the length of each pause between consecutive events of the plan. The recovery phase never gets shorter. */
 function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   const { healMs, settleMs, endMs } = plan.phases;
   const pace = (1 + spread) ** (draw.uniform("keeps pace") < 0.25 ? 0 : draw.between("pace", -0.5, 1));
-  // A slower start delays everything alike.
+  // This delay models a slower startup, which shifts all events by the same amount.
   const delayMs = draw.pick("delay", [0, draw.between("delay by", 0, PAUSE_MS / 2)]);
   const pauseShare = draw.pick("pauses", [0, 0.3, 1]);
   function changed(lengthMs: number, own: Draw): number {
@@ -107,7 +113,8 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   }
   function moveOperation(operation: PlanOperation): PlanOperation {
     const moved = { ...without(operation, "after"), atMs: move(operation.atMs) };
-    // A term skips an operation whose stage ends during its think time.
+    // Sometimes drop the think time: a leader term skips an operation if its stage ends while the client is still waiting to send
+    // it.
     return moved.during !== undefined && draw.uniform(moved.id) < 0.3 ? without(moved, "afterMs") : moved;
   }
   function moveFault(fault: Fault, index: number): Fault {

@@ -1,4 +1,7 @@
-/** Says whether a change has repaired a finding. A repair changes the calls that the saved plan aimed at, so its plan alone cannot. */
+/**
+ * Shared types for verifying that a change has fixed a finding. Replaying the saved plan is not enough, because a fix changes the
+ * calls that it targets.
+ */
 import { type Violation, warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Job } from "../registry/job.ts";
@@ -11,20 +14,20 @@ import { savedInvariantOf } from "./gaps.ts";
 
 export interface VerifyOptions {
   readonly registry: Registry;
-  /** False for a violation that the subject may have. */
+  /** Returns false for a violation that the system under test is allowed to have. */
   readonly isFailure: (violation: Violation, plan: Plan) => boolean;
-  /** The other findings of the subject, by id. What only repeats one of them is left to it. */
+  /** The system's other findings, by id. A violation that only repeats one of them does not count against this finding. */
   readonly others: ReadonlyMap<string, Plan>;
-  /** For a plan without trials. */
+  /** The maximum number of runs. Applies only to plans without trials. */
   readonly runsMax: number;
   /** The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan has none. */
   readonly original: Job | string | null;
 }
 
 export type Verification = {
-  /** One phrase for each kind of attempt. */
+  /** Describes each kind of run that was tried. */
   readonly tried: readonly string[];
-  /** Warnings, and what was left out. */
+  /** Warnings, and notes about runs that were skipped. */
   readonly notes: readonly string[];
 } & Conclusion;
 
@@ -35,11 +38,11 @@ export type Conclusion =
       readonly violation: Violation;
       readonly shape: readonly string[];
     }
-  /** The plan is the one to keep: its faults hit the code as it is now. */
+  /** The bug is fixed. `plan` is the one to save as a regression, because its faults hit the current code. */
   | { readonly verdict: "repaired"; readonly plan: Plan }
   | { readonly verdict: "not-tested"; readonly reason: string };
 
-/** Runs the plans of one verification, and collects what there is to say of them. */
+/** Runs the plans of one verification, and collects the notes for its report. */
 export class VerificationRuns {
   readonly tried: string[] = [];
   readonly notes = new Set<string>();
@@ -55,7 +58,10 @@ export class VerificationRuns {
     return run(plan, { ...optionsFor(this.options.registry, plan), warns: true, afterPair });
   }
 
-  /** Those of the finding's own invariant come first. It fails even if the machine file only warns of it. */
+  /**
+   * The failures of a run, with violations of the finding's own invariant first. These count even if the machine file makes them
+   * warnings.
+   */
   failuresIn({ plan, violations, record }: Outcome): Violation[] {
     const isOwn = ({ invariant, endedBy }: Violation): boolean =>
       invariant === savedInvariantOf(this.saved) && endedBy === undefined;
@@ -67,7 +73,7 @@ export class VerificationRuns {
     ];
   }
 
-  /** @param plan as it was given to the run */
+  /** @param plan the plan as it was passed to `run`, before any adaptation */
   failed(plan: Plan, violation: Violation, { record }: Outcome): Conclusion {
     const { shape } = fingerprintOf(plan.policy, violation, record.history);
     return { verdict: "still-fails", plan, violation, shape };

@@ -1,4 +1,4 @@
-/** Verifies a finding that has operations and faults at certain times: its plan, the plans near it, and then its scenario. */
+/** Verifies a finding that has timed operations and faults: runs its plan, then similar plans, and then seeds of its scenario. */
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
 import { type Operation, REFUSED } from "../contract/history.ts";
@@ -55,7 +55,7 @@ class NearbySearch {
     }
     if (this.failure !== null) return this.failure;
     const gaps = gapsIn(first);
-    // With the times at which it ran, which those of its steps refer to.
+    // Start from the plan with the times at which it really ran, because the recorded steps refer to those times.
     let plan = longerPlan;
     const lists: Attempts[] = [];
     let calm = first;
@@ -105,7 +105,10 @@ class NearbySearch {
     return { verdict: "repaired", plan: this.hitting };
   }
 
-  /** Takes one of each list in turn, so that the bound leaves out the farthest of each. Variations of `base` use the remaining runs. */
+  /**
+   * Runs plans from the lists round-robin, so that the run limit cuts off the least similar of each. Variations of `base` use the
+   * other runs.
+   */
   private async attemptInTurn(lists: readonly Attempts[], base: Plan): Promise<void> {
     const { options, tried, notes } = this.runs;
     const known = namesOf(options.registry);
@@ -141,7 +144,7 @@ class NearbySearch {
       );
   }
 
-  /** A fix may cover only the shrunk case. The search begins with the seed that found the failure. */
+  /** Searches the original scenario, starting at the seed that found the failure, because a fix may cover only the shrunk case. */
   private async searchScenario(job: VerifyOptions["original"]): Promise<void> {
     const { saved, options, tried, notes } = this.runs;
     if (job === null) return void notes.add("No scenario was searched");
@@ -152,7 +155,7 @@ class NearbySearch {
     let count = 0;
     while (this.failure === null && count < seedCount) {
       const drawn = planOf(options.registry, job, saved.seed + count++);
-      // The search needs the checks that found the failure.
+      // Enable the same checks that found the failure.
       const plan = { ...drawn, invariants, ...(checksAccounting(saved) && { monitors: undefined }) };
       const outcome = await this.runs.run(plan);
       const violation = this.runs
@@ -170,7 +173,7 @@ class NearbySearch {
     );
   }
 
-  /** @param hasFaults false if it lacks some of the finding's on purpose */
+  /** @param hasFaults false if the plan deliberately omits some of the finding's faults */
   private async attempt(plan: Plan, hasFaults: boolean): Promise<Outcome> {
     const outcome = await this.runs.run(plan);
     const { record } = outcome;
@@ -192,7 +195,10 @@ class NearbySearch {
     return id !== undefined;
   }
 
-  /** A fault may have kept an operation of the failing run from succeeding, so a small plan with faults needs all of them. */
+  /**
+   * Returns why the runs tested nothing, if needed operations never succeeded, or else null. A fault may have hidden which ones
+   * the failure needs, so a small plan with faults needs all of them.
+   */
   private refusalIn({ record }: Outcome): string | null {
     const { plan, history } = record;
     const { operations, faults, regression } = this.runs.saved;
@@ -220,7 +226,7 @@ function seedCountFor(saved: Plan, runsMax: number): number {
   return Math.min(30 * runsMax, Math.max(runsMax, 10 * saved.seed));
 }
 
-/** Aims a fault whose step is gone at the nearest one, if possible of the same program. */
+/** Re-aims a fault whose target step no longer exists at the nearest step, preferably one of the same program. */
 function aimedAnew(plan: Plan, index: number, steps: readonly StepKind[]): Plan {
   const fault = plan.faults[index];
   const prefix = fault?.kind === "aimed" ? `${fault.target.split(" ", 2).join(" ")} ` : "";

@@ -1,4 +1,4 @@
-/** Holds back the operations that have the field `after`. */
+/** Delays each operation that has the field `after` until the operation that it names has ended. */
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 
@@ -8,7 +8,7 @@ interface Anchors {
   end(id: string, nowUs: number): void;
 }
 
-/** Null if no operation waits for another. */
+/** Returns null if no operation of the plan waits for another. */
 export function createAnchors({ operations }: Plan): Anchors | null {
   if (operations.every(({ after }) => after === undefined)) return null;
   const ids = new Set(operations.flatMap(({ id, during }) => (during === undefined ? id : [])));

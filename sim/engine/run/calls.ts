@@ -1,4 +1,4 @@
-/** Single calls of clients: each is sent to a machine, ends with an answer or without one, and is recorded. */
+/** Sends individual client calls to machines, waits for a response or a timeout, and records each call in the history. */
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import { compareTexts } from "../kernel/collections.ts";
 import type { Operation, TieRanks } from "../contract/history.ts";
@@ -8,25 +8,22 @@ import type { SystemNode } from "../contract/system-node.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
 import { plainClientSide } from "./plain-client-side.ts";
 
-/**
- * How long after the deadline a client waits for an answer before it gives up. An answer in this time counts
- * as late, not as missing.
- */
+/** How long past its deadline a client waits before it gives up. A response within this time counts as late, not as missing. */
 export const CLIENT_PATIENCE_MS = 50;
 
 const REFUSAL: OperationAnswer = { result: "fail", error: "refused" };
 
-/** What clients need from the machines. */
+/** The interface through which clients reach the machines. */
 export interface Servers {
   /** The system running on a machine, or null while the machine is down. */
   node(machine: string): SystemNode | null;
   /** Runs a function on a machine that is up, as soon as it is free. */
   enter(machine: string, work: () => void, request: OperationRequest): void;
-  /** The system on that machine has answered. */
+  /** Called when the system on a machine has produced a response. */
   answered?(machine: string, answer: OperationAnswer): void;
   /**
-   * True if nobody knows when a machine takes up a request. An answer that comes after the client has given up
-   * then shows that it was before.
+   * True if the servers are outside the simulation, so it is unknown when they start on a request. If a response arrives after
+   * the client has given up, its arrival time is used as the latest possible start.
    */
   readonly areOutside: boolean;
   /** Called after a client has received a successful result. */
@@ -41,8 +38,8 @@ interface OpenOperation {
   readonly machine: string;
   readonly callUs: number;
   /**
-   * When the machine began to work on it, if later than the call. This may be unknown when the client gives
-   * up.
+   * When the machine began to work on the operation, if that was later than the call. It may still be unknown when the client
+   * gives up.
    */
   takenUs: number | undefined;
   readonly request: OperationRequest;
@@ -51,7 +48,7 @@ interface OpenOperation {
 
 export type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
 
-/** What became of the calls. */
+/** The recorded results of all client calls. */
 export interface CallRecords {
   /**
    * Ends the open operations of a machine that has crashed. Their results are indeterminate if they may have
@@ -59,20 +56,22 @@ export interface CallRecords {
    */
   machineCrashed(machine: string): void;
   hasEnded(operation: string): boolean;
-  /** By operation: when its machine answered, after the client had given up. */
+  /** When each response came that arrived after its client had given up, by operation id. */
   readonly lateAnswersUs: ReadonlyMap<string, number>;
   readonly tieRanks: TieRanks;
-  /** What the clients saw, in the order of the calls. Operations that are still open end with the run. */
+  /** Returns the operations in the order of their calls. Those still in progress are recorded as indeterminate. */
   history(): Operation[];
-  /** The calls of the clients' loaders. */
+  /** The calls that the system made to the clients' loader functions. */
   loads(): readonly Load[];
 }
 
 export interface Calls {
   /**
-   * @param client its place in the plan, or null for a call besides those of the plan's clients
+   * Sends an operation now, and calls `done` when it ends.
+   *
+   * @param client the client's index in the plan, or null for a call that may overlap the client's other calls
    * @param machine default: `chooseMachine`. With null, the call is rejected
-   * @param session the client that the history names. Default: that of the plan
+   * @param session the client name to record in the history. Default: the operation's client
    */
   readonly call: (
     client: number | null,
@@ -95,9 +94,9 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
   const tieRanks = { calls: new Map<string, number>(), returns: new Map<string, number>() };
   /** The time of the latest response, and how many responses came at that time. */
   const latest = { atUs: -1, count: 0 };
-  /** By client. Each has at most one open operation. */
+  /** The operation in progress for each client index. A client has at most one. */
   const open: (OpenOperation | null)[] = plan.clients.map(() => null);
-  /** The other open operations, in the order of their calls. */
+  /** The operations in progress that were called without a client index, in the order of their calls. */
   const overlapping = new Set<OpenOperation>();
   const side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
@@ -201,7 +200,10 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     };
     if (place === null) overlapping.add(operation);
     else open[place] = operation;
-    /** The client has given up, but the machine does not know this and still performs the operation. */
+    /**
+     * Records when the machine starts on an operation whose client has already given up. The machine cannot know that, and
+     * performs it.
+     */
     function notedLate(): void {
       if (recorded !== null) recorded.takenUs = kernel.nowUs;
     }
@@ -255,7 +257,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
   return { call, chooseMachine, grantedUs, records };
 }
 
-/** The answer to record for an operation that got none. */
+/** The result to record for an operation that received no response. */
 function unanswered(error: string): OperationAnswer {
   return { result: "indeterminate", error };
 }

@@ -21,15 +21,15 @@ export interface Clients extends CallRecords {
   start(): void;
   /** Calls an unscheduled operation now, even if its client has another one in progress. */
   readonly send: (operation: PlanOperation, machine: string) => Sent;
-  /** Calls an operation of a term or a script now. It is listed in `added`, with its real time. */
+  /** Calls an operation of a leader term or a script now, and lists it in `added` with its actual time. */
   sendAdded(operation: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void;
   /**
-   * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients
-   * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,
-   * or repeat a final read that fails.
+   * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients wait
+   * for this when the faults have ended, and again before the final reads. Until `endUs` they may catch up with the workload, or
+   * retry a failed final read.
    */
   release(untilMs: number, shiftMs: number, endUs: number): void;
-  /** Calls an operation on a machine until it succeeds, each time with twice the deadline, and gives up at `untilUs`. */
+  /** Retries an operation on a machine until it succeeds, doubling the deadline each time. Gives up at `untilUs`. */
   insist(
     attempt: (id: string) => PlanOperation,
     id: string,
@@ -45,17 +45,16 @@ export interface Clients extends CallRecords {
   demanded(): ReadonlySet<string>;
   /** Moves the next scheduled operation forward to now. The final reads keep their times. */
   hurry(): void;
-  /** Undefined if the plan has no application. */
+  /** The record of the application's queries to its origin database, or undefined if the plan has no application. */
   originRecord(): OriginRecord | undefined;
 }
 
 /**
- * Creates the clients. Each sends one operation at a time, at its planned time or when the one before has
- * ended. It calls its own machine, or, while that is down, the next one that is up. In an open loop, it does not wait for
- * the operation before.
+ * Creates the clients. Each sends one operation at a time, at its planned time or when the previous one has ended. It calls its
+ * own machine, or the next one that is up while its own is down. In an open loop, it does not wait for the previous operation.
  *
- * With `waiting-clients`, a client waits while all machines are down, until the faults end. Its later operations keep their
- * relative distances, in the time that is left until then.
+ * With the rule `waiting-clients`, a client waits while all machines are down, at most until the faults end. Its later operations
+ * are then compressed evenly into the rest of the fault phase.
  */
 export function createClients(
   kernel: Kernel,
@@ -70,13 +69,16 @@ export function createClients(
   const application =
     measuring && callSystem && workload.createApplication?.(kernel, plan, measuring.world, callSystem);
   const callMeasured = application?.request ?? callSystem;
-  /** By client: the start of its next operation. */
+  /** The scheduled start of each client's next operation, by client index. */
   const upcoming: Scheduled[] = [];
   const homeMachines = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
   const waitsUntilUs =
     measuring === undefined && hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
-  /** An attempt may succeed only because it overlaps the one before, which still holds the dead connection of a pool. */
+  /**
+   * Whether a success after a failure must be repeated. It may have succeeded only because the failed attempt still held a pool's
+   * dead connection.
+   */
   const confirmsRecovery = hasRule(plan, "confirmed-recovery");
 
   const added: { operation: PlanOperation; machine: string }[] = [];
@@ -123,7 +125,7 @@ export function createClients(
     return kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
   }
 
-  /** Calls an operation of the plan, and then `done` when its client may go on. */
+  /** Calls an operation of the plan, and calls `done` when its client may send the next one. */
   function perform(client: number, planned: PlanOperation, done: () => void): void {
     if (callMeasured !== undefined && planned.atMs < plan.phases.settleMs) {
       if (plan.measurement === "closed-loop") return callMeasured(planned, done);
@@ -134,7 +136,7 @@ export function createClients(
     if (plan.progress === undefined) return call(client, planned, done);
     const { endUs } = released;
     if (planned.atMs < plan.phases.settleMs) return call(client, planned, done);
-    // Only a read can be repeated without harm.
+    // Retry only the audit read, because other operations are not safe to repeat.
     const untilUs = planned.f === workload.audit ? endUs : 0;
     insist(client, planned, (id) => ({ ...planned, id }), { untilUs }, done);
   }

@@ -10,7 +10,7 @@ import { hasTrigger } from "./missed-faults.ts";
 import type { RunOptions } from "./run-options.ts";
 
 /**
- * Counts what each guarantee has checked and waived, by the same waivers that `judge` applies to violations.
+ * Counts how much each guarantee has checked and waived, using the same waivers that `judge` applies to violations.
  *
  * @param plannedFaults how many faults the plan had before a script or the liveness check added its own
  */

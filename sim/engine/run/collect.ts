@@ -15,23 +15,23 @@ import { lookAtMachines } from "./rest.ts";
 import { missedFaultsOf } from "./missed-faults.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** What the phases of a run have shown. */
+/** The observations that a driver returns after running the phases of a plan. */
 export interface Phases {
-  /** The machines at the end. Default: as they are now, without leftovers. */
+  /** The state of the machines at the end. Default: their current state, without leftover resources. */
   readonly machines?: readonly MachineEnd[];
-  /** The same before the final reads. */
+  /** The state of the machines just before the final reads. */
   readonly settled?: readonly MachineEnd[];
-  /** How many messages of each kind had been sent by then. */
+  /** How many messages of each kind had been sent before the final reads. */
   readonly sentBefore?: ReadonlyMap<string | null, number>;
   /** When the phases really ended, if the plan has `progress`. */
   readonly times?: Plan["phases"];
   readonly quorum?: QuorumPhase | undefined;
   readonly pairs?: NonNullable<RunRecord["pairs"]>;
-  /** From a driver that makes its own calls and faults: the plan with those added, and the history of the calls. */
+  /** Set by a driver that makes its own calls and faults: the plan with those added, and the history of the calls. */
   readonly performed?: Pick<RunRecord, "plan" | "history">;
 }
 
-/** Ends the accounts of the machines that are up. */
+/** Takes the final resource accounting of each machine that is up. */
 export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulation): void {
   kernel.inspect(() => {
     for (const machine of plan.cluster.machines) {
@@ -42,7 +42,7 @@ export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulati
   });
 }
 
-/** The plan with what its run has added: later times, further operations, and the fault that was kept. */
+/** Returns the plan as it really ran: with the actual phase times, the added operations, and the fault kept in the quorum phase. */
 function extendedPlan({ plan, clients, exposePlan }: Simulation, { times, quorum }: Phases): Plan {
   if (times === undefined) return plan;
   const added = clients.added();
@@ -74,7 +74,7 @@ function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): P
     : { ...plan, faults: plan.faults.map((fault) => atLeader.get(fault) ?? fault) };
 }
 
-/** How early values may expire, if that does not follow from the clock skew alone. */
+/** Computes how early values may expire, where TTL jitter, a stale period or relative TTLs allow more than the clock skew does. */
 function earlyExpiryOf(
   { nodeOptions, application, clockSkewMs = 0 }: Plan,
   history: RunRecord["history"],
@@ -92,7 +92,7 @@ function earlyExpiryOf(
   };
 }
 
-/** While no operation is open, this changes nothing, and the run can go on. */
+/** Builds the record of the run so far. If no operation is in progress, this has no side effects and the run can continue. */
 export function collectRecord(simulation: Simulation, phases: Phases): RunRecord {
   const { plan, system, host, guarantees, kernel, world, clients, meter } = simulation;
   const { audit, health, accounts, crashedAtUs, rejections, contradictions } = simulation.observed;
@@ -203,7 +203,6 @@ export function collectBehaviour({ world, observed: { behaviour } }: Simulation)
   return behaviour.result();
 }
 
-/** By how much each count has grown. */
 function increase<Kind>(
   before: ReadonlyMap<Kind, number>,
   now: ReadonlyMap<Kind, number>,

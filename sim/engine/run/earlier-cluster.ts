@@ -15,7 +15,7 @@ import { buildSimulation } from "./simulation.ts";
 const SPARE = "earlier-spare";
 const CLIENT = "earlier";
 const KEYS_MAX = 4;
-/** The time limit of the earlier cluster. It starts this long before the run. */
+/** The time limit for the earlier cluster's run. Its wall clock starts this long before that of the real run. */
 const LIMIT_MS = 60_000;
 
 export interface ForeignDisk {
@@ -47,7 +47,7 @@ async function runEarlierCluster(plan: Plan, system: System, resizes: number): P
     );
   }
 
-  /** Values name their operation, so no client of the real run writes the same ones. */
+  /** Writes a key. The value contains the operation's id, so it differs from every value written in the real run. */
   async function write(key: string, id: string): Promise<void> {
     const [operation] = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? [];
     if (operation === undefined) return;
@@ -71,7 +71,10 @@ async function runEarlierCluster(plan: Plan, system: System, resizes: number): P
   return machines.map((machine) => ({ machine, resizes, image: takeImage(world.disk(machine)) }));
 }
 
-/** The same machines and settings, on a perfect network. The plan's spares take part, so that they leave disks too. */
+/**
+ * The earlier cluster's plan: the same machines and settings, on a perfect network. The spares join too, so that they also leave
+ * disks.
+ */
 function earlierPlan(plan: Plan, resizes: number): Plan {
   const { format, version, scenario, system, policy, timing, thresholds, releases } = plan;
   const { zones: _zones, ...cluster } = plan.cluster;

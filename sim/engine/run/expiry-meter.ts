@@ -1,11 +1,10 @@
 /**
- * Measures how early values may expire if times to live are relative.
+ * Measures how early values may expire when TTLs are relative.
  *
- * When a record moves to another machine, the sender converts its remaining time to that machine's clock. It
- * estimates that clock from the fastest message that it has received from there. So the value ends early by
- * the transmission time of that message, plus a reserve for drift. Machines cannot know the transmission
- * time, but the simulator can. So the allowance is as small as this run permits, and does not depend on wall
- * clocks.
+ * When a record moves to another machine, the sender converts its remaining time to that machine's clock. It estimates that clock
+ * from the fastest message that it has received from there. So the value expires early by the transit time of that message, plus
+ * a margin for drift. Machines cannot know the transit time, but the simulator can. So the allowance is as small as this run
+ * permits, and does not depend on wall clocks.
  */
 import type { Kernel } from "../kernel/kernel.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
@@ -15,7 +14,7 @@ import { countEach } from "../kernel/collections.ts";
 import { changedEnv } from "./changed-env.ts";
 
 export interface ExpiryMeter {
-  /** Returns the same environment, with its messages timed. */
+  /** Wraps a machine's environment to measure the transit times of its messages. */
   watch(env: MachineEnv): MachineEnv;
   /** By how many microseconds any value of the run may have expired too early. */
   allowanceUs(history: History, crashCount: number): number;
@@ -26,15 +25,15 @@ interface Sent {
   readonly atUs: number;
 }
 
-/** What one incarnation of a machine knows about the clock of a peer. */
+/** The message from which one incarnation of a machine estimates a peer's clock. */
 interface Known {
   readonly incarnation: number;
-  /** The transmission time of the message, until it was handled. */
+  /** The time from sending the message until it was handled. */
   readonly transitUs: number;
   readonly atUs: number;
 }
 
-/** The sum of all rounding in one conversion. */
+/** An upper bound on the rounding error of one clock conversion. */
 const ROUNDING_US = 50;
 const MILLION = 1_000_000;
 
@@ -43,10 +42,7 @@ export function createExpiryMeter(
   { cluster, changes = [], clockDriftPpm = 0 }: Pick<Plan, "cluster" | "changes" | "clockDriftPpm">,
 ): ExpiryMeter {
   const sent = new WeakMap<Uint8Array, Sent>();
-  /**
-   * How much a clock advances at least while another one advances by 1. Each move loses this twice, once at
-   * either end.
-   */
+  /** The lowest possible ratio of two clocks' rates. Each transfer of a record applies it twice, at the sender and at the receiver. */
   const slowest = (MILLION - clockDriftPpm) / (MILLION + clockDriftPpm);
   const driftTwice = 1 - slowest * slowest;
   let worstUs = 0;
@@ -68,7 +64,7 @@ export function createExpiryMeter(
         },
         onFrame(receive) {
           env.network.onFrame((from, frame) => {
-            // A damaged frame is a different object, and the receiver refuses it.
+            // A corrupted frame is a different object, so it is not found here. The receiver rejects it anyway.
             const origin = sent.get(frame);
             if (origin !== undefined) note(known, from, origin);
             receive(from, frame);
@@ -80,9 +76,9 @@ export function createExpiryMeter(
     allowanceUs(history, crashCount) {
       const ttlUsMax = history.reduce((most, { ttlMs }) => Math.max(most, (ttlMs ?? 0) * 1000), 0);
       const touches = countEach(history.filter(({ kind }) => kind === "touch").map(({ key }) => key));
-      // Each incarnation of a replica receives a version once, from another replica through the machine that read or
-      // wrote it. The last move goes to a reader. A touch creates a version that inherits the losses of the
-      // one before.
+      // Bound the number of transfers. Each incarnation of a replica receives a version once, from another replica by way of the
+      // coordinator. The last transfer goes to a reader. A touch creates a version that inherits the lost time of the previous
+      // one.
       const replicaCount = changes.length === 0 ? cluster.replication : cluster.machines.length;
       const copies = replicaCount + crashCount + Math.max(0, ...touches.values());
       const moves = 2 * copies + 1;

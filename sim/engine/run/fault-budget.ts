@@ -1,9 +1,9 @@
 /**
- * The account of a run's fault budget: which members lack data that they have acknowledged. A machine counts from the loss of its data
+ * Tracks a run's fault budget: which members lack data that they have acknowledged. A machine counts from the loss of its data
  * until it has caught up, or until the cluster has completed a membership change without it.
  *
- * The fault gate asks the account before it lets a planned fault begin. Faults that no gate holds back, such as those of a script, are
- * counted as they happen, and the account notes when they first exceed the budget.
+ * The fault gate consults the budget before a planned fault begins. Ungated faults, such as those of a script, are counted as
+ * they happen, and the time at which they first exceed the budget is recorded.
  */
 import { hasOutsiders, type KnownMembers, latestMembers, movesMachines } from "../contract/members.ts";
 import { clusterOf, type Plan } from "../contract/plan.ts";
@@ -15,7 +15,7 @@ import { type Fault, kindOfFault } from "../world/faults/index.ts";
 export interface BudgetedRun {
   readonly plan: Plan;
   readonly guarantees?: SubjectGuarantees | undefined;
-  /** Undefined while the machine is down. */
+  /** Returns a machine's node, or undefined while the machine is down. */
   readonly nodeOf: (
     machine: string,
   ) => Pick<SystemNode, "members" | "hasRecovered" | "isStartingOver"> | undefined;
@@ -28,7 +28,7 @@ export class FaultBudget {
   private readonly run: BudgetedRun;
   /** The machines that have lost data, each with the time until which it may lose it again. */
   private readonly chargedUntilMs = new Map<string, number>();
-  /** The nodes that knew the latest membership may all have crashed since. */
+  /** The membership at the last crash, kept because all nodes that knew the latest membership may have crashed since. */
   private membersAtLastCrash: KnownMembers | undefined;
   private faults: (() => readonly Fault[]) | undefined;
   private exceededAtMs: number | undefined;
@@ -57,13 +57,13 @@ export class FaultBudget {
       this.chargedUntilMs.set(id, Math.max(untilMs, this.chargedUntilMs.get(id) ?? -Infinity));
   }
 
-  /** The machines that have dropped their data by themselves, because the others had declared them dead. */
+  /** The machines that have discarded their own data, because the other members had declared them dead. */
   startingOver(): string[] {
     const { plan, nodeOf } = this.run;
     return plan.cluster.machines.filter((id) => nodeOf(id)?.isStartingOver?.() === true);
   }
 
-  /** Whether a machine has caught up, or is no member any more. */
+  /** Whether a machine has caught up, or is no longer a member. */
   isRestored(id: string): boolean {
     return this.run.nodeOf(id)?.hasRecovered?.() === true || this.isOutside(id);
   }
@@ -75,7 +75,7 @@ export class FaultBudget {
     return [...new Set([...this.chargedUntilMs.keys(), ...this.startingOver()])];
   }
 
-  /** From now on, the crashes that really happen decide when the budget is exceeded, and not the plan's estimate. */
+  /** Makes the crashes that really happen, instead of the plan's estimate, decide when the budget is exceeded. */
   countCrashes(faults: () => readonly Fault[]): void {
     this.faults = faults;
   }
@@ -85,7 +85,7 @@ export class FaultBudget {
     if (this.faults === undefined || this.exceededAtMs !== undefined) return;
     const nowMs = this.run.nowMs();
     this.membersAtLastCrash = this.members() ?? undefined;
-    // This comes first: once the machine is down, nobody can see that it had caught up.
+    // Check for recoveries before charging this machine: once it is down, it can no longer report that it had caught up.
     const others = this.lacking().filter((id) => id !== machine && !this.isOutside(id));
     const destroysData = (fault: Fault): boolean =>
       fault.startMs <= nowMs && nowMs <= fault.endMs && this.victimsOf(fault).includes(machine);
@@ -94,7 +94,7 @@ export class FaultBudget {
     if (others.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
   }
 
-  /** The plan to judge the run by. Its `overBudget` says when the counted crashes exceeded the budget, if they did. */
+  /** Returns the plan with `overBudget` corrected to the time at which the counted crashes exceeded the budget, if they did. */
   settled(plan: Plan): Plan {
     if (this.faults === undefined) return plan;
     const { overBudget: { clocksFromMs } = {}, ...others } = plan;

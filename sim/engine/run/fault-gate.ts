@@ -6,24 +6,27 @@ import type { BuiltWorld } from "../world/world.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
 import type { BudgetedRun, FaultBudget } from "./fault-budget.ts";
 
-/** Finds out when the system can survive a fault. */
+/** Permits a fault only when the system is expected to survive it, according to the fault budget. */
 export interface FaultGate {
   /** Whether the fault may begin now. If so, it counts as begun. */
   take(fault: Fault): boolean;
-  /** Whether these machines may be lost for good now, with their disks. If so, they count as lost. */
+  /** Whether these machines may be destroyed now, with their disks. If so, they count as lost. */
   lose(machines: readonly string[]): boolean;
 }
 
 const ALWAYS: FaultGate = { take: () => true, lose: () => true };
 
-/** A machine that a fault has hit. */
+/** The latest fault that took a machine down. */
 interface LastFault {
-  /** The incarnation that ended. 0 if nobody knows whether one did. */
+  /** The incarnation that the fault ended, or 0 if it is unknown whether it ended one. */
   readonly incarnation: number;
   readonly forgets: boolean;
 }
 
-/** For a system that does not say when it has recovered, the budget has kept the faults apart when they were drawn. */
+/**
+ * Creates the gate. If a system does not report its recovery, all faults pass, because they were spaced out when the plan was
+ * drawn.
+ */
 export function createFaultGate(
   run: BudgetedRun,
   { tellsRecovery }: Pick<System, "tellsRecovery">,
@@ -36,7 +39,7 @@ export function createFaultGate(
   return movesMachines(plan) ? withLostMachines(crashes, run, budget) : { ...ALWAYS, ...crashes };
 }
 
-/** Holds back what would exceed the budget only because of a foreign disk or a new name. */
+/** Wraps a gate to also block faults that would exceed the budget because of a `foreign-disk` or `new-name` fault. */
 function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudget): Pick<FaultGate, "take"> {
   let renamed: string | null = null;
   return {
@@ -44,7 +47,7 @@ function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudge
       // Before a cluster is founded, one old disk beside empty ones looks like a cluster that has lost its majority.
       if (fault.kind === "foreign-disk" && budget.members() === null) return false;
       if (renamed !== null && budget.victimsOf(fault).length > 0) {
-        // The former name is a member without data until the cluster has removed it.
+        // After a rename, the old name counts as a member without data until the cluster has removed it.
         if (!budget.isRestored(renamed) || budget.members()?.isChanging !== false) return false;
         renamed = null;
       }
@@ -55,7 +58,7 @@ function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudge
   };
 }
 
-/** With discovery, a machine that is removed is lost with its disk. That shares the budget with the crashes. */
+/** Wraps a gate for clusters with discovery, where removing a machine destroys its disk. Such losses share the budget with crashes. */
 function withLostMachines(
   crashes: Pick<FaultGate, "take">,
   { plan, nodeOf }: BudgetedRun,
@@ -69,11 +72,11 @@ function withLostMachines(
   }
   return {
     lose(machines) {
-      // A first start waits for all of its machines.
+      // No machine may be lost before the cluster has formed, because its first start waits for all machines.
       if (budget.members() === null) return false;
       const starting = membersAtFirst(plan).filter((id) => nodeOf(id)?.hasRecovered?.() === false);
       const together = new Set([...lacking(), ...starting, ...machines]);
-      // The loader has already checked the machines that one change removes together.
+      // One change may remove more machines than the limit, because that was validated when the plan was loaded.
       if (together.size > Math.max(most, machines.length)) return false;
       lost = [...lost, ...machines];
       budget.charge(machines);
@@ -90,9 +93,8 @@ function withLostMachines(
 }
 
 /**
- * Keeps the faults of a plan with `forgettingMax` from taking what the system had confirmed from too many machines at
- * a time. A machine counts from its crash until it has recovered, which it says itself. If it says so too early, the
- * next crash shows that.
+ * Prevents crashes from destroying acknowledged data on more than `forgettingMax` machines at a time. A machine counts from its
+ * crash until it reports that it has recovered. If it reports that too early, the next crash exposes the bug.
  */
 function createCrashGate(
   { plan, nodeOf, nowMs }: BudgetedRun,
@@ -102,7 +104,7 @@ function createCrashGate(
   const { forgettingMax } = plan;
   const cluster = clusterOf(plan);
   if (forgettingMax === undefined) {
-    // The budget has kept these faults apart, but could not know which machines would drop their memory by themselves.
+    // These faults were spaced out when the plan was drawn, but it was unknown then which machines would discard their own data.
     return {
       take(fault) {
         const forgotten = budget.victimsOf(fault);
@@ -116,7 +118,7 @@ function createCrashGate(
     };
   }
   const lastFaults = new Map<string, LastFault>();
-  /** The end of a fault that may crash machines at any time until then. */
+  /** No other crash may begin before this time, because an active fault may crash machines at any moment until then. */
   let reservedUntilMs = Number.NEGATIVE_INFINITY;
 
   const isDown = (machine: string): boolean => {
@@ -124,7 +126,10 @@ function createCrashGate(
     return !isUp || lastFaults.get(machine)?.incarnation === incarnation;
   };
 
-  /** Also a machine that has never crashed, while it starts: the others cannot tell the difference. */
+  /**
+   * Whether a machine lacks its data. That includes one on its first start, which its peers cannot distinguish from one that lost
+   * its data.
+   */
   function lacks(machine: string): boolean {
     const last = lastFaults.get(machine);
     if (isDown(machine)) return last?.forgets !== false;

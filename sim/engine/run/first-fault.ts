@@ -2,8 +2,8 @@ import type { Plan } from "../contract/plan.ts";
 import { steadyLoss } from "./loss-budget.ts";
 
 /**
- * Until when nothing is wrong in a run: Infinity without faults, and 0 if the network loses messages or has little bandwidth, if
- * releases are mixed, or if machines must first find each other. A change of members is no fault.
+ * The time of the first fault, or Infinity without faults. It is 0 if the network is lossy or has limited bandwidth, if releases
+ * are mixed, or if machines must first discover each other. A membership change is not a fault.
  */
 export function firstFaultUs(plan: Plan): number {
   const { cluster, faults, network, releases } = plan;

@@ -35,7 +35,7 @@ interface Waiver {
   readonly fromUs: number;
 }
 
-/** @returns a function that tells what ended a guarantee in this run, or null if nothing did */
+/** @returns a function that gives the reason and time at which a guarantee ended in this run, or null if it never did */
 export function waiversIn(
   { plan, excuses = [] }: RunRecord,
   guarantees: SubjectGuarantees | undefined,
@@ -66,8 +66,8 @@ export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
 }
 
 /**
- * Replaces the operations of counterexamples by those that the clients saw, each once. A check may have split an
- * operation, such as a compare-and-set into a read and a write.
+ * Replaces the operations in counterexamples by the recorded ones, without duplicates. A checker may have split an operation,
+ * such as a compare-and-set into a read and a write.
  */
 export function asRecorded(violations: readonly Violation[], history: History): readonly Violation[] {
   if (violations.length === 0) return violations;

@@ -1,4 +1,4 @@
-/** Which fault lasts while a quorum must make progress, and which machines it may hit. */
+/** Chooses the fault that stays active while a quorum must make progress, and the machines that it affects. */
 import { clusterOf, type Plan } from "../contract/plan.ts";
 import { parseSubject } from "../contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../contract/system.ts";
@@ -7,13 +7,13 @@ import { minorityOf } from "../plan/scenario/scenario.ts";
 import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
 
 export interface KeptFault {
-  /** Its times are not set yet. */
+  /** The fault to keep. The caller sets its start and end times. */
   readonly fault: Fault;
   /** The machines outside the quorum. */
   readonly outsiders: readonly string[];
 }
 
-/** How many of `memberCount` machines the subject says that it can do without. */
+/** How many of `memberCount` machines may be unavailable, according to the fault budget that the policy declares. */
 export function spareCountOf(
   plan: Plan,
   guarantees: SubjectGuarantees | undefined,
@@ -34,9 +34,9 @@ export function spareCountOf(
   return Math.min(replicaCount - 1, ownersLost?.(replicaCount, parameters) ?? 0);
 }
 
-/** These lose, damage or delay messages on the links that `from` and `to` name. */
+/** The fault kinds that lose, corrupt or delay messages on the links named by `from` and `to`. */
 const ON_LINKS = ["slow-link", "loss", "corrupt", "congestion", "jitter", "duplicate", "reorder"] as const;
-/** These impair one machine for as long as they last. */
+/** The fault kinds that impair one machine for as long as they last. */
 const ON_MACHINE = [
   "pause",
   "slow",
@@ -47,7 +47,7 @@ const ON_MACHINE = [
   "accept-only",
   "slow-reader",
 ] as const;
-/** These cannot last as they are, and become a partition. */
+/** The fault kinds that cannot be prolonged, and are replaced by a partition. */
 const CUTTING = ["rolling-partition", "swizzle-clog", "clog"] as const;
 
 function isOf<Kind extends Fault["kind"]>(
@@ -58,9 +58,10 @@ function isOf<Kind extends Fault["kind"]>(
 }
 
 /**
- * Of the faults that can last, the one that ends last, confined to at most `spareCount` of the members. Null if there is none.
+ * Picks the latest-ending fault that can be prolonged, and confines it to at most `spareCount` members. Returns null if there is
+ * none.
  *
- * @param members those that may be outside the quorum
+ * @param members the machines that may be left outside the quorum
  * @param mayForget whether a machine may lose its memory now
  */
 export function keptFaultOf(
@@ -73,7 +74,7 @@ export function keptFaultOf(
   const shuffled = createDraw(plan.seed).shuffle("outsiders", members);
   const cluster = clusterOf(plan);
 
-  /** Those of the named machines that are members, or else any member. */
+  /** Picks up to `count` members from the named machines, or from all members if none is named. */
   function outsidersOf(named: readonly (string | undefined)[], count = 1): string[] {
     const known = shuffled.filter((machine) => named.includes(machine));
     return (known.length > 0 ? known : shuffled).slice(0, count).sort();
@@ -97,7 +98,8 @@ export function keptFaultOf(
       const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
       const side = isLeftSmaller ? fault.left : fault.right;
       if (fault.shape !== "one-way") return cut(side);
-      // A plan cuts what one machine sends. One that sends and does not hear is the greater danger to a leader.
+      // Planned one-way partitions block outgoing messages. Also try incoming ones: a machine that sends but cannot receive
+      // disrupts leaders more.
       return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
     }
     if (isOf(CUTTING, fault)) return cut(outsiders);

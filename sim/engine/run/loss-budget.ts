@@ -1,10 +1,13 @@
 import type { Plan } from "../contract/plan.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 
-/** What ends promises that depend on delivery, if the network loses more messages than the subject tolerates. */
+/**
+ * The `endedBy` of a delivery-dependent guarantee that was waived because the network loses more messages than the policy
+ * tolerates.
+ */
 export const LOSSY_NETWORK = "lossy-network";
 
-/** The share of messages that the worst link loses or damages without any fault. */
+/** The fraction of messages that the worst link loses or corrupts even when no fault is active. */
 export function steadyLoss({ network }: Pick<Plan, "network">): number {
   const { crossZone, links = [] } = network;
   const worst = (field: "loss" | "corrupt"): number =>
@@ -13,7 +16,6 @@ export function steadyLoss({ network }: Pick<Plan, "network">): number {
   return loss + corrupt - loss * corrupt;
 }
 
-/** Whether the network loses more messages than the subject tolerates. */
 export function isBeyondLossBudget(
   plan: Pick<Plan, "network">,
   guarantees: SubjectGuarantees | undefined,

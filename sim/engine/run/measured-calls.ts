@@ -1,4 +1,4 @@
-/** The calls of a measurement. They may overlap, and they cross the network if the client's own machine is down. */
+/** Client calls in a performance measurement. They may overlap, and they cross the network if the client's own machine is down. */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
@@ -12,7 +12,7 @@ import type { MeasuredCall, OperationAnswer } from "../contract/workload.ts";
 export interface Measuring {
   readonly world: BuiltWorld;
   readonly meter: WindowMeter;
-  /** False for programs, whose clients reach them through the simulated network anyway. */
+  /** Whether clients run on the cluster's machines. False for programs, whose clients always use the simulated network. */
   readonly areClientsEmbedded: boolean;
 }
 
@@ -27,7 +27,10 @@ export function createMeasuredCalls(
   { world, meter, areClientsEmbedded }: Measuring,
 ): MeasuredCall {
   const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
-  /** Checkers expect one operation at a time from a client. So overlapping ones of c1 belong to c1, c1+1, c1+2 and so on. */
+  /**
+   * Checkers expect one operation at a time per client, so overlapping operations of c1 are recorded under the sessions c1, c1+1,
+   * c1+2 and so on.
+   */
   const sessions = new Map<string, { readonly idle: string[]; added: number }>();
   const draw = createDraw(plan.seed).at("client-network");
   const latencyUs = (from: string, to: string, quantile = 0.5): number =>
@@ -35,7 +38,7 @@ export function createMeasuredCalls(
   const at = (atUs: number, work: () => void): void =>
     void kernel.schedule(atUs, kernel.cause.hash, WORLD_LANE, kernel.cause, work);
 
-  /** Among equally near machines, the next one after `home`. Null if none can be reached. */
+  /** The reachable machine with the shortest round trip from `home`, or null. Ties go to the next machine after `home`. */
   function nearestTo(home: string): string | null {
     const { machines } = plan.cluster;
     const place = machines.indexOf(home);

@@ -1,4 +1,4 @@
-/** Finds the faults of a plan that did not happen, so that no verdict rests on them. */
+/** Finds the faults of a plan that did not happen, so that no verdict claims to have tested them. */
 import { ANY_PROCESS } from "../world/faults/cpu-faults.ts";
 import type { Fault } from "../world/faults/index.ts";
 import type { Simulation } from "./simulation.ts";

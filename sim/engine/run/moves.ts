@@ -4,16 +4,16 @@ import type { SystemNode } from "../contract/system-node.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { FaultGate } from "./fault-gate.ts";
 
-/** Starts and ends programs, as an operator does whose machines find each other. */
+/** Changes the membership of a cluster with discovery, by starting and stopping machines as an operator would. */
 export interface Mover extends Pick<SystemNode, "administer"> {
   administer(change: MembersChange): Promise<string | null>;
-  /** Tells the program of a machine to end. Returns false if it cannot hand over what it holds. */
+  /** Asks the program on a machine to shut down. Returns false if it cannot hand over its data. */
   terminate(machine: string): boolean;
 }
 
 /**
- * Machines that are added are started. Those that are drained hand over what they hold, and their programs end. Those that are
- * removed are lost at once, with their disks, and the cluster has to find out. That waits until the fault budget allows it.
+ * Added machines are started. Drained machines hand over their data, and then stop. Removed machines are destroyed with their
+ * disks as soon as the fault budget allows it, and the cluster has to detect the loss.
  */
 export function createMover(
   world: BuiltWorld,
@@ -23,7 +23,7 @@ export function createMover(
   /** The incarnations that were asked to leave. */
   const askedToLeave = new Map<string, number>();
 
-  /** @returns whether it does that */
+  /** Asks a machine's node to leave the cluster. @returns whether it has begun to leave */
   function leave(machine: string, onLeft: () => void): boolean {
     const { incarnation } = world.machine(machine);
     if (askedToLeave.get(machine) === incarnation) return true;
@@ -40,7 +40,10 @@ export function createMover(
     return isLeaving;
   }
 
-  /** Whether the machine was replaced, and no place is free for it. It then never gets ready, and has nothing to hand over. */
+  /**
+   * Whether the machine is a standby: it was replaced, and the cluster has no vacancy. It never becomes ready, and has no data to
+   * hand over.
+   */
   function standsBy(machine: string): boolean {
     const latest = latestMembers(
       world.machines.map((id) => ({ members: nodeOf(id)?.members?.() ?? undefined })),
@@ -79,7 +82,7 @@ export function createMover(
   };
 }
 
-/** Machines that nobody has started yet. */
+/** The machines that are not running when the run begins: the spares of a cluster with discovery. */
 export function unusedAtFirst({ cluster }: Plan): readonly string[] {
   return cluster.discovery === true ? (cluster.spares ?? []) : [];
 }

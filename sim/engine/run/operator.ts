@@ -7,13 +7,12 @@ import { changeOf, nameOf } from "../contract/members.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 
 /**
- * Makes the changes of a plan one after the other, each at its time or when those before are complete. Only a
- * change that is made `meanwhile` does not wait for them. The operator asks one machine after the other until
- * one reports success. So if a change is still open at the end of a run, the system was unable to make it.
+ * Simulates an operator who makes the plan's membership changes in order, each at its time or when the previous ones are
+ * complete. A change marked `meanwhile` does not wait for them. The operator sends the request to one machine after another until
+ * one reports success, so a change that is incomplete at the end of a run is the system's fault.
  *
- * With `when`, the operator first waits for a step of the protocol.
- *
- * Some operators ask only once, and give up after a while (`givesUpMs`). What they have begun is the system's business then.
+ * With `when`, the operator first waits for a protocol step. With `givesUpMs`, the operator sends the request only once, and the
+ * system must finish or abandon the change by itself.
  */
 export function createOperator(
   kernel: Kernel,
@@ -28,9 +27,9 @@ export function createOperator(
   let completed = 0;
 
   /**
-   * Begins the next change, and those that do not wait for its end.
+   * Begins the next change, and any following ones that are marked `meanwhile`.
    *
-   * @param lateUs how much later than planned, because the change before has waited for a step
+   * @param lateUs the delay relative to the plan, because the previous change waited for a step
    */
   function goOn(lateUs = 0): void {
     const planned = changes[begun++];
@@ -46,7 +45,7 @@ export function createOperator(
     else waitForStep(planned, planned.when, atUs, () => begin(kernel.nowUs - atUs));
   }
 
-  /** Calls `begin` at the step, or when it has not come in time. Later changes may need this one. */
+  /** Calls `begin` when the step occurs, or after a timeout, because later changes may depend on this one. */
   function waitForStep(
     planned: PlanChange,
     when: NonNullable<PlanChange["when"]>,
@@ -82,12 +81,12 @@ export interface Operator {
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];
 
-/** How long the operator waits for an answer before it asks another machine. */
+/** How long the operator waits for a response before trying another machine. */
 const PATIENCE_MS = 3000;
-/** How long the operator waits after a failure before it asks the next machine. */
+/** How long the operator waits after a failure before trying the next machine. */
 const RETRY_MS = 250;
 
-/** What the operator needs from the machines. */
+/** The interface through which the operator reaches the machines. */
 export interface OperatedMachines {
   /** The node of a machine, or null while the machine is down. */
   node(machine: string): Pick<SystemNode, "administer" | "members"> | null;
@@ -96,14 +95,14 @@ export interface OperatedMachines {
 
 interface Operated {
   readonly kernel: Kernel;
-  /** The names of the machines. */
+  /** The names of the machines, in the order in which the operator tries them. */
   readonly order: readonly string[];
   readonly machines: OperatedMachines;
 }
 
 /**
- * How the operator makes one change of members.
- * Asks one machine after the other from `fromUs` on, and calls `onEnd` when one reports success or the operator gives up.
+ * Makes one membership change. From `fromUs` on, it sends the request to one machine after another, and calls `onEnd` when one
+ * reports success or the operator gives up.
  */
 function makeChange(
   { kernel, order, machines }: Operated,
@@ -148,7 +147,7 @@ function makeChange(
     if (kernel.isTracing) kernel.trace("operator.call", machine, change);
     const latestEpoch = Math.max(...up.map((other) => machines.node(other)?.members?.()?.epoch ?? 0));
     function answered(problem: string | null): void {
-      // A machine that has missed the last change may find nothing to do.
+      // Ignore a success from a machine with an outdated membership, which may wrongly have found nothing to do.
       const isBehind = problem === null && (node?.members?.()?.epoch ?? latestEpoch) < latestEpoch;
       over(problem === null && !isBehind, isBehind ? "it has missed a change" : problem);
     }

@@ -1,9 +1,9 @@
-/** Where the choices come from that a plan does not list. */
+/** Creates the chooser for the random choices that a plan does not set explicitly. */
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { type Chooser, createSeededChooser, mildestChooser, type Site } from "../kernel/choices.ts";
 import { strategicChooser } from "../plan/strategy.ts";
 
-/** True for choices that have no mildest outcome. */
+/** Whether a choice is a program's own random number, which always comes from the seed because it has no mildest outcome. */
 export function isAlwaysSeeded(plan: Plan, { label }: Site): boolean {
   return label.startsWith("random/") && hasRule(plan, "seeded-randomness");
 }

@@ -17,27 +17,24 @@ export interface RunStatistics {
     readonly ok: number;
     readonly fail: number;
     readonly indeterminate: number;
-    /** Operations of the plan that no client called before the run ended. Left out if there are none. */
+    /** The number of planned operations that were never called before the run ended. Omitted if zero. */
     readonly unasked?: number;
   };
   readonly network: Readonly<NetworkStatistics>;
-  /** The work in the measurement window. Only if the plan is a measurement. */
+  /** The resources used in the measurement window. Set only if the plan is a measurement. */
   readonly window?: Work;
   /** How many messages each machine received. */
   readonly arrivals: Readonly<Record<string, number>>;
-  /** The CPU time of each machine. Only if the plan has CPU costs. */
+  /** The CPU time of each machine. Set only if the plan has CPU costs. */
   readonly cpuUs?: Readonly<Record<string, number>>;
-  /**
-   * How long clients were still affected after the last fault. Null if they were until the end. See
-   * `recoveryUs`.
-   */
+  /** How long client operations kept failing after the last fault. Null if they never succeeded again. */
   readonly recoveryUs: number | null;
   /** Names of the probes in the system's code that fired, sorted. */
   readonly probes: readonly string[];
   /** Totals over all machines. Zeros if machines store nothing on disk. */
   readonly disk: Readonly<DiskStatistics>;
   readonly crashCount: number;
-  /** How many actions of incarnations that were over have been dropped. */
+  /** The number of actions that were dropped because their machine's incarnation had already ended. */
   readonly ghostCount: number;
 }
 
@@ -47,7 +44,7 @@ export interface RateChange {
   readonly isRise: boolean;
 }
 
-/** How well a run does without faults and rate changes. The first three fields are shares. */
+/** The baseline of a run without faults and rate changes. The first three fields are fractions between 0 and 1. */
 export interface ControlLevels {
   readonly failedReads: number;
   readonly failedWrites: number;
@@ -58,26 +55,26 @@ export interface ControlLevels {
 
 /** The result of a run. Equal plans and equal code give equal outcomes. */
 export interface Outcome {
-  /** With the times at which it ran: they are later than those given if the system starts slowly. */
+  /** The plan with the times at which it really ran. They are later than the given times if the system starts slowly. */
   readonly plan: Plan;
   readonly record: RunRecord;
   readonly violations: readonly Violation[];
-  /** What each guarantee was checked on. Runs of services have `record.tested` instead. */
+  /** How much each guarantee was exercised. Runs of services have `record.tested` instead. */
   readonly evidence?: RunEvidence;
   readonly statistics: RunStatistics;
-  /** From a companion run in which no write is overwritten or expires. Only if `lost-writes` is measured. */
+  /** Write counts from a companion run in which no write is overwritten or expires. Set only if `lost-writes` is measured. */
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
-  /** From a companion run without clients and faults. Only if an idle cost is measured. */
+  /** The resources used by a companion run without clients and faults. Set only if an idle cost is measured. */
   readonly idle?: Work | undefined;
-  /** From the scenario, since a plan may list only the due times. Added together with the companion runs. */
+  /** The scenario's changes of request rate, which the plan may not record. Added together with the companion runs. */
   readonly rateChanges?: readonly RateChange[];
-  /** From a companion run without faults and rate changes. Only if a recovery is measured, and was not immediate. */
+  /** The baseline from a companion run without faults and rate changes. Set only if a recovery is measured and was not immediate. */
   readonly control?: ControlLevels;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
-  /** Only of programs, and only if it was asked for. */
+  /** Code coverage. Set only for programs, and only if it was requested. */
   readonly coverage?: RunCoverage;
-  /** What became of the choices that the plan sets by hand. */
+  /** Which of the plan's explicit choices were applied in the run. */
   readonly choices: HandSetChoices;
   /** A fingerprint of which events ran when and where. It does not depend on tracing. */
   readonly digest: string;

@@ -4,7 +4,7 @@ import type { Plan } from "../contract/plan.ts";
 /** The `endedBy` of a violation whose guarantee was waived because the faults exceeded the budget. */
 export const OVER_BUDGET = "fault-budget";
 
-/** When faults beyond the budget end a guarantee. `Infinity` if they never do. */
+/** The time from which an invariant is waived because the faults exceed the budget, or Infinity if it never is. */
 export function waivedFromUs({ overBudget = {} }: Plan, invariant: Invariant): number {
   const { forgettingFromMs = Infinity, clocksFromMs = Infinity } = overBudget;
   const fromMs = Math.min(

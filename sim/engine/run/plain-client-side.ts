@@ -1,6 +1,6 @@
 import type { ClientSide } from "../contract/workload.ts";
 
-/** Clients that send what the plan says and remember no answers. */
+/** The default client behaviour: send each operation as planned, and keep no state between operations. */
 export const plainClientSide: ClientSide = {
   request: (_operation, request) => request,
   answered() {},

@@ -52,7 +52,6 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation, shiftMs: 
   await kernel.run(micros(endMs + shiftMs));
 }
 
-/** Schedules the faults, the operations of clients, and the changes of members. */
 function schedulePlan(simulation: Simulation): void {
   const { gate, clients, operator } = simulation;
   scheduleFaults(simulation, gate);
@@ -62,7 +61,10 @@ function schedulePlan(simulation: Simulation): void {
 
 const TERMS_POLL_US = 100_000;
 
-/** Terms take as long as their elections do. So `healMs` is only a limit, and the safety phase ends when nothing is left to happen in it. */
+/**
+ * Runs the fault phase of a plan with leader terms. Elections vary in length, so it ends when nothing is left to do, or at
+ * `healMs`.
+ */
 async function runThroughTerms(
   { plan, kernel, clients }: Simulation,
   haveEnded: () => boolean,
@@ -129,11 +131,14 @@ async function runByProgress(
   };
 }
 
-/** A plan without `progress` has fixed times. Leaks are checked only if the clients are idle one deadline before the end. */
+/**
+ * Runs a plan without `progress`, whose phases have fixed times. Leaks are checked only if clients are idle one deadline before
+ * the end.
+ */
 async function runByTimes(simulation: Simulation): Promise<Phases> {
   const { plan, kernel, world, clients } = simulation;
   const [settleUs, endUs] = [micros(plan.phases.settleMs), micros(plan.phases.endMs)];
-  // The first of the final reads begins at `settleMs`, and may write at once.
+  // Inspect the machines just before `settleMs`, because the first final read begins then and may trigger a repair at once.
   await kernel.run(Math.max(kernel.nowUs, settleUs - 1));
   const settled = lookAtMachines(simulation, NO_LEFTOVERS);
   await kernel.run(Math.max(kernel.nowUs, settleUs));

@@ -1,4 +1,4 @@
-/** The clients that show whether a healed quorum makes progress. */
+/** Extra clients that check whether a healed quorum makes progress. */
 import { PROGRESS_CLIENT } from "../contract/history.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { createDraw } from "../kernel/draw.ts";
@@ -6,19 +6,19 @@ import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
 export interface ProgressClients {
-  /** Each client performs its operations in turn, and repeats each until it succeeds. @returns whether all have */
+  /** Runs a client on each quorum machine, which retries each of its operations until it succeeds. @returns whether all succeeded */
   readonly serve: (quorum: readonly string[], outsiders: readonly string[]) => Promise<boolean>;
   readonly hasServed: () => boolean;
-  /** Whether a client needs this machine whichever key it takes. Such a machine belongs to every quorum. */
+  /** Whether this machine is a primary of every key that some client could use. Such a machine must be in the quorum. */
   readonly isNeeded: (machine: string, members: readonly string[]) => boolean;
 }
 
-/** In a large cluster, only so many machines get a client. */
+/** In a large cluster, only this many machines get a client. */
 const CLIENTS_MAX = 5;
-/** How many names a client tries for its key. */
+/** How many key names a client tries, to find one with suitable owners. */
 const NAMES_MAX = 32;
 
-/** @param planNow the plan with the changes of members that were made */
+/** @param planNow returns the plan with the membership changes made so far */
 export function createProgressClients(
   { plan, system, guarantees, kernel, nodes, clients }: Simulation,
   planNow: () => Plan,
@@ -51,7 +51,10 @@ export function createProgressClients(
     return results.every(Boolean);
   }
 
-  /** A full machine may refuse a new key for good. A read may have to complete such a write, so it takes another key. */
+  /**
+   * Substitutes a read if a machine is full, since it may reject new keys forever. The read uses another key, or it might have to
+   * finish a write.
+   */
   function readIfFull(): Pick<PlanOperation, "f" | "key"> | undefined {
     const { audit } = system.workload;
     const isFull = kernel.inspect(() => [...nodes.values()].some((node) => node.isFull?.() === true));
@@ -62,7 +65,10 @@ export function createProgressClients(
     return needsPrimary ? (system.primaries?.(key, made) ?? system.owners(key, made)?.slice(0, 1) ?? []) : [];
   }
 
-  /** A key of its own, so that the workload's keys stay as the faults left them. It misses a replica, but no primary. */
+  /**
+   * Picks a fresh key, so that the workload's keys stay as the faults left them. Preferably a replica is outside the quorum, but
+   * no primary.
+   */
   function keyOf(machine: string, outsiders: readonly string[]): string {
     if (!system.workload.isKeyed) return plan.operations[0]?.key ?? "k1";
     const names = namesOf(machine);

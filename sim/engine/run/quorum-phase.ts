@@ -1,4 +1,7 @@
-/** After the faults, a quorum is healed and one fault stays. Clients of that quorum must make progress. */
+/**
+ * The liveness check after the fault phase: a quorum is healed while one fault stays active, and the quorum's clients must make
+ * progress.
+ */
 import { latestMembers, membersAtLast, movesMachines, withMembers } from "../contract/members.ts";
 import { clusterOf } from "../contract/plan.ts";
 import { backgroundCause } from "../kernel/cause.ts";
@@ -13,7 +16,10 @@ import type { Simulation } from "./simulation.ts";
 export interface QuorumPhase {
   /** The machines that had to serve their clients. */
   readonly quorum: readonly string[];
-  /** With the times at which it ran. Null if the subject needs all machines, or no fault of the plan can last. */
+  /**
+   * The fault that stayed active, with its actual times. Null if the policy needs all machines, or no fault of the plan can be
+   * prolonged.
+   */
   readonly kept: Fault | null;
 }
 
@@ -29,7 +35,7 @@ export async function runQuorumPhase(
   const membersNow = () => system.workload.machines ?? membersAtLast(planNow());
   const { serve, hasServed, isNeeded } = createProgressClients(simulation, planNow, limitUs);
 
-  /** A machine that still catches up, or joins, is one that the subject is doing without already. */
+  /** Waits until all members have recovered and joined. Until then, the cluster has no spare machine to lose to the kept fault. */
   async function isWhole(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
       const cluster = clusterOf(plan);
@@ -37,7 +43,7 @@ export async function runQuorumPhase(
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
-    // Where machines are ended without a word, the others take a while to find out.
+    // With discovery, machines are stopped without notice, so also wait until the cluster has removed them.
     const hasFoundOut = (): boolean =>
       !movesMachines(plan) ||
       (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));
@@ -74,7 +80,7 @@ export async function runQuorumPhase(
   const keptUntilUs = kernel.nowUs + Math.round(keepMs * 1000);
   const fault = { ...kept.fault, startMs: kernel.nowUs / 1000, endMs: keptUntilUs / 1000 };
   await turn(fault, "start");
-  // Some systems get on at first, and stall when a queue has filled or a timer has fired.
+  // Check again later, because some systems make progress at first, and stall when a queue has filled or a timer has fired.
   if ((await serve(quorum, outsiders)) && kernel.nowUs < keptUntilUs) {
     await kernel.run(keptUntilUs);
     await serve(quorum, outsiders);

@@ -1,5 +1,5 @@
 /**
- * What ends promises about time if machines are processes: how long something takes then also depends on what
- * else the computer does.
+ * The `endedBy` of a timing guarantee that was waived because the machines are real processes, whose speed depends on the
+ * computer's load.
  */
 export const REAL_TIME = "real-time";

@@ -8,12 +8,12 @@ import { MachineStopped } from "../world/machines/hooks.ts";
  * @returns a function that stops watching, after one more turn of the event loop for the last reports
  */
 export function watchRejections(onRejection: (reason: unknown) => void): () => Promise<void> {
-  // A test runner has listeners of its own, which would report the same errors again.
+  // Remove other listeners, such as a test runner's, which would report the same errors again.
   const others = process.listeners("unhandledRejection");
   process.removeAllListeners("unhandledRejection");
   process.on("unhandledRejection", onRejection);
   return async () => {
-    // A test suite may have replaced the global function by a fake one.
+    // Avoid the global `setImmediate`, which a test suite may have replaced by a fake.
     await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
     process.off("unhandledRejection", onRejection);
     for (const listener of others) process.on("unhandledRejection", listener);

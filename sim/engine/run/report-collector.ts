@@ -3,7 +3,7 @@ import type { Assertion, Fact, LogLine, ProgramReports, ReportOrigin } from "../
 import type { SystemNote } from "../contract/system-note.ts";
 
 const LOG_BYTES_MAX = 100_000_000;
-/** What a line takes in memory besides its text. */
+/** The memory overhead of one stored log line, besides its text. */
 const LINE_BYTES = 100;
 
 export class ReportCollector {
@@ -36,7 +36,10 @@ export class ReportCollector {
   }
 }
 
-/** An invariant must not pass on a part of the logs. A run whose invariants read none may print any amount. */
+/**
+ * Throws when an invariant reads truncated logs, on which it must not pass. If no invariant reads them, a run may print any
+ * amount.
+ */
 function refuseLogs(): never {
   throw new RangeError(
     `the logs of this run exceed ${LOG_BYTES_MAX / 1e6} MB and were not kept: lower the log level, or report facts`,

@@ -1,4 +1,4 @@
-/** Waits until a healed system is quiet. */
+/** Waits until a healed system is quiescent, and inspects its machines. */
 import type { Gauge } from "../contract/accounts.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import type { Invariant, MachineEnd, RunRecord } from "../contract/invariant.ts";
@@ -6,10 +6,13 @@ import { parseSubject, promisesOf } from "../contract/subject-text.ts";
 import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** By machine, the levels when it had nothing left over, or else at the last look. */
+/** Each machine's resource gauges: from the first moment at which it held no leftovers, or else from the last check. */
 export type Leftovers = ReadonlyMap<string, readonly Gauge[]>;
 
-/** Background work holds something now and then, on one machine or another. So a machine that was clean once stays so. */
+/**
+ * Runs until each machine has been seen without leftovers once. Background work holds resources briefly, so all may never be
+ * clean together.
+ */
 export async function runUntilClean({ kernel, nodes }: Simulation, limitUs: number): Promise<Leftovers> {
   const leftovers = new Map<string, readonly Gauge[]>();
   const isClean = (gauges: readonly Gauge[] = []): boolean => gauges.every(({ level, max }) => level <= max);
@@ -46,14 +49,14 @@ export function lookAtMachines({ plan, kernel, world, nodes }: Simulation, left:
 
 export interface Rest {
   readonly machines: readonly MachineEnd[];
-  /** The invariants that still did not hold at the limit. */
+  /** The invariants that still did not hold when the time limit was reached. */
   readonly unmet: readonly Invariant[];
 }
 
 /**
- * Runs until all that the subject promises of a system at rest holds, or else for `limitUs`. No operation may be open.
+ * Runs until all guaranteed at-rest invariants hold, or for `limitUs`. No operation may be in progress.
  *
- * @param recordOf the record of the run if it ended now
+ * @param recordOf builds the record that the run would have if it ended now
  */
 export async function runToRest(
   simulation: Simulation,

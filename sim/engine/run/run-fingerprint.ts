@@ -12,29 +12,29 @@ import type { Outcome } from "./outcome.ts";
  * same times.
  */
 export interface Fingerprinter {
-  /** Returns the same environment, with its output recorded. */
+  /** Wraps a machine's environment to record its output. */
   watch(env: MachineEnv): MachineEnv;
   /** Returns the fingerprints of a run. Equal runs have equal ones. */
   fingerprintOf(outcome: Outcome): RunFingerprint;
 }
 
 export interface RunFingerprint {
-  /** Covers which events ran when and where. */
+  /** A hash of which events ran when and where. */
   readonly digest: string;
-  /** Covers what machines sent and wrote, and the paths they took. */
+  /** A hash of what the machines sent and wrote, and of the paths that they took at hook points. */
   readonly seen: number;
-  /** Covers the answers to clients, the final state, and the violations. */
+  /** A hash of the client responses, the final state, and the violations. */
   readonly results: number;
 }
 
-/** One piece of output of a machine. */
+/** One output of a machine, such as a sent frame or a disk write. */
 export interface MachineOutput {
   readonly machine: string;
   readonly kind: string;
   readonly data: unknown;
 }
 
-/** @param onOutput called with every piece of output, which takes more time than the fingerprint */
+/** @param onOutput called with every output. Describing the outputs for it is slower than hashing them */
 export function createFingerprinter(onOutput?: (output: MachineOutput) => void): Fingerprinter {
   let seen = 0;
   return {
@@ -126,7 +126,7 @@ function shown(bytes: Uint8Array): object {
   return { bytes: bytes.length, hash: hashOf(bytes), begin: text };
 }
 
-/** FNV-1a: one multiplication for each byte. */
+/** The 32-bit FNV-1a hash, which costs one multiplication per byte. */
 function hashOf(bytes: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -10,7 +10,7 @@ import type { Fingerprinter } from "./run-fingerprint.ts";
 
 export interface RunOptions extends Extras {
   readonly system: System;
-  /** Converts the plan of the record to the form that the caller reads, if the run has extended it. */
+  /** Converts a plan that the run has extended to the public form that the caller expects in the record. */
   readonly exposePlan?: ((plan: Plan) => Plan) | undefined;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
@@ -31,8 +31,8 @@ export interface RunOptions extends Extras {
    */
   readonly chooser?: ((usual: Chooser, nowUs: () => number) => Chooser) | undefined;
   /**
-   * Times before the faults end. The run asks for the next one when everything up to the last one has happened, so a generator can
-   * look at the machines in between. Not for systems with a host.
+   * Times in the fault phase at which the run pauses. The next time is requested only when the previous one has been reached, so
+   * a generator can inspect the machines in between. Ignored for systems with a host.
    */
   readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */

@@ -26,7 +26,7 @@ import { takeTurn } from "./turn.ts";
  * @throws RunawayError if the system schedules work without end
  */
 export async function run(given: Plan, options: RunOptions, driver?: RunDriver): Promise<Outcome> {
-  // The system may need runs of its own to fit the plan, so this must happen before our turn.
+  // Fit the plan before taking the thread's run lock, because the system may need runs of its own to do so.
   const { plan = given, system = options.system } = (await options.system.fitPlan?.(given, options)) ?? {};
   const fitted = { ...options, system };
 
@@ -56,7 +56,7 @@ function inIsolation(plan: Plan, system: System, work: () => Promise<Outcome>): 
   });
 }
 
-/** Collects what the clients and machines saw, and checks that record against the invariants. */
+/** Collects the record of the run, and checks it against the invariants. */
 function checkHistory(simulation: Simulation, phases: Phases, options: RunOptions): Outcome {
   const { plan, system, host, guarantees, tripwire, planChooser, kernel } = simulation;
   if (tripwire.leaks.length > 0) throw new NondeterminismError(tripwire.leaks);

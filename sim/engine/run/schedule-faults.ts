@@ -7,10 +7,10 @@ import type { FaultGate } from "./fault-gate.ts";
 import { leaderAmong } from "../contract/system-node.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** What begins in the middle of an event comes before everything else that is due at that moment. */
+/** The tie-break value that makes an event run before all other events that are due at the same time. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
-/** Schedules every fault of the plan, except those of `aim/` and `terms/`. */
+/** Schedules the faults of a plan, except aimed faults and leader terms, which `aim/` and `terms/` handle. */
 export function scheduleFaults(
   simulation: Simulation,
   gate: FaultGate,
@@ -32,7 +32,7 @@ export function switchFault(
   kindOfFault(fault)[to](world, fault);
 }
 
-/** The machine with the latest claim to the key. Without any claim, the placeholder, or another machine if that one is down. */
+/** The machine that claims to lead the key in the latest term. If none does, the placeholder, or another machine if that is down. */
 export function currentLeader(
   { kernel, nodes }: Simulation,
   { key, placeholder }: NonNullable<Fault["leader"]>,
@@ -49,7 +49,7 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
   const end = backgroundCause(`${label}/stop`);
   const startUs = Math.round(fault.startMs * 1000);
   const endUs = Math.round(fault.endMs * 1000);
-  // If a fault ends at the time at which it begins, its beginning must come first.
+  // If a fault has zero length, its start event must still run before its stop event.
   const endTie = endUs > startUs ? end.hash : begin.hash + 1;
 
   const { leader } = fault;
@@ -65,7 +65,7 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
   const start = (): void => switchFault(simulation, fault, "start");
   const stop = (): void => switchFault(simulation, fault, "stop");
 
-  /** Begins right after the event in which the step happens. Gives up when the fault should be over. */
+  /** Starts the fault right after the event in which its trigger step occurs. Stops waiting at the fault's end time. */
   function wait(when: When): void {
     const step = stepOf(when);
     if (step === null) throw new RangeError(`${label} waits for no step, or for several`);
@@ -92,7 +92,7 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
     kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => wait(when));
     return;
   }
-  // A step at the time of the beginning may come before it. Whichever is first asks the gate.
+  // A step of the fault that is due at its start time may run before the start event, so whichever runs first consults the gate.
   let isTaken: boolean | undefined;
   const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {

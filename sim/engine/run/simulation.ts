@@ -43,20 +43,20 @@ import { createDraw } from "../kernel/draw.ts";
 import { createOrigin } from "../world/origin/origin.ts";
 import { planOperationCount } from "../plan/arrivals.ts";
 
-/** What is observed of the machines while a run goes on. */
+/** The observations that are collected from the machines during a run. */
 export interface Observations {
   readonly audit: AuditLedger;
   readonly health: HealthLedger;
   readonly accounts: Accounts;
-  /** By `machine@incarnation`. */
+  /** The time of each crash, keyed by `machine@incarnation`. */
   readonly crashedAtUs: Map<string, number>;
   readonly rejections: Rejection[];
   readonly contradictions: string[];
   readonly behaviour: BehaviourRecorder;
   readonly hits: Hit[];
-  /** By name. Empty unless a fault aims at steps. */
+  /** The kinds of steps that have occurred, by name. Empty unless the plan has an aimed fault. */
   readonly steps: Map<string, StepKind>;
-  /** The faults with `when` whose step has come, and the terms that have begun. */
+  /** The faults whose `when` step has occurred, and the leader terms that have begun. */
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
@@ -76,7 +76,7 @@ export interface Observations {
 interface PlanKernel {
   readonly kernel: Kernel;
   readonly tripwire: Tripwire;
-  /** The plan's own chooser, whatever the options put in its place. */
+  /** The chooser that applies the plan's explicit choices, even if `RunOptions.chooser` has replaced it. */
   readonly planChooser: OverridingChooser;
 }
 
@@ -92,11 +92,11 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly budget: FaultBudget;
   readonly gate: FaultGate;
   readonly clients: Clients;
-  /** Only where TTLs are relative. */
+  /** Measures early expiry. Null unless TTLs are relative. */
   readonly meter: ExpiryMeter | null;
-  /** Only in a measurement. */
+  /** Measures resource use. Undefined unless the plan is a measurement. */
   readonly windowMeter: WindowMeter | undefined;
-  /** Only if an invariant needs them. */
+  /** The polled node statuses. Undefined unless an invariant needs them. */
   readonly statuses: StatusSamples | undefined;
   readonly observed: Observations;
 }
@@ -104,7 +104,7 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
 const EVENTS_MAX = 50_000_000;
 const EVENTS_PER_OPERATION_MAX = 200;
 
-/** No machine has started when this returns. */
+/** Builds the simulation for a plan, without starting any machine. */
 export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const { system } = options;
   const plan = system.revealSecrets?.(given) ?? given;

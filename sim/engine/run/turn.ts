@@ -1,6 +1,6 @@
 /**
- * Runs in one thread take turns. Two at once would share the tripwire and each other's promise jobs. This
- * queue is the only state that outlives a run.
+ * The queue that serializes the runs of one thread. Concurrent runs would share the nondeterminism tripwire and the promise job
+ * queue. This is the only state that outlives a run.
  */
 let last: Promise<unknown> = Promise.resolve();
 

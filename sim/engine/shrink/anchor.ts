@@ -19,7 +19,7 @@ import { withTimeToFinish } from "./time-to-finish.ts";
 const PARTS_MAX = 100;
 
 /**
- * Keeps each change only if the plan still fails in the same way.
+ * Anchors the plan to events, keeping each change only if the plan still fails in the same way.
  *
  * @param hasTime false to only let the operations finish, which takes one run at most
  */
@@ -33,7 +33,7 @@ export async function anchorToEvents(
   if (!hasTime || operations.length + faults.length > PARTS_MAX || measurement !== undefined) return;
   for (const target of new Set(faults.filter(isLoss).map((fault) => fault.target)))
     await attempts.attempt(withLastingLoss(attempts.plan, target));
-  // A term skips an operation whose stage ends during its think time.
+  // Try without think time: a leader term skips an operation if its stage ends while the client is still waiting to send it.
   for (const { id } of attempts.violation.operations) {
     const prompt = attempts.plan.operations.map((each) =>
       each.id === id && each.during ? without(each, "afterMs") : each,
@@ -54,7 +54,7 @@ export async function anchorToEvents(
 const isLoss = (fault: Fault): fault is AimedFault =>
   fault.kind === "aimed" && fault.effect === "lose" && isNamed(fault.target);
 
-/** Several losses of one kind of message are usually its retries, whose number depends on timeouts. One fault now loses them all. */
+/** Merges several message losses with one target into a lasting loss. They are usually retries, whose number depends on timeouts. */
 function withLastingLoss(plan: Plan, target: string): Plan {
   const [first, ...later] = plan.faults
     .filter(isLoss)
@@ -73,10 +73,10 @@ function lastSuccess(history: readonly Operation[], untilUs: number): Operation 
     .sort((a, b) => b.returnUs - a.returnUs)[0];
 }
 
-/** A crash that follows a result within this time probably has to come before a sync or a message. */
+/** If a crash follows a client response within this time, the failure probably needs it to precede a sync or a message. */
 const SOON_US = 20_000;
 
-/** A machine that crashes just after it has sent a result now waits for that result. */
+/** Replaces each crash that comes just after a client response by a crash that is triggered by that response. */
 function withCrashesAtResults({ plan, record }: Outcome): Plan {
   const faults = plan.faults.map((fault): Fault => {
     if (fault.kind !== "crash" || fault.keepsDisk !== true || fault.when || fault.leader) return fault;
@@ -96,7 +96,7 @@ function withCrashesAtResults({ plan, record }: Outcome): Plan {
   return { ...plan, faults };
 }
 
-/** A fault that waits for a step may now wait until `healMs`. Faults that did not happen are dropped. */
+/** Lets faults that wait for a protocol step wait until `healMs`, and drops faults that did not happen. */
 function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
   const { hits = [], steps = [], missedFaults = [] } = record;
   const faults = plan.faults.map((fault, index): Fault => {
@@ -105,7 +105,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
     if (fault.kind !== "aimed" || hit === undefined || fault.persists || !isNamed(fault.target)) return fault;
     const lastsMs = Math.min(fault.lastsMs, wholeMicros(fault.endMs - hit.atUs / 1000));
     const patient = { ...fault, endMs: healMs, lastsMs };
-    // The number of results does not depend on the speed of the code, unlike that of messages.
+    // Count client responses from the start of the run: unlike the number of messages, theirs does not depend on the code's
+    // speed.
     const results = steps.find(({ name }) => name === fault.target && name.endsWith(CLIENT_RESULT));
     if (results === undefined) return patient;
     return { ...patient, startMs: 0, number: results.timesUs.indexOf(hit.atUs) + hit.number };
@@ -120,7 +121,7 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
   };
 }
 
-/** Each operation waits for the one that succeeded last before it. */
+/** Makes each operation wait for the last operation that had succeeded before it began. */
 function withOperationsInOrder({ plan, record: { history } }: Outcome): Plan {
   const timedIds = new Set(plan.operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
   const timed = history.filter(({ id }) => timedIds.has(id));

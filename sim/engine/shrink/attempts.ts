@@ -11,29 +11,29 @@ import { isFair } from "./fair.ts";
 import { partCount } from "./plan-size.ts";
 import { limitMsAfter, matching, type TrialResult, type TrialRunner } from "./trial.ts";
 
-/** What became of the smaller plans that were tried. */
+/** Counts the outcomes of the candidate plans that shrinking has tried. */
 export interface AttemptCounts {
-  /** Those that were run. */
+  /** The number of candidates that were run. */
   readonly tried: number;
-  /** Those that failed in the same way and were gone on with. */
+  /** Candidates that failed in the same way, and so replaced the current plan. */
   readonly kept: number;
-  /** Run, and nothing was violated. */
+  /** Candidates that violated no invariant. */
   readonly passed: number;
-  /** Run, and violated something else, or in another way. */
+  /** Candidates that violated another invariant, or the same one in another way. */
   readonly failedOtherwise: number;
-  /** Run, and needed more events or real time than any smaller plan should, or ended its thread. */
+  /** Candidates that exceeded the event limit or the real-time limit, or terminated their thread. */
   readonly unfinished: number;
-  /** Run, and ended with an error. */
+  /** Candidates whose run threw an error. */
   readonly broken: number;
-  /** What the first of those said; null while there is none. */
+  /** The message of the first error that a candidate's run threw, or null. */
   readonly firstError: string | null;
-  /** Not run: not a plan that could be loaded. */
+  /** Candidates that were skipped because they are not valid plans. */
   readonly invalid: number;
-  /** Not run: perhaps no correct system survives it. See {@link isFair}. */
+  /** Candidates that were skipped because even a correct system might not survive them. See {@link isFair}. */
   readonly unfair: number;
 }
 
-/** No more attempts are allowed. */
+/** Thrown to end shrinking when a limit is reached or the user interrupts it. */
 export class AttemptsOver extends Error {
   override readonly name = "AttemptsOver";
   readonly reason: "candidates" | "time" | "interrupted";
@@ -44,22 +44,22 @@ export class AttemptsOver extends Error {
   }
 }
 
-/** Where shrinking stands, and the only way on. */
+/** The state of shrinking. Every shrinking step changes the current plan through these methods. */
 export interface Attempts {
   /** The smallest plan so far that fails in the same way. */
   readonly plan: Plan;
-  /** How it fails. */
+  /** The violation in the run of the current plan. */
   readonly violation: Violation;
   readonly counts: AttemptCounts;
   /**
-   * Runs a plan that is a little simpler. If it fails in the same way it becomes the plan.
+   * Runs a slightly simpler plan. If it fails in the same way, it becomes the current plan.
    *
-   * @throws AttemptsOver when there may be no further run
+   * @throws AttemptsOver when no further run is allowed
    */
   attempt(candidate: Plan): Promise<boolean>;
   /**
-   * While `work` lasts, runs shortened copies of the candidates, if the plan fails so too. The plan itself keeps its time to
-   * recover, and what `work` made of it is dropped unless a whole run confirms it.
+   * During `work`, runs shortened copies of the candidates, provided that the shortened current plan still fails. The plan itself
+   * keeps its recovery time, and the changes of `work` are discarded unless a full-length run confirms them.
    */
   withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void>;
   /** Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and faults. */
@@ -73,18 +73,18 @@ export interface AttemptOptions {
   readonly runner: TrialRunner;
   /** How much real time two runs of the failing plan took. */
   readonly firstRunsMs: number;
-  /** Asked before each run and now and then within one; a reason ends the attempts. */
+  /** Called before each run and periodically during it. Returning a reason ends shrinking. */
   readonly isOver: () => "time" | "interrupted" | null;
   readonly onKept: (attempts: Attempts) => void;
 }
 
-/** How many times the events of the failing run a candidate may have before it is given up. */
+/** A candidate is abandoned once it has fired this many times as many events as the original failing run. */
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
 
 /**
- * @param first a run that fails in the way that all others have to
- * @param earlier attempts whose result to go on with
+ * @param first the original failing run, whose failure every candidate must reproduce
+ * @param earlier previous attempts, whose current plan is the starting point
  */
 export function createAttempts(first: Outcome, options: AttemptOptions, earlier?: Attempts): Attempts {
   const { registry, fingerprint, candidatesMax, runner, firstRunsMs, isOver, onKept } = options;
@@ -195,12 +195,12 @@ export function createAttempts(first: Outcome, options: AttemptOptions, earlier?
 
 const whole = (plan: Plan): Plan => plan;
 
-/** A system whose machines all play parts of their own can do without none of them. */
+/** Whether the plan still has all machines of a system in which each machine has its own role. */
 function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
   return machines === undefined || cluster.machines.length > machines.services.length;
 }
 
-/** A run in which the promise has ended no longer shows that the subject breaks it. */
+/** Whether only the new violation is excused because its guarantee had ended. Such a run no longer shows the bug. */
 export function isExcusedUnlike(found: Violation, original: Violation): boolean {
   return found.endedBy !== undefined && original.endedBy === undefined;
 }

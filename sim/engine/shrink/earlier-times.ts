@@ -5,8 +5,8 @@ import type { Attempts } from "./attempts.ts";
 import { rounderNumbers } from "./round-numbers.ts";
 
 /**
- * Moves everything towards early, round times. Idle stretches are cut first, for all that comes later at once. The
- * time to recover and the time after it stay as long as they are.
+ * Moves operations and faults to earlier, rounder times. It first cuts idle periods, which moves everything after them at once.
+ * The recovery phase and the phase after it keep their lengths.
  */
 export async function earlierTimes(attempts: Attempts): Promise<void> {
   await cutIdleTime(attempts);
@@ -21,7 +21,7 @@ export async function earlierTimes(attempts: Attempts): Promise<void> {
   }
 }
 
-/** What stands in a plan's timeline, in order: nothing begins or ends between two of these. */
+/** The sorted times at which an operation, a fault or a membership change begins or ends. */
 export function momentsOf({ operations, faults, phases, changes = [] }: Plan): number[] {
   const moments = [
     phases.healMs,
@@ -31,7 +31,7 @@ export function momentsOf({ operations, faults, phases, changes = [] }: Plan): n
   return [...new Set([0, ...moments])].sort((a, b) => a - b);
 }
 
-/** Shortens each stretch in which nothing begins or ends, to nothing or by half as often as it goes. */
+/** Removes each idle period of the plan, or else shortens it by halves for as long as the plan still fails. */
 async function cutIdleTime(attempts: Attempts): Promise<void> {
   for (let index = 1; index < momentsOf(attempts.plan).length; index++) {
     const gap = (): readonly [number, number] => {
@@ -49,14 +49,14 @@ async function cutIdleTime(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Everything from `fromMs` on happens that much earlier. */
+/** Moves everything at or after `fromMs` earlier by `lengthMs`. */
 export function cut(plan: Plan, fromMs: number, lengthMs: number): Plan {
   return withTimes(plan, (ms) => (ms >= fromMs ? wholeMicros(ms - lengthMs) : ms));
 }
 
 /**
- * The phases move with the end of the faults. What lies between them is owed to the system, if anything is still to
- * come then; what lies behind the run's end has been cut already.
+ * Maps every time in the plan through `move`. The later phases move with the end of the faults and keep their lengths, because
+ * the system is entitled to its recovery time. A plan that was ended early has no such phases.
  */
 export function withTimes(plan: Plan, move: (ms: number) => number): Plan {
   const { healMs, settleMs, endMs } = plan.phases;
@@ -82,7 +82,7 @@ export function withTimes(plan: Plan, move: (ms: number) => number): Plan {
   };
 }
 
-/** Of an operation, and of what it is called with. */
+/** Rounds the start time of an operation, and the durations in its input. */
 async function roundTimes(attempts: Attempts, index: number): Promise<void> {
   const operationIn = ({ operations }: Plan): PlanOperation => operations[index] as PlanOperation;
   const attemptWith = (changed: Partial<PlanOperation>): Promise<boolean> => {

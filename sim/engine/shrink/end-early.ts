@@ -3,8 +3,8 @@ import type { Registry } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 
 /**
- * Checks one invariant only, and ends the plan as soon as that is broken, if the invariant asks nothing of the end:
- * what is left then takes the least time to run.
+ * Makes the remaining runs cheaper: checks only the violated invariant, and ends the plan right after the violation if that
+ * invariant is prefix-closed.
  */
 export async function endEarly(attempts: Attempts, { invariants }: Registry): Promise<void> {
   const { invariant } = attempts.violation;

@@ -37,7 +37,7 @@ export function isFair(before: Plan, after: Plan): boolean {
   return isWithin(outages(after), outages(before));
 }
 
-/** How many more machines may lose their memory than a majority can spare. Some plans ask only for what holds all the same. */
+/** By how many machines the plan's limit on memory loss exceeds a minority. Some plans exceed it on purpose, and check less. */
 function forgettingBeyond({ forgettingMax = 0, cluster }: Plan): number {
   return forgettingMax - minorityOf(cluster.replication);
 }
@@ -51,10 +51,7 @@ function forgetfulMachines(plan: Plan): ReadonlySet<string> {
   return new Set(certainFaults(plan).flatMap((fault) => kindOfFault(fault).forgets(fault, cluster)));
 }
 
-/**
- * When machines are down. Periods without a machine name are those in which machines may be unable to catch
- * up.
- */
+/** The periods in which machines are down. A period with an empty machine name is a network fault, which may delay catching up. */
 function outages(plan: Plan): Outage[] {
   const cluster = clusterOf(plan);
   return certainFaults(plan).flatMap((fault) => {

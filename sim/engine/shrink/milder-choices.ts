@@ -43,8 +43,8 @@ export function withChoices(given: Plan, kept: readonly Choice[]): Plan {
 }
 
 /**
- * The plan of a run, without the choices that the run never asked for, so it runs the same. A search that is cut short leaves those of
- * the parts that it has removed.
+ * Returns the plan of a run without the choices that the run never used, which does not change the run. An interrupted search
+ * leaves such choices behind when it removes operations or faults.
  */
 export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): Plan {
   if (notApplied.length === 0) return plan;
@@ -54,7 +54,7 @@ export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): 
   return applied.length === 0 ? others : { ...plan, choices: Object.fromEntries(applied) };
 }
 
-/** All choices of a run that are not the mildest. */
+/** Runs the plan and returns every random choice whose outcome was not the mildest possible. */
 export async function choicesOf(plan: Plan, registry: Registry): Promise<Choice[]> {
   const taken = new Map<string, number>();
   await run(plan, {

@@ -43,7 +43,7 @@ export async function keepLikely<T>(
   }
   let kept = ranked.slice(0, enough);
 
-  /** @returns whether the whole range went */
+  /** @returns whether the whole range was removed */
   async function remove(from: number, to: number, isNeeded: boolean): Promise<boolean> {
     const without = kept.toSpliced(from, to - from);
     if (from === to || (!isNeeded && (await test(new Set(without))))) {
@@ -51,7 +51,7 @@ export async function keepLikely<T>(
       return true;
     }
     const middle = (from + to) >> 1;
-    // If one half can go, the other has what is needed.
+    // If the upper half can be removed, the lower half must contain a needed item.
     if (middle > from) await remove(from, middle, await remove(middle, to, false));
     return false;
   }

@@ -1,4 +1,4 @@
-/** Writes into a plan what its first run has shown, so that removing other parts does not move it. */
+/** Writes the times and targets observed in the first run into the plan, so that they stay fixed when other parts are removed. */
 import { without } from "../kernel/collections.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Fault } from "../world/faults/index.ts";
@@ -23,8 +23,8 @@ export async function pinTargets(attempts: Attempts, { record: { hits } }: Outco
 }
 
 /**
- * Sets the time of each operation to when it really began. A client waits for each answer before its next
- * operation, so an operation may be late only because of earlier ones. After this, those can be removed.
+ * Sets the time of each operation to when it really began. A client waits for each response before its next operation, so an
+ * operation may be late only because of earlier ones. Once it is pinned, the earlier ones can be removed.
  */
 export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
   // A plan with anchors was shrunk before. If it still fails at its own times, the search resumes from those and reaches the same result.

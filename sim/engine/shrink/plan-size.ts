@@ -4,13 +4,13 @@ import type { Plan } from "../contract/plan.ts";
 export interface PlanSize {
   readonly operations: number;
   readonly faults: number;
-  /** Changes of the cluster. */
+  /** The number of membership changes. */
   readonly changes: number;
   readonly machines: number;
   readonly clients: number;
   readonly detours: number;
   readonly invariants: number;
-  /** Virtual time until the end. */
+  /** The length of the run, in virtual time. */
   readonly endMs: number;
   /** The number of choices that the plan sets. Null if the seed makes them all. */
   readonly choices: number | null;

@@ -1,6 +1,7 @@
 /**
- * The search for systems whose runs are expensive, because each one starts programs. It builds up from what the certificate
- * probably needs, so even its first runs are small. And it spends runs on removing parts, not on the digits of times.
+ * The shrinking search for systems whose runs are expensive, because each run starts programs. It builds up from the parts that
+ * the counterexample probably needs, so even its first runs are small. It spends its runs on removing parts, not on rounding
+ * times.
  */
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
@@ -32,7 +33,7 @@ export async function quickSearch(attempts: Attempts, registry: Registry): Promi
     await skipWarmUps(attempts);
     await closeGaps(attempts);
   });
-  // A part that was needed at other times, or beside another part, may no longer be.
+  // Repeat until nothing shrinks: a part that was needed before other parts moved or were removed may now be unnecessary.
   for (let before = Infinity; partCount(attempts.plan) < before;) {
     before = partCount(attempts.plan);
     await removeFaults(attempts);
@@ -48,7 +49,7 @@ function partCount({ operations, faults, changes = [], choices = {} }: Plan): nu
   return operations.length + faults.length + changes.length + Object.keys(choices).length;
 }
 
-/** Timers and polling make idle time as expensive as any other. The last operations follow the faults after one deadline, or four. */
+/** Ends the fault phase one or four deadlines after its last event. Timers and polling make idle time as expensive as busy time. */
 async function healEarly(attempts: Attempts): Promise<void> {
   const { plan } = attempts;
   const lastMs = momentsOf(plan).findLast((ms) => ms < plan.phases.healMs) ?? 0;
@@ -66,10 +67,10 @@ function rankedBy<T>(items: readonly T[], rank: (item: T) => number): T[] {
   return items.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** How much further away something counts that is later, on another machine, or about another key. */
+/** The factor by which a part's distance from the counterexample grows if it is later, on another machine, or on another key. */
 const UNLIKELY = 4;
 
-/** From the nearest operation of the certificate, or from the start if it has none. */
+/** The distance of a period from the nearest operation of the counterexample, or from time zero if that has no operations. */
 function distanceMs({ operations }: Violation, startMs: number, endMs: number): number {
   const distances = operations.map(({ callUs, returnUs }) =>
     Math.max(1, callUs / 1000 - endMs, (startMs - returnUs / 1000) * UNLIKELY ** 2),
@@ -83,7 +84,7 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
   const machineOf = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
   const isOfKey = ({ key }: PlanOperation): boolean =>
     proof.length === 0 || proof.some((each) => each.key === key);
-  // Many invariants judge what the last operation reads.
+  // Always keep the last operation on the key, because many invariants check what it reads.
   const last = plan.operations.findLast(isOfKey);
   const isSure = (operation: PlanOperation): boolean =>
     operation === last || proof.some(({ id }) => id === operation.id);
@@ -99,7 +100,8 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
       return distanceMs(violation, atMs, atMs) * UNLIKELY ** likenesses.filter((isLike) => !isLike).length;
     },
   );
-  // Side by side, a few warm-ups do what took many in a row, or took a fault that made them overlap.
+  // Start the warm-up operations together: a few concurrent ones can replace many sequential ones, or a fault that made them
+  // overlap.
   const warmUps = new Set(warmUpsOf(attempts));
   const likely = ranked.filter((each) => warmUps.has(each)).slice(0, GATHERED_MAX);
   const atMs = warmUpTimeMs(attempts);
@@ -116,7 +118,7 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
   );
 }
 
-/** Operations before those of the certificate. Often they only open connections. */
+/** The operations that precede those of the counterexample. Often they only serve to open connections. */
 function warmUpsOf({ plan, violation }: Attempts): PlanOperation[] {
   const proof = plan.operations.filter(({ id }) => violation.operations.some((each) => each.id === id));
   return plan.operations.filter(({ atMs }) => proof.length > 0 && proof.every((each) => atMs < each.atMs));
@@ -125,7 +127,10 @@ function warmUpsOf({ plan, violation }: Attempts): PlanOperation[] {
 const GATHERED_MAX = 8;
 const WARM_UP_MS = 100;
 
-/** Shortly before the certificate's first operation, and before the last fault that began in time to hit it. */
+/**
+ * When to send warm-up operations: shortly before the counterexample's first operation, and before the last fault that overlaps
+ * it.
+ */
 function warmUpTimeMs({ plan, violation }: Attempts): number {
   const [first] = rankedBy(violation.operations, ({ callUs }) => callUs);
   const [callMs, returnMs] = [(first?.callUs ?? 0) / 1000, (first?.returnUs ?? 0) / 1000];
@@ -136,7 +141,10 @@ function warmUpTimeMs({ plan, violation }: Attempts): number {
 
 const COLD_DELAYS_MS = [2, 5, 10, 20] as const;
 
-/** Without them an operation takes longer to get where a fault hit it, so the fault must begin later. */
+/**
+ * Tries to remove the warm-up operations. An operation then takes longer to reach the step that a fault hit, so faults are
+ * delayed.
+ */
 async function skipWarmUps(attempts: Attempts): Promise<void> {
   const warmUps = warmUpsOf(attempts);
   const cold = keepingOperations(attempts.plan, (each) => !warmUps.includes(each));
@@ -155,10 +163,10 @@ async function keepNearFaults(attempts: Attempts): Promise<void> {
   await keepLikely(ranked, (kept) => attempts.attempt(withFaults(plan, among(plan.faults, kept))));
 }
 
-/** If the failure needs others, finding them takes hundreds of runs. The plan may then keep its seed. */
+/** Only this many choices are considered. Finding others would take hundreds of runs, so the plan then keeps its seed. */
 const CHOICES_MAX = 32;
 
-/** Makes all choices the mildest but those that the failure needs: probably the harshest of the certificate's operations. */
+/** Makes every choice the mildest, except those that the failure needs. The harshest choices of the counterexample are tried first. */
 async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;
   if (await attempts.attempt(withChoices(plan, []))) return;
@@ -175,7 +183,7 @@ async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise
 
 const GAPS_MS = [10, 100, 300, 1000, 3000] as const;
 
-/** Shortens each stretch in which nothing begins or ends: to nothing, or else to a round length. */
+/** Removes each idle period of the plan, or else shortens it to a round length. */
 async function closeGaps(attempts: Attempts): Promise<void> {
   for (let left = momentsOf(attempts.plan).length; left > 1; left--) {
     const { plan } = attempts;
@@ -191,7 +199,6 @@ async function closeGaps(attempts: Attempts): Promise<void> {
   await attempts.attempt(withTimes(attempts.plan, Math.floor));
 }
 
-/** Those that are kept, in their order. */
 function among<T>(items: readonly T[], kept: ReadonlySet<T>): T[] {
   return items.filter((each) => kept.has(each));
 }

@@ -2,7 +2,7 @@ import type { Attempts } from "./attempts.ts";
 
 const KEEP_MS = [0, 100, 500, 1000, 2000, 5000, 10_000, 20_000, 60_000] as const;
 
-/** Leaves the quorum phase out, or else keeps its fault for a shorter time. The time that the system has for progress stays. */
+/** Removes the quorum phase, or else shortens the fault that is kept during it. The time limit for progress does not change. */
 export async function shortenQuorumPhase(attempts: Attempts): Promise<void> {
   const { plan } = attempts;
   if (plan.progress?.keepMs === undefined) return;

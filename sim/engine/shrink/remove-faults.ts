@@ -3,11 +3,12 @@ import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
-/** Removes changes of the cluster, detours and faults. It first tries to remove all faults of a kind. */
+/** Removes membership changes, detours and faults. It first tries to remove all faults of a kind at once. */
 export async function removeFaults(attempts: Attempts): Promise<void> {
   const { detours, changes = [] } = attempts.plan;
   await minimize(changes, (kept) => attempts.attempt(withChanges(attempts.plan, kept)));
-  // Changes are simpler if they come in turn, are repeated until made, ask the first machine, and wait for no step.
+  // Simplify membership changes: make them sequential, retried until they succeed, sent to the first machine, and not triggered
+  // by a step.
   for (const field of ["meanwhile", "givesUpMs", "asks", "when"] as const) {
     const simpler = attempts.plan.changes?.map((change) => without(change, field)) ?? [];
     await attempts.attempt(withChanges(attempts.plan, simpler));
@@ -25,7 +26,7 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];
 
-/** `swarm` is only informative, and would no longer be true. */
+/** Replaces the faults of a plan. Drops `swarm`, which only describes the drawn faults and would no longer be true. */
 export function withFaults(plan: Plan, faults: readonly Plan["faults"][number][]): Plan {
   return { ...without(plan, "swarm"), faults: [...faults] };
 }

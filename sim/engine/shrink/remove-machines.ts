@@ -10,7 +10,7 @@ export async function removeIdleClients(attempts: Attempts): Promise<void> {
   });
 }
 
-/** Removes clients that do nothing, machines, and copies of each key. */
+/** Removes idle clients and unneeded machines, and lowers the replication factor. */
 export async function removeMachines(attempts: Attempts): Promise<void> {
   await removeIdleClients(attempts);
   for (const machine of attempts.plan.cluster.machines.toReversed()) {
@@ -24,7 +24,7 @@ export async function removeMachines(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Moves the clients of the machine to the first remaining one. Returns null for the last machine. */
+/** Removes a machine from the plan, and moves its clients to the first remaining one. Returns null if it is the only machine. */
 export function withoutMachine(plan: Plan, machine: string): Plan | null {
   const { cluster, clients, network } = plan;
   const machines = cluster.machines.filter((name) => name !== machine);

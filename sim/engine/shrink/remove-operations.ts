@@ -4,10 +4,7 @@ import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 import { partCount } from "./plan-size.ts";
 
-/**
- * Removes operations: first all those that the certificate is unlikely to need, then as many others as
- * possible.
- */
+/** Removes operations: first all that the counterexample is unlikely to need, then as many others as possible. */
 export async function removeOperations(attempts: Attempts): Promise<void> {
   const { violation } = attempts;
   const certificate = new Set(violation.operations.map(({ id }) => id));
@@ -46,7 +43,7 @@ export async function simplifyInputs(attempts: Attempts, registry: Registry): Pr
   }
 }
 
-/** If more parts are left, there are too many pairs, and removing single parts probably gets further. */
+/** Pairs are tried only in plans with at most this many operations and faults. Larger plans have too many pairs. */
 const PARTS_MAX = 16;
 
 /**

@@ -39,18 +39,15 @@ import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
 
 export interface ShrinkOptions {
   readonly registry: Registry;
-  /** Which violations to consider. Default: all. */
+  /** Selects the violations that may be shrunk. Default: all. */
   readonly isMeant?: (violation: Violation) => boolean;
   /** Selects the violation to preserve if there are several. Without a match, the first one is used. */
   readonly preferred?: (violation: Violation) => boolean;
   /** For Node.js programs: also remove pairs of parts and round every number, as for other systems. Takes several times the runs. */
   readonly isThorough?: boolean | undefined;
-  /** The most plans to run. The result depends on this number and on nothing else. Default: 5000. */
+  /** The maximum number of candidate plans to run. Unlike a time limit, it gives a reproducible result. Default: 5000. */
   readonly candidatesMax?: number | undefined;
-  /**
-   * A limit in real time, in milliseconds. The result says whether it ended the search; it may then differ
-   * the next time.
-   */
+  /** A real-time limit in milliseconds. If it ends the search, `ended` says so, and the shrunk plan may differ the next time. */
   readonly timeMsMax?: number | undefined;
   /** False to run the first plan only once, and not to repeat the result. Default: true. */
   readonly checksDeterminism?: boolean | undefined;
@@ -74,12 +71,9 @@ export interface Shrunk {
   /** The plan before shrinking, with all its operations listed. */
   readonly original: Plan;
   readonly counts: AttemptCounts;
-  /**
-   * - `minimal`: no step of the search makes the plan smaller.
-   * - otherwise what ended the search before that.
-   */
+  /** Why the search ended: `minimal` if no step makes the plan smaller, or else the limit or interruption that stopped it. */
   readonly ended: "minimal" | AttemptsOver["reason"];
-  /** Set if `isThorough` might make it simpler. */
+  /** Set if the quick search was used, so that `isThorough` might simplify the plan further. */
   readonly isQuick?: true;
   readonly elapsedMs: number;
 }
@@ -89,7 +83,7 @@ export type Shrinking =
   | Shrunk
   /** The plan violates nothing, or only invariants that `isMeant` excludes. */
   | { readonly kind: "passes"; readonly broken: readonly string[] }
-  /** Two runs of the plan differ, so no run proves anything. */
+  /** Two runs of the plan differ, so it cannot be shrunk reliably. */
   | { readonly kind: "nondeterministic"; readonly mismatch: Mismatch }
   /** The search was stopped before the plan had run. */
   | { readonly kind: "interrupted" }
@@ -97,7 +91,10 @@ export type Shrinking =
   | { readonly kind: "unfinished"; readonly error: Error };
 
 const CANDIDATES_MAX = 5000;
-/** A plan with no more operations and faults keeps its aimed faults, which tolerate changes of the code better than fixed times do. */
+/**
+ * A plan with at most this many operations and faults keeps its aimed faults, which tolerate code changes better than fixed times
+ * do.
+ */
 const READABLE_PARTS = 10;
 const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };
 
@@ -146,7 +143,7 @@ export async function shrink(
   const attempts = createAttempts(outcome, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
-    // The plan of a race has only what its two requests need.
+    // The plan of a race trial is already minimal: it contains only what its two requests need.
     if (plan.trials === undefined) {
       await pinTargets(attempts, outcome);
       await pinTimes(attempts, outcome);
@@ -158,7 +155,7 @@ export async function shrink(
     ended = error.reason;
   }
 
-  // Anchoring takes a few runs, whatever the search has used up.
+  // Anchoring takes only a few runs, so it is exempt from the limits that the search may have exhausted.
   const result = createAttempts(outcome, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");

@@ -3,24 +3,20 @@ import type { Violation } from "../contract/invariant.ts";
 import { subjectIdentity } from "../contract/subject-text.ts";
 
 /**
- * How a run failed, without names and times. A smaller plan must have the same fingerprint to count as the
- * same failure: the same broken invariant, the same subject, and the same kinds of operations and results in
- * the certificate.
+ * Identifies a failure without its names and times. A smaller plan counts as the same failure only if it has the same
+ * fingerprint: the same violated invariant, the same policy, and the same kinds of operations and results in the counterexample.
  */
 export interface Fingerprint {
   readonly invariant: string;
   readonly policy: string;
   /**
-   * Each kind of operation in the certificate once, sorted. Their number does not matter, because a smaller
-   * plan has fewer. A certificate without operations has its sentence instead, without names and numbers.
+   * The distinct kinds of operations in the counterexample, sorted. Their number is ignored, because a smaller plan has fewer.
+   * For a violation without operations, the shape is its summary, with names and numbers removed.
    */
   readonly shape: readonly string[];
 }
 
-/**
- * @param history the history of the run, which shows who wrote the values that the certificate's reads
- *   returned
- */
+/** @param history the history of the run, used to find the writes whose values the counterexample's reads returned */
 export function fingerprintOf(subject: string, violation: Violation, history: History): Fingerprint {
   const { invariant, operations, summary, cause } = violation;
   if (cause !== undefined) return { invariant, policy: subject, shape: [cause] };
@@ -49,8 +45,8 @@ export function isSameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
 }
 
 /**
- * The form in which shapes are compared. A sentence may stand in place of operations, and files still contain
- * those of earlier versions: they wrote times of ten seconds or more in seconds, and worded one message differently.
+ * Normalizes a shape for comparison. A shape may be a summary sentence, and saved files still contain the sentences of earlier
+ * versions, which wrote times of ten seconds or more in seconds, and worded one message differently.
  */
 export function comparableShape(shape: readonly string[] | null): readonly string[] | null {
   const comparable = (part: string): string =>
@@ -58,7 +54,7 @@ export function comparableShape(shape: readonly string[] | null): readonly strin
   return shape?.map(comparable) ?? null;
 }
 
-/** Equal for equal fingerprints, whichever name of the subject they use. */
+/** A string that is equal for equal fingerprints, even if they use different names for the same policy. */
 function fingerprintIdentity(fingerprint: Fingerprint): string {
   const { policy, shape } = fingerprint;
   return fingerprintText({
@@ -68,7 +64,7 @@ function fingerprintIdentity(fingerprint: Fingerprint): string {
   });
 }
 
-/** For example "linearizable under naive: get ok, a miss + set ok". */
+/** Formats a fingerprint, for example as "linearizable under naive: get ok, a miss + set ok". */
 export function fingerprintText({ invariant, policy, shape }: Fingerprint): string {
   return `${invariant} under ${policy}: ${shape.join(" + ")}`;
 }
@@ -76,7 +72,7 @@ export function fingerprintText({ invariant, policy, shape }: Fingerprint): stri
 /** A message may contain a whole stack or state. Its beginning is enough to identify it. */
 const TEXT_MAX = 500;
 
-/** For example "set indeterminate", "get ok, a miss" or "get ok, a value of a failed set". */
+/** Describes an operation without its key or value, for example as "set indeterminate" or "get ok, a value of a failed set". */
 function shapeOf(operation: Operation, writes: ReadonlyMap<string, Operation>): string {
   const { kind, result, effect } = operation;
   if (kind === "call") return `${operation.f ?? kind} ${result}`;
@@ -94,7 +90,7 @@ function valueRead({ kind, effect, value, found }: Operation): string | null {
   return kind === "get" ? value : effect === "found" ? (found ?? null) : null;
 }
 
-/** Removes quoted texts, words with digits, and counted things from a sentence. */
+/** Replaces the quoted strings and the words with digits in a sentence by placeholders, and drops plural endings after numbers. */
 export function namelessText(text: string): string {
   return text
     .slice(0, TEXT_MAX)

@@ -15,10 +15,10 @@ export async function simplifyWorld(attempts: Attempts): Promise<void> {
 
 const inMemory: Edit = (plan) => withoutInCluster(usualDisk(plan), "durability");
 
-/** A sync of the disk then takes 1 ms, and its capacity has no limit. */
+/** Uses the default disk, which syncs in 1 ms and has unlimited capacity. */
 const usualDisk: Edit = (plan) => without(plan, "disk");
 
-/** Not possible if a fault affects connections, or if machines are started and ended rather than their members changed. */
+/** Uses the message transport, unless a fault needs connections, or membership changes start and stop machines. */
 const byMessages: Edit = (plan) => {
   if (movesMachines(plan)) return plan;
   if (plan.faults.some(({ kind }) => faultKind(kind)?.needsConnections === true)) return plan;
@@ -31,7 +31,7 @@ const knowingAll: Edit = (plan) => {
   return withoutInCluster(plan, "discovery");
 };
 
-/** All operations have at least the usual time. Less time for a final check would make a slow recovery a failure. */
+/** Removes deadlines that are shorter than the plan's default. Longer ones stay, or a slow recovery could become a failure. */
 const patient: Edit = (plan) => {
   const operations = plan.operations.map((given) => {
     const { deadlineMs = 0, ...operation } = given;
@@ -40,7 +40,7 @@ const patient: Edit = (plan) => {
   return { ...plan, operations };
 };
 
-/** Clients call the system directly. */
+/** Removes the client protocol, so that clients call the system directly. */
 const withoutServer: Edit = (plan) => without(plan, "protocol");
 
 const noZones: Edit = (plan) => withoutInNetwork(withoutInCluster(plan, "zones"), "crossZone");
@@ -92,7 +92,7 @@ function withoutInNetwork(
 
 export const SETTINGS = ["timing", "thresholds"] as const;
 
-/** Gives the system its usual intervals, thresholds and sizes, as far as the failure does not need others. */
+/** Resets the system's intervals, thresholds and sizes to their defaults, except those that the failure depends on. */
 export async function usualSettings(attempts: Attempts): Promise<void> {
   for (const group of SETTINGS) {
     await minimize(Object.entries(attempts.plan[group] ?? {}), (kept) =>

@@ -3,8 +3,9 @@ import { CLIENT_PATIENCE_MS } from "../run/calls.ts";
 import { isTerm } from "../world/faults/term.ts";
 
 /**
- * Gives the last operation its whole deadline, even if it has to wait as long for the one before. Each term gets the time for a stalled
- * election and a deadline. Returns the same plan if it has that time already, or waits for `progress`.
+ * Extends the plan so that the last operation gets its whole deadline, even after waiting a whole deadline for the previous one.
+ * Each leader term gets time for a stalled election plus one deadline. Returns the same plan if it is long enough, or has
+ * `progress`.
  */
 export function withTimeToFinish(plan: Plan): Plan {
   if (plan.progress !== undefined) return plan;

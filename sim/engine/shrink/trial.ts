@@ -7,7 +7,7 @@ import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.ts";
 
-/** One run of a smaller plan. Plain data, like its result, so that another thread can do it. */
+/** A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker thread. */
 export interface Trial {
   readonly candidate: Plan;
   /** The failure to look for. */
@@ -22,26 +22,26 @@ export type TrialResult =
 
 export interface TrialLimits {
   readonly isAborted: () => boolean;
-  /** Far more real time than a run needs that ends. Only another thread can be held to it. */
+  /** A real-time limit far above what a terminating run needs. It can only be enforced on a worker thread. */
   readonly limitMs: number;
 }
 
-/** The limit is generous, so that a busy computer comes to the same result. */
+/** The time limit of a candidate is generous, so that shrinking gives the same result on a busy computer. */
 const TIME_FACTOR = 10;
 const TIME_MIN_MS = 5000;
 
-/** @param usualMs the real time of runs that have ended */
+/** @param usualMs the real time that earlier runs of the plan took */
 export function limitMsAfter(usualMs: number): number {
   return usualMs * TIME_FACTOR + TIME_MIN_MS;
 }
 
-/** @throws AbortedError */
+/** Runs one candidate plan. @throws AbortedError if `isAborted` returns true */
 export type TrialRunner = (trial: Trial, limits: TrialLimits) => Promise<TrialResult>;
 
 /**
- * Does a trial in this thread.
+ * Runs one candidate plan in the current thread.
  *
- * @throws AbortedError
+ * @throws AbortedError if `isAborted` returns true
  */
 export async function runTrial(
   registry: Registry,
@@ -60,7 +60,7 @@ export async function runTrial(
   return { kind: "ran", found: matching(outcome, fingerprint), hasPassed: outcome.violations.length === 0 };
 }
 
-/** The violation of a run that has the fingerprint, or null. */
+/** Returns the run's violation that has the wanted fingerprint, or null. */
 export function matching({ plan, record, violations }: Outcome, wanted: Fingerprint): Violation | null {
   const isWanted = (violation: Violation): boolean =>
     violation.invariant === wanted.invariant &&

@@ -41,7 +41,7 @@ async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<voi
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
   const { hits = [] } = (await run(plan, optionsFor(registry, plan))).record;
-  /** By effect and target, the fault that the next hit of the same kind may join. */
+  /** The latest fault for each effect and target. The next fault with the same effect and target may be merged into it. */
   const latest = new Map<string, AimedFault>();
   for (const hit of hits) {
     const fault = plan.faults[hit.fault];
@@ -66,7 +66,10 @@ const justAfterMs = ({ atUs }: Hit): number => wholeMicros((atUs + 1) / 1000);
 const endOf = ({ endMs, lastsMs }: AimedFault, hit: Hit): number =>
   Math.min(endMs, wholeMicros(justAfterMs(hit) + lastsMs));
 
-/** The same effect without a trigger, so that the operations that only triggered it can be removed. Null if there is no such fault. */
+/**
+ * Converts an aimed fault to one at a fixed time, so that operations that only triggered it can be removed. Null if none is
+ * equivalent.
+ */
 function atFixedTime(fault: AimedFault, hit: Hit, { cluster }: Plan): Fault | null {
   const { effect, on, persists } = fault;
   if (persists === true || on === "receiver" || on === "replicas") return null;

@@ -27,7 +27,7 @@ export async function weakenFaults(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Only lets each fault affect fewer machines. */
+/** Lets each fault affect fewer machines, without changing its length or strength. */
 export async function narrowFaults(attempts: Attempts): Promise<void> {
   for (const index of attempts.plan.faults.keys()) await spareMachines(attempts, index);
 }
@@ -40,7 +40,7 @@ async function spareMachines(attempts: Attempts, index: number): Promise<void> {
   }
 }
 
-/** The times of a term are only limits, so this simplifies what happens in it. */
+/** Removes optional parts of a leader term. Its times are only upper limits, so they are not worth shrinking. */
 async function simplifyTerm(attempts: Attempts, index: number): Promise<void> {
   const current = (): TermFault => attempts.plan.faults[index] as TermFault;
   for (const field of [
@@ -60,7 +60,7 @@ async function simplifyTerm(attempts: Attempts, index: number): Promise<void> {
   }
 }
 
-/** Lets a fault begin at a certain time, or else makes the step for which it waits as simple as possible. */
+/** Replaces a fault's `when` trigger by a fixed start time, or else simplifies the trigger. */
 async function simplifyWhen(attempts: Attempts, index: number): Promise<void> {
   const { when, ...timed } = attempts.plan.faults[index] as Fault;
   if (when === undefined || (await replaceFault(attempts, index, timed))) return;

@@ -34,7 +34,7 @@ export function bindSystem(
   return bind(file, own, new Map(), builtIn);
 }
 
-/** @param others what machines with other releases run, by name */
+/** @param others the builds of other releases that machines may run, by release name */
 function bind(
   file: string,
   own: OwnSystem,
@@ -134,7 +134,7 @@ function guaranteesOf(
 
 const BYTES_SHOWN = 16;
 
-/** It may be called with any bytes. */
+/** Describes a frame for the trace. It never throws, because the frame may contain arbitrary bytes. */
 function describeFrame({ describeFrame: describe }: OwnSystem, frame: Uint8Array): unknown {
   try {
     if (describe !== undefined) return describe(frame);
@@ -150,7 +150,7 @@ function describeEvent({ kind, data }: SystemEvent): string | null {
   return type === null ? "a message" : `a message "${type}"`;
 }
 
-/** The kind of a message, as its description says it. */
+/** Returns the `type` field of a message description, or null if there is none. */
 function typeOf(described: unknown): string | null {
   if (typeof described !== "object" || described === null) return null;
   const { type } = described as { readonly type?: unknown };

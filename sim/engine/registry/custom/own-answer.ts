@@ -1,7 +1,7 @@
 import type { Data } from "../../contract/history.ts";
 import type { OperationAnswer } from "../../contract/workload.ts";
 
-/** Nobody reads data that is nested more deeply. */
+/** The maximum nesting depth of an operation's input or output. */
 const DEPTH_MAX = 32;
 
 /** Whether a value is JSON data, without functions, infinite numbers or undefined values. */
@@ -15,7 +15,7 @@ export function isData(value: unknown, depth = 0): value is Data {
   return Object.values(value).every((part) => isData(part, depth + 1));
 }
 
-/** Converts the answer of a node to the form of the harness, or says what is wrong with it. */
+/** Converts the value that a user's `perform` returned to the simulator's form, or describes what is wrong with it. */
 export function readAnswer(answered: unknown): OperationAnswer | { readonly problem: string } {
   if (typeof answered !== "object" || answered === null) {
     return { problem: `expected { result: "ok", output } or the like, got ${kindOf(answered)}` };

@@ -17,7 +17,7 @@ export function startNode(file: string, own: OwnSystem, machine: MachineEnv, set
   }
   return {
     async perform({ f, key, input, deadlineMs }) {
-      // Impatient clients give fractions of a millisecond, which the machine's clock refuses.
+      // Round the deadline down: impatient clients draw fractional milliseconds, which the machine's clock rejects.
       const answer = readAnswer(await node.perform({ f, key, input, deadlineMs: Math.floor(deadlineMs) }));
       if ("problem" in answer) {
         throw new SystemFileError(`${file}: perform answered "${f}" with something else: ${answer.problem}`);
@@ -36,7 +36,7 @@ function isNode(value: unknown): value is OwnNode {
   );
 }
 
-/** The state may be mutable, so a snapshot keeps its text. */
+/** The user's state may be mutable, so each snapshot stores it as JSON text. */
 function createSnapshots(file: string, read: () => unknown): () => Snapshot {
   let last: { readonly text: string; readonly snapshot: Snapshot } | null = null;
   return () => {

@@ -8,7 +8,7 @@ import { aFunction, oneLineText, shapeProblem, smallName } from "../../contract/
 import { unknownName } from "../../text/suggest.ts";
 import { type OwnSystem, type OwnVariant, SystemFileError } from "./own-system.ts";
 
-/** It may be a sentence, but must not look like a path. */
+/** An invariant's name may be a sentence, but must not look like a file path. */
 const invariantName = z
   .string()
   .regex(/^[A-Za-z][A-Za-z0-9 ,'-]{0,99}$/, "expected a name of letters, digits, spaces and '-'");
@@ -104,9 +104,7 @@ export function modelOf(file: string, { model }: OwnSystem): Model | null {
   throw new SystemFileError(`${file}: system.model: ${unknownName("models", model, names)}`);
 }
 
-/**
- * The isolation levels by which the transactions of a system are judged, each once. Throws `SystemFileError`.
- */
+/** Returns the distinct isolation levels of a system and its variants. Throws `SystemFileError`. */
 export function levelsOf(file: string, own: OwnSystem): readonly IsolationLevel[] {
   const { isolation, variants = {}, model, isKeyed } = own;
   const levels = [
@@ -128,7 +126,7 @@ export function levelsOf(file: string, own: OwnSystem): readonly IsolationLevel[
   return [...new Set(levels)];
 }
 
-/** The isolation level that a variant promises. */
+/** The isolation level that a variant guarantees. */
 export function levelOf({ isolation }: OwnSystem, variant?: OwnVariant): IsolationLevel | undefined {
   const name = variant?.isolation ?? isolation;
   return name === undefined ? undefined : levelNamed(name);

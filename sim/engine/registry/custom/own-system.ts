@@ -20,50 +20,47 @@ export interface OwnSystem {
    */
   readonly isKeyed?: boolean;
   /**
-   * The operation that reads every key through every machine at the end of the run, when all must have
-   * recovered. It takes no input. By default there are no such reads.
+   * The operation that reads every key through every machine at the end of the run, when all machines must have recovered. It
+   * takes no input. By default there are no such reads.
    */
   readonly audit?: string;
   /**
-   * When the faults end, the machines that it `needs` are healed, and the others keep a fault. A client of each healed machine then
-   * repeats these operations, one after the other, until each has succeeded. By default only the `audit` must succeed.
+   * Configures the liveness check. When the faults end, only the machines given by `needs` are healed. A client of each healed
+   * machine then repeats `operations` in order, until each has succeeded. By default only the `audit` must succeed.
    */
   readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
   /**
-   * How one key behaves when operations follow each other: the name of a built-in model, or one made with
-   * `defineModel`. Without a model, only `invariants` check the answers.
+   * The sequential specification of one key: the name of a built-in model, or a model made with `defineModel`. Without a model,
+   * only `invariants` check the responses.
    */
   readonly model?: string | Model;
   /**
-   * For operations that are transactions: the isolation level that they keep, such as `serializable`. Their
-   * input is a list of reads and writes, such as `[["r", "x", null], ["append", "y", 1]]`. They return the
-   * same list with the values that they read.
+   * The isolation level that the system guarantees, such as `serializable`, if its operations are transactions. Their input is a
+   * list of reads and writes, such as `[["r", "x", null], ["append", "y", 1]]`. They return the same list with the values that
+   * they read.
    */
   readonly isolation?: string;
-  /** The first value of each key. Default: that of the model. */
+  /** The initial value of each key. Default: the model's initial value. */
   readonly initial?: Data;
-  /** Further promises, by name. */
+  /** Additional invariants to check, by name. */
   readonly invariants?: Readonly<Record<string, OwnInvariant>>;
   /**
    * Several builds of the same system, by name, for example one with a defect. By default there is only one
    * build.
    */
   readonly variants?: Readonly<Record<string, OwnVariant>>;
-  /** Points in its code at which the harness can intervene, by name, each with a sentence that explains it. */
+  /** Points in the system's code at which the simulator can intervene, by name, each with a sentence that explains it. */
   readonly hooks?: Partial<SystemHooks>;
-  /**
-   * The kinds of its messages, so that faults can wait for one. A message has the kind that is the `type` of
-   * what `describeFrame` returns.
-   */
+  /** The message kinds that a fault can wait for. A message's kind is the `type` field of the object that `describeFrame` returns. */
   readonly messages?: readonly string[];
   /**
-   * Whether its nodes have `hasRecovered`. Then a fault that waits for a step begins as soon as the machines that
-   * crashed before have recovered.
+   * Whether the nodes implement `hasRecovered`. If so, a fault that waits for a step can begin as soon as previously crashed
+   * machines have recovered.
    */
   readonly tellsRecovery?: boolean;
   /**
-   * The losses of synced data that it survives, on as many machines at a time as the fault budget allows: `disk-loss`
-   * (a machine restarts with an empty disk) and `bit-rot`. Default: none, so every crash keeps what was synced.
+   * The kinds of loss of synced data that the system survives, on as many machines at a time as the fault budget allows:
+   * `disk-loss` (a machine restarts with an empty disk) and `bit-rot`. Default: none, so every crash keeps what was synced.
    */
   readonly survives?: readonly DataLoss[];
   /** Describes a frame for people who read a trace. By default a trace shows its JSON, or its first bytes. */
@@ -73,7 +70,7 @@ export interface OwnSystem {
 }
 
 export interface OwnOperation {
-  /** How often clients choose it, relative to the others. Default: 1. With 0 they never do. */
+  /** How often clients choose this operation, relative to the others. Default: 1. With 0 they never do. */
   readonly weight?: number;
   /**
    * Returns the input as JSON data. It may only depend on `draw`, and each draw needs its own label. Default:
@@ -88,15 +85,15 @@ export interface OwnVariant {
   /** One line for `cache-sim list`. */
   readonly summary: string;
   /**
-   * The isolation level that its transactions keep, if it differs from that of the system. The levels of
-   * other variants are measured.
+   * The isolation level that this variant guarantees, if it differs from the system's. The levels of other variants are only
+   * measured.
    */
   readonly isolation?: string;
-  /** The invariants that it must never break. Default: all. Violations of the others are measurements. */
+  /** The invariants that this variant must never violate. Default: all. Violations of the others are measurements. */
   readonly promises?: readonly string[];
 }
 
-/** What a machine knows about the cluster. */
+/** The cluster configuration that each machine receives when it starts. */
 export interface OwnSetup {
   /** All machines, including this one, always in the same order. */
   readonly machines: readonly string[];
@@ -112,11 +109,11 @@ export interface OwnSetup {
 
 /** One incarnation of one machine. */
 export interface OwnNode {
-  /** Performs an operation of a client. An error that it throws is a violation. */
+  /** Performs a client's operation. A thrown error counts as a violation. */
   perform(call: OwnCall): Promise<OwnAnswer>;
-  /** Returns the present state as JSON data, for the page of a run. It must change nothing. */
+  /** Returns the current state as JSON data, for the run's HTML page. It must have no side effects. */
   snapshot?(): unknown;
-  /** Whether this machine has again all that it had confirmed in former incarnations. */
+  /** Whether this machine has recovered all the data that it had acknowledged in earlier incarnations. */
   hasRecovered?(): boolean;
 }
 
@@ -137,12 +134,11 @@ export type OwnAnswer =
   | { readonly result: "ok"; readonly output?: Data }
   | { readonly result: "fail" | "indeterminate"; readonly error: string };
 
-/** A system file that cannot be used, or that throws. The message is one line that begins with the file. */
+/** Thrown if a system file is invalid or throws an error. The message is one line that begins with the file's path. */
 export class SystemFileError extends Error {
   override readonly name = "SystemFileError";
 }
 
-/** Whether a module exports a system. */
 export function isSystemModule(module: object): module is { readonly system: unknown } {
   return "system" in module;
 }

@@ -26,12 +26,12 @@ const { exports: exported } = JSON.parse(readFileSync(packageFile("package.json"
 
 const TYPESCRIPT = /\.([cm]?)ts$/;
 
-/** The name that an editor or a compiler gives to the module behind a TypeScript file. */
+/** Matches the `.js` extension that TypeScript code uses to import a `.ts` file. */
 const WRITTEN_AS_COMPILED = /\.([cm]?)js$/;
 
 /**
- * Syntax that must be compiled, because removing it would change the program. If this matches too much, the
- * file is compiled all the same.
+ * Matches TypeScript syntax that must be compiled, because stripping it would change the program. A false match only costs a
+ * compilation.
  */
 const NEEDS_COMPILING =
   /\b(?:enum|namespace|module)\s+\w+\s*\{|\bconstructor\s*\([^)]*\b(?:public|private|protected|readonly)\b|\bimport\s+\w+\s*=/;
@@ -64,7 +64,7 @@ export function load<Output>(
   const format = isModule ? "module" : "commonjs";
   const readsTypes = Boolean((process.features as { typescript?: unknown }).typescript);
   if (readsTypes && !isInstalled(url) && !NEEDS_COMPILING.test(source)) {
-    // The types of Node 20 lack these formats.
+    // The cast is needed because the type definitions of Node 20 lack these formats.
     return next(url, { ...context, format: `${format}-typescript` as typeof format });
   }
   return { format, source: withoutTypes(source, url), shortCircuit: true };
@@ -76,14 +76,14 @@ function isOwnCode(url: string): boolean {
   return isCode && (!isInstalled(url) || url.includes("/node_modules/cache-sim/examples/"));
 }
 
-/** Node does not remove types in installed packages. */
+/** Whether a module is in an installed package, where Node does not strip types. */
 function isInstalled(url: string): boolean {
   return url.includes("/node_modules/");
 }
 
 /**
- * The URL of a module of this package, by any of its names. This cannot use Node's own function, because that
- * calls these hooks.
+ * Resolves an import of `cache-sim` or `@phyxius/*` to a file of this package. Node's resolver cannot be used, because it calls
+ * these hooks.
  */
 function ownPackage(specifier: string): string | undefined {
   const found = /^(?:cache-sim|@phyxius(?=\/))(\/.+)?$/.exec(specifier);

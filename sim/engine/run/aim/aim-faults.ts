@@ -1,4 +1,4 @@
-/** Follows the steps of programs or the messages of a policy, and carries out the faults that aim at them. */
+/** Observes the steps of programs, or the messages of a policy, and injects the aimed faults that target them. */
 import {
   ANSWER,
   CLIENT_RESULT,
@@ -21,10 +21,13 @@ import { carryOut, possibleEffects, victimsOf } from "./inject.ts";
 import { createRoutine } from "./routine.ts";
 import { createTargetMatcher } from "./target-matcher.ts";
 
-/** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
+/**
+ * Limits the step kinds per verb. Step names can contain unrecognized ids or arbitrary output, which must not crowd out the other
+ * verb's steps.
+ */
 const KINDS_MAX = { sends: 200, reaches: 40 };
 
-/** How many of the latest messages decide which machine is the busiest. */
+/** The busiest machine is the one that sent the most of this many latest messages. */
 const LATEST_MESSAGES = 60;
 
 export function aimFaults(simulation: Simulation): void {
@@ -38,13 +41,14 @@ export function aimFaults(simulation: Simulation): void {
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   const nameOf = system.createMessageNamer?.();
   const senders: string[] = [];
-  // A cause numbers its choices, so hits that share one never repeat a choice's name.
+  // Hits with the same label share one cause, which numbers its choices, so that no two hits draw the same choice.
   const causes = new Map<string, Cause>();
   const causeOf = hasRule(plan, "independent-hits")
     ? (label: string) => memoized(causes, label, () => backgroundCause(label))
     : backgroundCause;
   const builtIn = new Set(Object.values(stepNamesOf([system])).flat());
-  // No list of names can tell a misspelt one, so the campaign reports those that never came.
+  // Register each awaited step name, so that the campaign can report those that never occurred. Misspellings cannot be detected
+  // earlier.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
     if (named.has(name) || !builtIn.has(name)) behaviour.happened(watchFeature("step", name, false));
 
@@ -55,7 +59,7 @@ export function aimFaults(simulation: Simulation): void {
     if (kernel.nowUs >= plan.phases.healMs * 1000) return;
     if (awaited.some((step) => step.machine === machine && step.verb === verb && step.names.includes(what)))
       behaviour.happened(watchFeature("step", what, true));
-    // Whatever a program does about a message shows in its next step.
+    // Received messages are not targets, because a program's reaction to one appears as its next step.
     if (verb !== "receives" && aims.length > 0 && nameOf === undefined) aim(machine, verb, what, message);
   };
   if (nameOf !== undefined && aims.length > 0) {
@@ -78,7 +82,7 @@ export function aimFaults(simulation: Simulation): void {
     message: Outgoing | undefined,
   ): void {
     const { nowUs } = kernel;
-    // All nodes run the same policy, as the instances of a service run the same program.
+    // Step names omit the instance: all nodes run the same policy, and all instances of a service run the same program.
     const name = `${nameOf === undefined ? machine.replace(/-\d+$/, "") : "node"} ${verb} ${what}`;
     let kind = kinds.get(name);
     if (kind === undefined) {
@@ -126,7 +130,10 @@ function busiestOf(senders: readonly string[]): string | undefined {
   return [...countEach(senders.slice(-LATEST_MESSAGES))].sort(([, a], [, b]) => b - a)[0]?.[0];
 }
 
-/** A power cut right after one of these may undo it. A program reports its syncs itself. */
+/**
+ * Reports file writes, renames and removals as steps, because a power cut right after one may undo it. Programs report syncs
+ * themselves.
+ */
 function noteFileSteps({ system, world }: Simulation): void {
   for (const machine of system.machines?.services ?? []) {
     const note = (step: string): void => world.moments.note(machine, "reaches", step);
@@ -141,7 +148,10 @@ function noteFileSteps({ system, world }: Simulation): void {
   }
 }
 
-/** Half way from the step before, so that it is still hit when shrinking has moved it a little. */
+/**
+ * Records a hit. Its start time is halfway from the step's previous occurrence, so it still hits if shrinking moves the step
+ * slightly.
+ */
 function hitOf(fault: number, machine: string, { name, timesUs }: StepKind, fromUs: number): Hit {
   const atUs = timesUs.at(-1) as number;
   const first = timesUs.indexOf(atUs);

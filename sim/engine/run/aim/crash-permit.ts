@@ -1,14 +1,14 @@
-/** Keeps the crashes of aimed faults and terms within the fault budget, which could not count them when the plan was drawn. */
+/** Enforces the fault budget for crashes by aimed faults and leader terms, which are not known when the plan is drawn. */
 import { clusterOf } from "../../contract/plan.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
 import { kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import type { Simulation } from "../simulation.ts";
 
 /**
- * A crash must not overlap another outage of its machine. Without a journal, the machines that lose their memory in the whole run must
- * stay within the budget, because the harness cannot see when a policy's own recovery has ended.
+ * A crash must not overlap another outage of its machine. Without a journal, the number of machines that lose their memory during
+ * the whole run must stay within the budget, because the simulator cannot see when a policy's own recovery has ended.
  *
- * @returns whether the victims may crash now. If so, their outage is counted
+ * @returns whether the victims may crash now. If so, their outage is recorded
  */
 export function mayCrash(simulation: Simulation, victims: readonly string[], untilUs: number): boolean {
   const { plan, kernel, world, budget, observed } = simulation;

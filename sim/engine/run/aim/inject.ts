@@ -1,4 +1,7 @@
-/** What a fault does to the step that it hits. Aimed faults and trials differ only in how they choose the step. */
+/**
+ * Applies a fault's effect to the step that it hits. Aimed faults and trials share this code, and differ only in how they choose
+ * the step.
+ */
 import { backgroundCause, type Cause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
 import { type AimedFault, type FaultEffect, ON_MESSAGE } from "../../world/faults/aimed.ts";
@@ -39,7 +42,10 @@ export function carryOut(
   );
 }
 
-/** The machines that the fault would hit at this step. None if its receiver is one of those that never fail. For `busiest`, pass that machine. */
+/**
+ * The machines that the fault would hit at this step. Empty if it targets a receiver that never fails. For `busiest`, pass the
+ * busiest machine.
+ */
 export function victimsOf(
   { system, plan }: Simulation,
   { effect, on = "self" }: AimedFault,
@@ -53,14 +59,15 @@ export function victimsOf(
   return services.filter((each) => each === receiver);
 }
 
-/** What follows right after the event of the step, and at the end of the effect. */
+/** The actions of an effect: `start` runs right after the event that contains the step, and `stop` runs when the effect ends. */
 interface FaultActions {
   readonly start?: () => void;
   readonly stop?: (() => void) | undefined;
 }
 
 /**
- * What aimed faults do.
+ * Lists the effects that an aimed fault can have on a step.
+ *
  * @param isService false for the machines of clients and of external services, which never crash
  */
 export function possibleEffects(isService: boolean, message: Outgoing | undefined): FaultEffect[] {
@@ -74,7 +81,7 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
   ];
 }
 
-/** Called in the middle of the step, before its message leaves. */
+/** Applies an effect to the step's message, which has not been sent yet, and returns the actions to schedule. */
 function inject(
   { world, clients, system }: Simulation,
   effect: FaultEffect,

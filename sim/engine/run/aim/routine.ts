@@ -1,23 +1,23 @@
 /**
- * Tells the steps that break the routine of a machine from its heartbeats and its polling: a vote, the first message of a new leader,
- * the release of a lock, a retry. Counting would not do, since faults make such steps frequent.
+ * Distinguishes unusual steps (a vote, a new leader's first message, a lock release, a retry) from periodic ones such as
+ * heartbeats and polling. It uses timing instead of counts, because faults make the unusual steps frequent.
  */
 
-/** What comes again sooner is routine. */
+/** A step that recurs within this time is routine. */
 const QUIET_US = 250_000;
-/** So is what comes after the same time as before, give or take this share. */
+/** A step is also routine if its interval differs from its previous interval by at most this fraction. */
 const JITTER = 0.1;
-/** The same message to the other peers counts like the first. */
+/** An unusual step stays unusual for this long, so that the copies of a broadcast to the other peers count too. */
 const TOGETHER_US = 20_000;
 
 interface Rhythm {
   lastUs: number;
-  /** The last gap that was longer than `QUIET_US`. At first the time since the start, as for a timer that was set then. */
+  /** The last interval longer than `QUIET_US`. Initially it is the time since the run began, as for a timer set at startup. */
   gapUs: number;
   unusualUntilUs: number;
 }
 
-/** @returns says whether a step is unusual, given its machine and kind as one text. Call it for every step */
+/** @returns a function that says whether a step, named by its machine and kind, is unusual. It must be called for every step */
 export function createRoutine(): (step: string, nowUs: number) => boolean {
   const rhythms = new Map<string, Rhythm>();
   return (step, nowUs) => {

@@ -1,13 +1,15 @@
 /**
- * Decides which step an aimed fault hits. It learns from the run itself, so drawing a plan needs no earlier run, and a later fault
- * also knows the steps with which the system recovers from an earlier one.
+ * Decides which step an aimed fault hits. It learns the steps from the run itself, so drawing a plan needs no earlier run, and a
+ * later fault can hit the steps with which the system recovers from an earlier one. The targets are:
  *
- * `any` is one of the kinds of steps so far, each equally likely: a vote gets as many faults as all heartbeats together. `rare` is
- * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed. `internal` is
- * `any` without the messages of clients and the answers to them. `unusual` is a share of the steps that break the
- * routine of their machine: see `routine.ts`. `request` is a share of those that are requests of programs, one at a time.
- * `busiest` is a request of the machine that sends the most, which finds a leader without knowing what that is. `result` is a share
- * of the successful operations under a policy.
+ * - `any`: one of the step kinds so far, each equally likely, so a vote gets as many faults as all heartbeats together.
+ * - `rare`: the next step of a kind that has hardly occurred yet.
+ * - `each`: a different step kind for each seed, in rotation.
+ * - `internal`: like `any`, but without client requests and their responses.
+ * - `unusual`: a fraction of the steps that are not periodic (see `routine.ts`).
+ * - `request`: a fraction of the unusual steps that are requests between programs, one at a time.
+ * - `busiest`: a request of the machine that sends the most, which finds a leader without knowing the protocol.
+ * - `result`: a fraction of a policy's successful client responses.
  */
 import { ANSWER, CLIENT_RESULT, type StepKind } from "../../contract/program-steps.ts";
 import { createDraw } from "../../kernel/draw.ts";
@@ -28,24 +30,27 @@ import {
 
 const RARE_COUNT_MAX = 3;
 /**
- * Some steps never come again, such as those of the start. After this share of its time, a fault gives up one that has not
- * happened in the second half of the run so far.
+ * Some steps, such as those at startup, never recur. After this fraction of its time window, a fault chooses a new target if the
+ * current one has not occurred in the second half of the run so far.
  */
 const PATIENCE = 0.3;
 
-/** A hit may bring about the next at once, as a crash at a step of the start does. And each start costs much CPU time. */
+/**
+ * The maximum hits per fault. Crashes get few: one at a startup step triggers the next at once, and each restart costs much CPU
+ * time.
+ */
 const hitsMax = (effect: FaultEffect): number => (CRASHING.includes(effect) ? 4 : 100);
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 
-/** Multiples of the golden ratio spread evenly over a list, even if its length differs a little from run to run. */
+/** Picks a step kind for a turn. Multiples of the golden ratio spread evenly over the list, even if its length varies between runs. */
 function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
   return kinds.sort((a, b) => (a.name < b.name ? -1 : 1))[
     Math.floor(((turn * GOLDEN_RATIO) % 1) * kinds.length)
   ];
 }
 
-/** Says for each step in the fault's time whether it is the one. */
+/** Called for each step in the fault's time window. Returns whether the fault hits that step. */
 type Matcher = (kind: StepKind, nowUs: number, isUnusual?: boolean, machine?: string) => boolean;
 
 const isRequest = ({ name, effects, isOfClients = false }: StepKind): boolean =>
@@ -66,7 +71,10 @@ function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
   };
 }
 
-/** One turn of a program often has several steps on its disk and in its log, and it makes no difference which of them is hit. */
+/**
+ * Lowers the chance of hitting a disk or log step. One event-loop turn often has several, and hitting any of them has the same
+ * effect.
+ */
 const WITHOUT_MESSAGE = 0.25;
 
 function createUnusualMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
@@ -80,10 +88,10 @@ function createUnusualMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matc
   };
 }
 
-/** What a machine does first after a hit is what the hit was for, so it is left alone. */
+/** No new hit follows within this time after the last one has ended, so that the machine's reaction to it can be observed. */
 const AFTERMATH_US = 400_000;
 
-/** It waits until its last hit is over, since the other machines must go on meanwhile. Frequent kinds leave it to the rare ones. */
+/** Hits one request at a time, so that the other machines can make progress meanwhile. Rare request kinds are hit more often. */
 function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFault): Matcher {
   const draw = createDraw(pick);
   const hit = new Set<StepKind>();
@@ -99,7 +107,10 @@ function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFau
   };
 }
 
-/** Whatever a client has been told must survive from that moment on. Hits follow the system's progress, however long its failovers take. */
+/**
+ * Hits just after a client receives a success, which must be durable from then on. Such hits keep pace with failovers of any
+ * length.
+ */
 function createResultMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
   const draw = createDraw(pick);
   let [count, hitsLeft] = [0, hitsMax(effect)];
@@ -128,7 +139,7 @@ export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string
     const isRecent = ({ timesUs }: StepKind): boolean => (timesUs.at(-1) as number) > nowUs / 2;
     const isOpen =
       chosen === undefined || (!isRecent(chosen) && nowUs - chosenUs > (endMs - startMs) * 1000 * PATIENCE);
-    // While new kinds keep coming, it is too early to choose.
+    // Choose a target only when a step repeats. While new kinds are still appearing, the list of candidates is incomplete.
     if (isOpen && kind.timesUs.length > 1) {
       const candidates = [...kinds.values()].filter(
         (each) =>

@@ -1,16 +1,13 @@
 import { finalize, fold, mixInt, mixString } from "../../kernel/mix.ts";
 import type { SystemNote } from "../../contract/system-note.ts";
 
-/** What occurred in a run, as names and numbers that can be combined with those of other runs. */
+/** The coverage of a run: which faults, messages and states occurred. It can be merged with that of other runs. */
 export interface Behaviour {
-  /** What happened at least once, sorted: `fault/crash`, `message/store`, `state/health healthy>degraded`. */
+  /** The sorted names of everything that happened at least once, such as `fault/crash` or `state/health healthy>degraded`. */
   readonly features: readonly string[];
-  /** How often, where this was counted. Sorted. */
+  /** How often each counted feature occurred, sorted by feature. */
   readonly counts: readonly (readonly [feature: string, count: number])[];
-  /**
-   * Transitions of the cluster's abstract state, as 32-bit hashes in ascending order. See {@link
-   * createBehaviour}.
-   */
+  /** Transitions of the cluster's abstract state, as 32-bit hashes in ascending order. See {@link BehaviourRecorder}. */
   readonly transitions: readonly number[];
 }
 
@@ -22,41 +19,39 @@ export interface BehaviourRecorder {
   booted(machine: string, incarnation: number): void;
   crashed(machine: string): void;
   noted(machine: string, note: SystemNote): void;
-  /** A message of this kind was sent in the present state. */
+  /** Records that a message of this kind was sent in the current state. */
   sent(kind: string): void;
   result(): Behaviour;
 }
 
-/** What the abstract state contains of one machine. */
+/** One machine's part of the cluster's abstract state. */
 interface MachineState {
   isUp: boolean;
   /** 1 for its first incarnation, 2 for all later ones. */
   incarnation: number;
-  /** By peer: its status. */
+  /** The health status that this machine sees for each peer. */
   readonly health: Map<string, string>;
-  /** By the system's own name for something that has states. */
+  /** The current state of each state machine that the system reports, by its name. */
   readonly aspects: Map<string, string>;
   hash: number;
 }
 
-/** The most transitions of one run. Some systems may have states without end. */
+/** Limits the transitions recorded per run, because a system may have an unbounded number of states. */
 const TRANSITIONS_MAX = 4096;
 const FEATURES_MAX = 1000;
 
 /**
- * Follows the abstract state of a cluster. For each machine it contains whether it is up, in its first incarnation
- * or a later one, how many peers have which status, and the states that the system reports. It also contains
- * the active faults. It has no machine names, so two runs that differ only in the roles of machines are
- * alike. A transition consists of a state, the type of the journal entry that was written in it, and the next
- * state. What was new in a run are the transitions that no earlier run had.
+ * Tracks the abstract state of a cluster. For each machine, the state says whether it is up, whether it has restarted, how many
+ * peers have each health status, and which states the system reports. It also contains the active faults. It has no machine
+ * names, so runs that differ only in the roles of machines are equivalent. A transition consists of a state, the type of the
+ * journal entry written in it, and the next state. A run has found something new if it has a transition that no earlier run had.
  *
- * The hash of a state is a sum over the machines. So an entry costs one addition and one look-up in a set,
- * whatever the size of the cluster.
+ * The hash of a state is a sum over the machines, so an entry costs one addition and one set lookup, whatever the cluster's size.
  */
 export function createBehaviour(): BehaviourRecorder {
   const features = new Set<string>();
   const counts = new Map<string, number>();
-  /** With a sign, as `fold` returns them. */
+  /** Transition hashes as signed 32-bit integers, which is how `fold` returns them. */
   const transitions = new Set<number>();
   const machines = new Map<string, MachineState>();
   const words = new Map<string, number>();
@@ -102,7 +97,7 @@ export function createBehaviour(): BehaviourRecorder {
     noteTransition(before, event);
   }
 
-  /** @returns whether the value is a new one */
+  /** Stores a state, and records the change as a feature. @returns whether the state has changed */
   function enter(known: Map<string, string>, key: string, value: string, aspect: string): boolean {
     const before = known.get(key);
     if (before === value) return false;

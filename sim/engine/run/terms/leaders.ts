@@ -33,7 +33,10 @@ export class Leaders {
     return this.latest !== undefined;
   }
 
-  /** Returns whether a machine has begun to lead, and if so notes it. In a faulty protocol, its term may not be the highest so far. */
+  /**
+   * Records any machine that has begun to lead, and returns whether there was one. In a faulty protocol, its term may not be the
+   * highest.
+   */
   findNew({ key }: TermFault): boolean {
     const { kernel, nodes, observed } = this.simulation;
     observed.leadership ??= "unseen";
@@ -65,7 +68,7 @@ export class Leaders {
     return { leader: this.latest ?? rival, deposed: this.deposed ?? peer, peer, rival };
   }
 
-  /** Null before the first leader, and for a term without a partition. */
+  /** The partition for a term. Null before the first leader is known, and for a term without a partition. */
   cut(fault: TermFault): Cut | null {
     if (this.latest === undefined || fault.cut === undefined) return null;
     const { leader, peer } = this.roles(fault);

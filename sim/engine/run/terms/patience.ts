@@ -1,7 +1,10 @@
 /** A term stops waiting for a leader after this multiple of the longest election so far. */
 const FACTOR = 3;
 
-/** Learns how long a protocol takes to elect a leader, because some partitions cause no election and must not be waited out. */
+/**
+ * Learns how long a protocol takes to elect a leader, so that a term need not wait long for an election that its partition does
+ * not cause.
+ */
 export class Patience {
   private longestMs = 0;
   private hasTriedFailover = false;

@@ -13,18 +13,18 @@ import { Stage } from "./stage.ts";
 /** Between two terms, all links are cut for this long, so that the messages in flight are lost. */
 const INTERRUPTION_MS = 20;
 const SLOW_DISK_FACTOR = 50;
-/** A machine may collect its writes for a moment before it syncs them. */
+/** How long to wait for a sync to start, because a machine may batch its writes briefly before it syncs them. */
 const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
 
-/** What each term passes on to the next. */
+/** The state that is shared by the successive terms of a run. */
 interface Progress {
   readonly remaining: TermFault[];
   readonly leaders: Leaders;
   readonly patience: Patience;
-  /** Tells the current term that an operation has succeeded. */
+  /** Notifies the current term that an operation has succeeded. */
   onSuccess?: () => void;
-  /** When the last term ended, such as "3 messages after n2 became leader". */
+  /** Describes when the last term ended, such as "3 messages after n2 became leader". */
   moment: string;
 }
 
@@ -128,7 +128,7 @@ class Term {
       election.send([operation], progress.leaders.roles(fault), (_, hasSucceeded) => {
         if (check()) return;
         if (hasSucceeded) this.lead("available");
-        // Only a read can be repeated without harm.
+        // Retry only the audit read, because other operations are not safe to repeat.
         else if (first.f === this.simulation.system.workload.audit) probe(first, attempt + 1);
       });
     };
@@ -174,7 +174,7 @@ class Term {
     this.startCounting();
   }
 
-  /** @returns the state of the network, in words */
+  /** Lifts the term's partition. @returns a description of the network's new state */
   private heal(): string {
     const { fault } = this;
     const { network } = this.simulation.world;
@@ -212,11 +212,11 @@ class Term {
     stages.election.close();
     const moment = `${messageCount} message${messageCount === 1 ? "" : "s"} after ${this.countedFrom}`;
     this.progress.moment = moment;
-    // The next term must begin before the syncs end.
+    // A term that waits for syncs pauses only briefly, so that the next term begins before those syncs end.
     const pauseMs = fault.syncing === undefined ? INTERRUPTION_MS : SYNC_START_MS;
     const untilUs = Math.round(Math.min(fault.endMs, this.nowMs + pauseMs) * 1000);
     actual.endMs = untilUs / 1000;
-    // At the end of its time the run may end too, and no machine must be left down.
+    // Crash no machine if the term has reached its time limit, because the run may end there and leave the machine down.
     const victims = actual.endMs < fault.endMs ? this.chooseVictims(untilUs) : [];
     world.network.impose(this, { matches: () => true, isBlocked: true });
     if (victims.length > 0) this.note(`${moment}, ${victims.join(" and ")} lost power`);
@@ -227,7 +227,8 @@ class Term {
       world.network.lift(fault);
       for (const machine of victims) world.restart(machine);
       switchFault(simulation, actual, "stop");
-      // A machine that starts without a disk must recover from its peers. Another partition would only leave no quorum.
+      // Without durable disks, a restarted machine must recover from its peers, so wait: another partition now would only leave
+      // no quorum.
       const hasStarted = victims.length > 0 || fault === simulation.plan.faults.find(isTerm);
       if (hasStarted && !simulation.budget.isDurable)
         stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);
@@ -271,7 +272,7 @@ class Term {
     this.simulation.kernel.trace("fault.step", null, { kind: "term", what: `${this.fault.id}: ${what}` });
   }
 
-  /** The operations of one stage, by client. */
+  /** The operations of one stage of this term, grouped by client. */
   private sessions(stage: During["stage"]): (readonly PlanOperation[])[] {
     const operations = this.simulation.plan.operations.filter(
       ({ during }) => during?.term === this.fault.id && during.stage === stage,

@@ -6,10 +6,16 @@ import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
 
-/** Most checkers treat a call at the very time of a response as concurrent with it, which would excuse a stale read. */
+/**
+ * The pause before a client's next call. Most checkers treat a call at the exact time of a response as concurrent, excusing a
+ * stale read.
+ */
 const TURNAROUND_MS = 0.001;
 
-/** What one part of a term waits for: times, messages and responses. Each callback is an event of its own, and none runs after `close`. */
+/**
+ * Holds the timers and listeners of one stage of a leader term. Each callback runs as a separate event, and none runs after
+ * `close`.
+ */
 export class Stage {
   private readonly simulation: Simulation;
   private readonly cause: Cause;
