@@ -6,11 +6,11 @@ import type { Job } from "../engine/registry/job.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-/** Of a longer list, a remark has this many names. */
+/** A remark lists at most this many names. */
 const NAMES_MAX = 4;
 const PARTS = ["invariants", "operations", "faults", "settings"] as const satisfies (keyof LeftOut)[];
 
-/** What the scenarios leave out for a user's system: at most two lines for each system, however many jobs there are. */
+/** Reports the parts of the scenarios that are skipped for a user's system, in at most two lines per system. */
 export function adaptationRemarks(
   { systems }: Registry,
   jobs: readonly Pick<Job, "scenario" | "policy">[],
@@ -36,7 +36,7 @@ function cacheOnlyRemark(system: System, scenarios: readonly Scenario[]): string
   return parts.length === 0 ? [] : [`left out, because these apply only to the cache: ${parts.join("; ")}`];
 }
 
-/** For services, a crash keeps the disk whatever a scenario says, as it does in a deployment. That needs no remark. */
+/** Services get no remark: their disks always survive a crash, as in a deployment, whatever the scenario says. */
 function dataLossRemark({ name, survives, machines }: System, scenarios: readonly Scenario[]): string[] {
   if (survives === undefined || machines !== undefined) return [];
   const losses = DATA_LOSSES.filter((loss) =>

@@ -49,8 +49,8 @@ import { verify } from "./routes/verify.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 
 /**
- * The command line: what may be given, and nothing of what is done with it. Commands are loaded when they are
- * run, so that help and mistakes are answered at once.
+ * Defines the commands and their help pages. A command's code is loaded only when it runs, so that help and usage errors print
+ * quickly.
  */
 
 const rootHelp = {
@@ -96,7 +96,7 @@ ENVIRONMENT
   CACHE_SIM_ENGINE        docker or podman, for --container`,
 };
 
-/** Every page of help ends with examples, and with the exit codes where there are several. */
+/** The closing text of each command's help page: examples, and the exit codes if there are several. */
 const outros = new Map<unknown, string>();
 
 type Action<Flags> = (this: CliContext, flags: Flags, ...words: never[]) => Promise<void>;
@@ -133,7 +133,7 @@ const initCommands = buildRouteMap({
 });
 outros.set(initCommands, init.outro);
 
-/** The commands, in the groups of the first page of help. */
+/** The commands, grouped as on the top-level help page. */
 const GROUPS = {
   "START HERE": {
     run: command(run, () => import("./commands/run-command.ts")),
@@ -172,7 +172,7 @@ const root = buildRouteMap({
   docs: { brief: "Deterministic fault simulation of a distributed cache", fullDescription: rootHelp.summary },
 });
 
-/** The first page of help. The argument parser cannot group commands. */
+/** Builds the top-level help page by hand, because the argument parser cannot group commands. */
 function rootPage(): string {
   const groups = Object.entries(GROUPS).map(([title, group]) =>
     [title, ...Object.entries(group).map(([name, { brief }]) => `  ${name.padEnd(11)}${brief}`)].join("\n"),
@@ -217,7 +217,7 @@ function helpWithOutro(): StricliIntegration<CliContext> {
   };
 }
 
-/** One line for each mistake, with the way out at its end. */
+/** Overrides the argument parser's error messages, so that each is one line that ends with a suggested fix. */
 function wording(): ApplicationText {
   return {
     ...text_en,

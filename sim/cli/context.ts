@@ -10,29 +10,32 @@ import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
 import { isNoRoom, writeProblem } from "./write-problem.ts";
 
-/** The process as the argument parser wants to see it, which is how it is, but not how it is declared. */
+/**
+ * Node's process object, with `exitCode` typed as the argument parser requires. Node's declared type is narrower than its
+ * behaviour.
+ */
 export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
 
-/** What a command may use of the process that it runs in. */
+/** A command's access to the process that it runs in. */
 export interface CliContext extends CommandContext {
   readonly process: CliProcess;
-  /** Until it is called, signals end the process with a sentence. */
+  /** Removes the default signal handlers, which print a message and exit, so that the command can install its own. */
   readonly takeOver: () => void;
 }
 
 type Stream = NodeJS.WriteStream;
 
-/** Wide enough for the whole table, narrow enough for the log view of a build server. */
+/** The output width without a terminal: wide enough for the results table, and narrow enough for a CI log viewer. */
 const WIDTH_USUAL = 120;
 const WIDTH_MIN = 40;
 
-/** How to write for a stream: the width of its terminal, and colours if it shows them. */
+/** The output settings for a stream: its terminal width, and colours if it supports them. */
 export function pageFor(stream: Stream, env: NodeJS.ProcessEnv): Page {
   const width = stream.columns > 0 ? stream.columns : Number(env["COLUMNS"]) || WIDTH_USUAL;
   return { width: Math.max(WIDTH_MIN, width), style: createStyle(hasColours(stream, env)) };
 }
 
-/** https://no-color.org and https://force-color.org: a variable that is set to anything wins over the terminal. */
+/** Whether to use colours. FORCE_COLOR and NO_COLOR override terminal detection (https://force-color.org, https://no-color.org). */
 export function hasColours(stream: Stream, env: NodeJS.ProcessEnv): boolean {
   const force = env["FORCE_COLOR"];
   if (force !== undefined && force !== "") return force !== "0" && force !== "false";
@@ -40,7 +43,7 @@ export function hasColours(stream: Stream, env: NodeJS.ProcessEnv): boolean {
   return stream.isTTY && stream.getColorDepth(env) > 1;
 }
 
-/** As one text the log of a long run would not fit into a string. */
+/** Output is written in chunks, because the log of a long run can exceed the maximum string length. */
 const LINES_PER_WRITE = 1000;
 
 export function printLines(stream: Stream, lines: readonly string[]): void {
@@ -49,19 +52,22 @@ export function printLines(stream: Stream, lines: readonly string[]): void {
   }
 }
 
-/** For a command that prints JSON: the text that it has for people is dropped. */
+/** Returns a context that discards standard output, so that human-readable text stays out of a command's JSON. */
 export function withoutStdout(context: CliContext): CliContext {
   const stdout = new Writable({ write: (_chunk, _encoding, done) => done() });
   return { ...context, process: Object.create(context.process, { stdout: { value: stdout } }) };
 }
 
-/** The notes of systems that the current command has printed. */
+/** The notes about systems that the current command has already printed, to avoid repeating them. */
 export const printedNotes = new Set<string>();
 
-/** A command as it is written: gives the exit code, and throws a UsageError for the user's mistakes. */
+/** A command's implementation. It returns the exit code, and throws a UsageError for a user's mistake. */
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
-/** A verdict or an error may be an effect of a full disk. Any other exit code has come with its own message. */
+/**
+ * Runs a command, but reports a full disk in place of its verdict or error, which the full disk may have caused. Other exit codes
+ * already come with their own message.
+ */
 async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<ExitCode> {
   const requireRoom = watchForFullDisk();
   const code = await command().catch((error: unknown) => {
@@ -72,7 +78,7 @@ async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<Exit
   return code;
 }
 
-/** A command as the argument parser wants it. Its output loses its secrets, and every way to end becomes an exit code. */
+/** Adapts a command for the argument parser. Redacts secrets from its output, and converts every error to an exit code. */
 export function toAction<Args extends readonly unknown[]>(
   command: Command<Args>,
 ): (this: CliContext, ...args: Args) => Promise<void> {

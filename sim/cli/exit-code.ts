@@ -1,18 +1,21 @@
-/** What the command ends with. Scripts rely on these: they are documented in the help and do not change. */
+/** The process exit codes. They are documented in the help, and must not change because scripts rely on them. */
 export const EXIT = {
   /** No unexpected violation. */
   ok: 0,
-  /** An unexpected violation, a run that could not end, or one that was not the same the second time. */
+  /** An unexpected violation, a run that could not finish, or a run that was not deterministic. */
   violation: 1,
-  /** Bad usage or a bad file: nothing was run. Or the time ended before that. Or all was well, and a report could not be written. */
+  /**
+   * Bad arguments or a bad file, a time budget that ran out before any test, or a passing campaign whose report could not be
+   * written.
+   */
   usage: 2,
   /** `check` could not decide within its budget. */
   unknown: 3,
-  /** A bug of the tool itself. */
+  /** A bug in cache-sim itself. */
   internal: 70,
-  /** Interrupted; what was found so far was printed. */
+  /** Interrupted by Ctrl-C. The results so far were printed. */
   sigint: 130,
-  /** Whoever read the output went away, as with `| head`. */
+  /** The reader closed the output pipe, as with `| head`. */
   sigpipe: 141,
   sigterm: 143,
 } as const;

@@ -4,12 +4,12 @@ import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { configurationRemarks } from "../engine/plan/scenario/scenario-configuration.ts";
 
-/** Lines about the faults and the configured options that a scenario asks for and does not get, once for all subjects. */
+/** Warns about faults and configuration options that a scenario requests but that will have no effect. Each warning appears once. */
 export function faultRemarks(
   { systems }: Registry,
   jobs: readonly Pick<Job, "scenario" | "policy">[],
 ): string[] {
-  // Services bring their own machines, which keep their disks.
+  // Skip services, which define their own machines and always keep their disks.
   const forgetful = jobs.filter(({ policy }) => findSubject(systems, policy)?.system.machines === undefined);
   return [
     ...new Set(

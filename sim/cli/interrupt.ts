@@ -2,16 +2,16 @@ import { EXIT, type ExitCode } from "./exit-code.ts";
 
 export interface Interrupt {
   readonly signal: AbortSignal;
-  /** The code to end with once interrupted, otherwise null. */
+  /** The exit code to use after an interruption, or null if there has been none. */
   readonly exitCode: ExitCode | null;
-  /** From now on signals do again what they usually do. */
+  /** Restores the default handling of signals. */
   release(): void;
 }
 
 /**
- * Turns the first Ctrl-C (or a request to terminate) into an abort; the second one ends the process at once.
+ * Turns the first SIGINT or SIGTERM into an abort signal. A second one ends the process immediately.
  *
- * @param takeOver ends whatever else was done about signals so far
+ * @param takeOver removes the signal handlers that were installed before
  */
 export function catchInterrupt(
   process: Pick<NodeJS.Process, "on" | "off">,

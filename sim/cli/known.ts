@@ -14,24 +14,24 @@ import { type Registry, namesFor, namesOf } from "../engine/registry/registry.ts
 import { invariants, loaders, systems } from "./library/systems.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
 
-/** What the command line works with. */
+/** The built-in systems, invariants and system loaders that commands use. */
 export const registry: Registry = { systems, invariants, loaders };
 
 export const policies = systems.flatMap((system) => system.policies);
 
 const policyNames = presentSubjects(policies).map(({ name }) => name);
 
-/** The shipped policies that give guarantees. A search for bugs of the cache needs all of them. */
+/** The built-in policies that guarantee at least one invariant. A search for bugs in the cache should cover all of them. */
 export const soundPolicies: readonly string[] = presentSubjects(policies)
   .filter(({ promises }) => promises.length > 0)
   .map(({ name }) => name);
 
-/** The names that files may use. */
+/** The system, policy and invariant names that scenario and plan files may use. */
 export const knownNames: KnownNames = namesOf(registry);
 
 /**
- * The names that a scenario may use with these policies. Those of a system's file are only known when it is
- * loaded: see `requireNames`.
+ * The names that a scenario may use under these policies. Names that a user's system file defines are unknown until it is loaded,
+ * so `requireNames` checks those later.
  */
 export function namesWith(policies: readonly string[]): KnownNames {
   return policies.some((policy) => isSubjectFile(subjectBaseName(policy)))
@@ -40,9 +40,9 @@ export function namesWith(policies: readonly string[]): KnownNames {
 }
 
 /**
- * Checks the names in the user's own scenarios against those of the systems that have been loaded.
+ * Checks the names in the user's own scenarios against the loaded systems.
  *
- * @throws UsageError
+ * @throws UsageError for an unknown name
  */
 export function requireNames(jobs: readonly (Job & { readonly file: string })[], loaded: Registry): void {
   const problems = jobs
@@ -57,10 +57,10 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
 }
 
 /**
- * Nothing when the policy is known, or is a file of the user's; otherwise a line that says what could be meant.
+ * Validates a policy name. Returns no messages for a known policy or a user's file, and otherwise an error with a suggestion.
  *
- * @param place where the name was given
- * @param replication of the scenario, where it is known
+ * @param place the flag or field that gave the name
+ * @param replication the scenario's replication factor, if known
  */
 export function subjectProblems(place: string, policy: string, replication: number | null = null): string[] {
   const problem = subjectProblem(policy, policies, replication);

@@ -24,25 +24,25 @@ import { withRequiredJournal } from "../engine/registry/policy-scenarios.ts";
 import { declarationsOf } from "../engine/registry/prepare-plan.ts";
 
 export interface SeedFlags extends ScenarioOverrides {
-  /** The user's system file, and which of its variants: `policy` may name it as well. */
+  /** The user's system file. Its variant is selected with `variant`, or equivalently with `policy`. */
   readonly system?: string | undefined;
   readonly variant?: string | undefined;
   readonly policy?: string;
   readonly seed?: number;
-  /** Of a study, the condition to run under. */
+  /** If the file is a study, the condition to run under. */
   readonly under?: string;
-  /** The name of an invariant, or a file of the user's own, which is then checked. */
+  /** The name of an invariant, or the path of a user's invariant file to check. */
   readonly invariant?: string;
   readonly release?: GivenReleases;
 }
 
-/** A plan, and a harness that has its subject. */
+/** A plan, with a registry that contains its system and policy. */
 export interface Replayable {
   readonly plan: Plan;
   readonly registry: Registry;
 }
 
-/** The plan that a scenario, a subject and a seed stand for. */
+/** Generates the plan for a scenario, a policy and a seed. */
 export async function drawFromFile(
   word: string,
   flags: SeedFlags,
@@ -73,7 +73,7 @@ export async function drawFromFile(
   return withNamedInvariant({ plan: planOf(registry, job, seed), registry }, flags.invariant);
 }
 
-/** The scenario of a file under one subject. */
+/** Loads a scenario file as a job for one policy or system. */
 export async function loadJob(
   file: string,
   { policy, invariant, under, release, ...flags }: SeedFlags & { readonly policy: string },
@@ -126,7 +126,7 @@ function scenarioIn(file: string, subject: string): Scenario {
   return loadedOrThrow(read);
 }
 
-/** The plan to run again: from a plan file, or from a scenario with a subject and a seed. */
+/** Loads the plan to replay: from a plan file, or generated from a scenario, a policy and a seed. */
 export async function loadReplayable(
   word: string,
   flags: SeedFlags,
@@ -156,7 +156,7 @@ export async function loadReplayable(
   );
 }
 
-/** Naming an internal invariant is a request to check it. */
+/** Adds an internal invariant to the plan if `--invariant` names it. Such invariants are not checked by default. */
 function withNamedInvariant({ plan, registry }: Replayable, wanted: string | undefined): Replayable {
   const added = invariantsOf(registry, systemOf(registry, plan)).flatMap(({ name, isInternal }) =>
     name === wanted && isInternal === true && !plan.invariants.includes(name) ? name : [],

@@ -8,13 +8,13 @@ import type { CliProcess } from "./context.ts";
 import { EXIT } from "./exit-code.ts";
 
 /**
- * The whole command line tool. It ends the process: a file of the user's own may have left a server or a timer behind.
+ * Runs the command-line tool, then exits explicitly, because user code may have left a server or timer running.
  *
- * @param takeOver ends the handling of signals by whoever started it
+ * @param takeOver removes the signal handlers that the launcher installed
  */
 export async function main(process: NodeJS.Process, takeOver: () => void): Promise<void> {
   endQuietlyWhenNobodyReads(process);
-  // Node would print the error past the stream, and so with its secrets.
+  // Node's default handler would bypass `process.stderr`, and so print the error without redacting its secrets.
   process.on("uncaughtException", (error) => {
     process.stderr.write(`${inspect(error)}\n`);
     process.exit(1);
@@ -23,13 +23,14 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   takeArgumentsOfHost(process);
   const context = { process: process as CliProcess, takeOver };
   const [others, isUncached] = takeFlag(process.argv.slice(2), "--no-cache");
-  // Threads and processes find it in their environment.
+  // Use an environment variable, so that worker threads and child processes inherit the setting.
   if (isUncached) process.env[CACHE_VARIABLE] = "off";
   const [args, wantsContainer] = takeFlag(others, "--container");
   if (wantsContainer && args.length > 0 && !args.includes("--help")) {
     await (await import("./container/run-in-container.ts")).default.call(context, args);
   } else {
-    // A default command of the parser would take a mistyped command for a file.
+    // Treat a bare `init` as `init service`. The parser's own default command would mistake a mistyped subcommand for a file
+    // name.
     const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
     await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, context);
   }
@@ -38,26 +39,26 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   process.exit(code);
 }
 
-/** In a container, they come in a variable. */
+/** Inside the container, replaces the command-line arguments with those that the host passed in an environment variable. */
 function takeArgumentsOfHost({ argv, env }: NodeJS.Process): void {
   const fromHost = env[ARGUMENTS_VARIABLE];
   delete env[ARGUMENTS_VARIABLE];
   if (fromHost !== undefined) argv.splice(2, Infinity, ...(JSON.parse(fromHost) as string[]));
 }
 
-/** For a flag that every command takes. */
+/** Removes a global flag from the arguments, and reports whether it was present. */
 function takeFlag(args: readonly string[], flag: string): [others: string[], isGiven: boolean] {
   const endOfFlags = args.includes("--") ? args.indexOf("--") : args.length;
   const others = args.filter((word, at) => word !== flag || at > endOfFlags);
   return [others, others.length < args.length];
 }
 
-/** Resolves when everything is written that was given to the stream. */
+/** Resolves once the stream has flushed all pending output. */
 function written(stream: NodeJS.WriteStream): Promise<void> {
   return new Promise((resolve) => stream.write("", () => resolve()));
 }
 
-/** With `| head` the reader goes away before the end; as with any Unix tool, that is not an error to talk about. */
+/** Exits silently if the reader closes the pipe, as with `| head`, like any Unix tool. Other write errors are reported. */
 function endQuietlyWhenNobodyReads(process: NodeJS.Process): void {
   const { stdout, stderr } = process;
   for (const stream of [stdout, stderr]) {
@@ -69,7 +70,7 @@ function endQuietlyWhenNobodyReads(process: NodeJS.Process): void {
   }
 }
 
-/** The argument parser has negative codes of its own. */
+/** Maps the argument parser's negative exit codes to the documented ones. */
 function documentedExitCode(code: number | string | null | undefined): number {
   if (code === ParserExitCode.UnknownCommand || code === ParserExitCode.InvalidArgument) return EXIT.usage;
   const number = Number(code ?? EXIT.ok);

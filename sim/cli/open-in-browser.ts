@@ -1,23 +1,23 @@
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 
-/** How each system opens a file with the program that is set for its kind. None of these starts a shell. */
+/** The commands that open a file with its default application on each platform. None of them involves a shell. */
 const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = {
   darwin: ["open"],
   win32: ["explorer.exe"],
-  // The second one is that of Linux within Windows.
+  // `wslview` is for Windows Subsystem for Linux.
   linux: ["xdg-open", "wslview"],
 };
 
-/** An opener that has not failed by then has a browser, and may go on for as long as that does. */
+/** An open command that has not failed after this long has found a browser. It may keep running for as long as the browser does. */
 const PATIENCE_MS = 2000;
 
-/** @returns whether a browser was found, so that the user can be told what to do otherwise */
+/** Opens a file in the default browser. Returns false if no browser could be started. */
 export async function openInBrowser(
   file: string,
   { platform, env }: Pick<NodeJS.Process, "platform" | "env">,
 ): Promise<boolean> {
-  // Without a screen the first browser that is found may be one for a terminal.
+  // Without a graphical display, `xdg-open` might start a text-mode browser in this terminal.
   const hasScreen = platform !== "linux" || SCREENS.some((name) => (env[name] ?? "") !== "");
   if (!hasScreen) return false;
   for (const opener of OPENERS[platform] ?? []) {
@@ -28,7 +28,7 @@ export async function openInBrowser(
 
 const SCREENS = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"];
 
-/** @param isSilent whether its exit code says nothing, as with `explorer.exe` */
+/** @param isSilent whether to ignore the command's exit code, which is meaningless for `explorer.exe` */
 function opens(opener: string, file: string, isSilent: boolean): Promise<boolean> {
   return new Promise((done) => {
     const child = spawn(opener, [file], { detached: true, stdio: "ignore" });

@@ -11,10 +11,10 @@ function leftText({ seedsDone, seedsPartlyDone = 0, seedsTotal, elapsedMs }: Cam
 }
 
 const BAR_WIDTH = 20;
-/** If runs take longer than this, their count moves too rarely to show progress. */
+/** If runs take longer than this, the run count changes too slowly to show progress, so a bar is added. */
 const LONG_RUN_MS = 3000;
 
-/** A bar and a percentage, followed by a space. Empty while runs are short. */
+/** Renders a progress bar and a percentage, followed by a space. Returns "" while runs are short. */
 export function progressBar({
   seedsDone,
   seedsPartlyDone = 0,
@@ -26,7 +26,7 @@ export function progressBar({
   return `[${"#".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "-")}] ${Math.floor(share * 100)}% `;
 }
 
-/** @param budgetLeftMs for a campaign that only its time budget ends */
+/** @param budgetLeftMs the remaining time, for a campaign that runs until its time budget ends */
 export function progressText(progress: CampaignProgress, budgetLeftMs?: number): string {
   const { seedsDone, seedsTotal, violatingSeeds, elapsedMs, job } = progress;
   const perSecond = seedsDone / (elapsedMs / 1000);
@@ -41,7 +41,7 @@ export function progressText(progress: CampaignProgress, budgetLeftMs?: number):
   );
 }
 
-/** The warning about a run that is so slow that it will be stopped before its end. */
+/** The warning for a run that is so slow that it will hit the run limit before it finishes. */
 export function slowRunText({ job: { scenario, policy }, neededMs, limitMs }: SlowRun): string {
   const machines = counted(scenario.cluster.machines.length, "machine");
   return visible(

@@ -3,7 +3,7 @@ import { RecordingError } from "../engine/plan/recorded/recording.ts";
 import { createRecordingReader, type RecordingReader } from "../engine/files/recordings.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** The same, with mistakes as those of the user, and with remarks as they are printed. */
+/** Wraps the recording reader so that its errors become UsageErrors, and its remarks are safe to print. */
 export function createRecordings(): RecordingReader {
   const reader = createRecordingReader();
   return {

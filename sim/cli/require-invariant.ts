@@ -5,9 +5,9 @@ import { unknownName, UsageError } from "./usage-error.ts";
 import { invariantPath } from "./user-subjects.ts";
 
 /**
- * The invariant that was asked for, as violations name it: a file by its path from the current folder.
+ * Resolves `--invariant` to the name that violations use. For a file, that is its path relative to the current folder.
  *
- * @throws UsageError when no invariant has the name that was given
+ * @throws UsageError if there is no such invariant
  */
 export function requireInvariant(
   invariant: string | undefined,
@@ -20,7 +20,10 @@ export function requireInvariant(
   throw unknownName("--invariant", "invariants", invariant, names);
 }
 
-/** @throws UsageError unless they are files: the invariants that have names are checked without being asked for */
+/**
+ * Resolves the paths of invariant files. @throws UsageError for a plain name, because named invariants are checked without being
+ * requested
+ */
 export function requireInvariantFiles(invariants: readonly string[], cwd: string): string[] {
   const other = invariants.find((invariant) => !isInvariantFile(invariant));
   if (other === undefined) return invariants.map((invariant) => invariantPath(invariant, cwd));

@@ -1,11 +1,11 @@
-/** How a command declares its flags and its help. The types of the flags follow from the declaration. */
+/** A command's flags and help text. The TypeScript types of the flags are inferred from this declaration. */
 import { alternatives, didYouMean } from "../engine/text/suggest.ts";
 import type { CliContext } from "./context.ts";
 
 export interface Route {
-  /** Its line in the list of commands. */
+  /** The command's one-line description in the command list. */
   readonly brief: string;
-  /** What `--help` says before and after the list of flags. */
+  /** The `--help` text: `intro` comes before the list of flags, and `outro` after it. */
   readonly intro: string;
   readonly outro: string;
   readonly usage?: readonly string[];
@@ -15,12 +15,12 @@ export interface Route {
 
 type Parse<Value> = (this: CliContext, input: string) => Value;
 
-/** A flag without a value, which is off unless it is given. */
+/** A boolean flag that takes no value and defaults to off. */
 export function toggle(brief: string) {
   return { kind: "boolean", brief, default: false, withNegated: false } as const;
 }
 
-/** @param parse throws an Error with one line that says what is wrong */
+/** A flag with a parsed value. @param parse throws an Error with a one-line message for invalid input */
 export function parsed<Parser extends Parse<unknown>>(parse: Parser, placeholder: string, brief: string) {
   return { kind: "parsed", parse, placeholder, brief, optional: true } as const;
 }
@@ -33,7 +33,7 @@ export function choice<const Value extends string>(values: readonly Value[], bri
   return { kind: "enum", values, brief, optional: true } as const;
 }
 
-/** A parser for one of some names, which the help does not list beside the flag. */
+/** Creates a parser that accepts one of the given names. Unlike with `choice`, the help does not list them next to the flag. */
 export function oneName<Name extends string>(names: readonly Name[]): (input: string) => Name {
   return (input) => {
     if (names.includes(input as Name)) return input as Name;
@@ -82,7 +82,7 @@ type OptionalIn<Flags> = {
   [Name in keyof Flags]: Flags[Name] extends { optional: true } ? Name : never;
 }[keyof Flags];
 
-/** What a command gets of the flags of its route. */
+/** The type of the parsed flags that a command receives for its route. */
 export type FlagsOf<Declared extends Route, Flags = Declared["flags"]> = {
   readonly [Name in Exclude<keyof Flags, OptionalIn<Flags>>]: ValueOf<Flags[Name]>;
 } & { readonly [Name in OptionalIn<Flags>]?: ValueOf<Flags[Name]> };

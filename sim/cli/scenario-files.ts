@@ -7,16 +7,16 @@ import { isTrialScenario, type TrialScenario } from "../campaign/trials/trials.t
 
 const EXTENSION = /\.ya?ml$/i;
 
-/** Where a user keeps scenarios, from the current folder. */
+/** The folder of the user's own scenarios, relative to the current folder. */
 const OWN = "scenarios";
 
-/** The user's own scenarios, or else those that come with the tool. */
+/** The user's own scenarios, or the built-in ones if the user has none. */
 function usualFiles(cwd: string): string[] {
   const own = filesIn(OWN, cwd);
   return own.length > 0 ? own : filesIn(shippedFolder(OWN, cwd), cwd);
 }
 
-/** Every scenario that has a name: the user's own, and those that come with the tool if no other is called so. */
+/** All scenario files that can be selected by name. A user's scenario overrides a built-in one with the same name. */
 export function namedFiles(cwd: string): string[] {
   const files = [...filesIn(shippedFolder(OWN, cwd), cwd), ...filesIn(OWN, cwd)];
   return [...new Map(files.map((file) => [nameOf(file), file])).values()].sort((one, other) =>
@@ -24,23 +24,22 @@ export function namedFiles(cwd: string): string[] {
   );
 }
 
-/** The scenarios in the user's folder. */
 export function ownScenarioFiles(cwd: string): string[] {
   return filesIn(OWN, cwd);
 }
 
-/** Where the user's own regressions are kept. */
+/** The folder of the user's own regression plans. */
 export function regressionFolder(): string {
   return join(OWN, "regressions");
 }
 
-/** Those, and the ones that come with the tool for whoever runs its scenarios. */
+/** The user's regression folder, plus the built-in one if the user has no scenarios and so runs the built-in scenarios. */
 export function regressionFolders(cwd: string): string[] {
   if (filesIn(OWN, cwd).length > 0) return [regressionFolder()];
   return [regressionFolder(), shippedFolder(regressionFolder(), cwd)];
 }
 
-/** The scenario files of a folder, in the order of their names; none when there is no such folder. */
+/** The scenario files in a folder, sorted by name. Empty if the folder does not exist. */
 export function filesIn(folder: string, cwd: string): string[] {
   if (!isFolder(resolve(cwd, folder))) return [];
   return readdirSync(resolve(cwd, folder))
@@ -50,8 +49,8 @@ export function filesIn(folder: string, cwd: string): string[] {
 }
 
 /**
- * The file that a word on the command line means: a path, or the name of a scenario. A file that does not exist is left
- * to the loader, which says so.
+ * Resolves a command-line argument, either a path or a scenario name, to a file. A path that does not exist is returned
+ * unchanged, for the loader to report.
  */
 export function scenarioFile(word: string, cwd: string): string {
   const isName = !EXTENSION.test(word) && !/[/\\]/.test(word) && !existsSync(resolve(cwd, word));
@@ -67,12 +66,15 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
-/** The scenario of trials that a word means, if any. They have no file, and a scenario of the user's may have taken the name. */
+/**
+ * The trial scenario that an argument names, if any. Trial scenarios have no file, and a user's scenario with the same name takes
+ * precedence.
+ */
 export function trialScenarioCalled(word: string, cwd: string): TrialScenario | undefined {
   return isTrialScenario(word) && scenarioCalled(word, cwd) === undefined ? word : undefined;
 }
 
-/** The files that the words mean; the usual ones when there is no word. */
+/** Resolves command-line arguments to scenario files. With no arguments, returns the default scenarios. */
 export function scenarioFiles(words: readonly string[], cwd: string): string[] {
   if (words.length === 0) return usualFiles(cwd);
   const files = words.flatMap((word) => {
@@ -85,7 +87,7 @@ export function scenarioFiles(words: readonly string[], cwd: string): string[] {
   return [...new Map(files.map((file) => [resolve(cwd, file), file])).values()];
 }
 
-/** The scenarios whose names match; a star stands for any characters. */
+/** The scenario files whose names match the pattern, in which `*` matches any characters. */
 function matchingFiles(pattern: string, cwd: string): string[] {
   const form = pattern.split("*").map((part) => part.replaceAll(/[^\w-]/g, "\\$&"));
   const matcher = new RegExp(`^${form.join(".*")}$`);
@@ -102,7 +104,10 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Where `--save` writes. An existing regression stays, since nobody could restore its story. */
+/**
+ * The path that `--save` writes. Refuses to overwrite an existing regression without `--force`, because its description would be
+ * lost.
+ */
 export function newRegressionFile(name: string, mayReplace: boolean): string {
   const file = join(regressionFolder(), `${name}.json`);
   if (!existsSync(file) || mayReplace) return file;

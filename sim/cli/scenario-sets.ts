@@ -5,11 +5,14 @@ export const TIMED_FLAGS = "--seeds 1..5";
 
 export interface SetFacts {
   readonly purpose: string;
-  /** Of `time cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache` under naive and abd, user and system, on an AMD EPYC with Node.js 20. */
+  /**
+   * User plus system time of `cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache` under naive and abd, on an AMD EPYC
+   * with Node.js 20.
+   */
   readonly cpuSeconds: number;
 }
 
-/** What `list` says of each set of shipped scenarios. */
+/** The purpose and cost that `list` shows for each set of built-in scenarios. */
 export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> = {
   core: { purpose: "A short tour of the common faults", cpuSeconds: 17 },
   general: { purpose: "core, plus all scenarios for any system", cpuSeconds: 48 },

@@ -1,19 +1,19 @@
 import { performance } from "node:perf_hooks";
 import { cut } from "../campaign/report/text/visible.ts";
 
-/** Progress on stderr: one line that changes on a terminal, and a line now and then in a pipe or a log. */
+/** Shows progress on stderr. On a terminal it updates a single line, and in a pipe or log it prints a line occasionally. */
 export interface StatusLine {
   readonly show: (text: string) => void;
-  /** Takes the line away, so that something else can be printed in its place. */
+  /** Erases the status line, so that other output can be printed in its place. */
   readonly clear: () => void;
 }
 
 const CLEAR_LINE = "\r\u001b[K";
-/** In a log each line stays, so there are few. */
+/** Without a terminal, lines cannot be overwritten, so they are printed at most this often. */
 const LOG_EVERY_MS = 10_000;
 const FIRST_LOG_MS = { "at once": 0, "when slow": LOG_EVERY_MS, never: Infinity } as const;
 
-/** @param logs when the first line is printed if stderr is no terminal */
+/** @param logs when to print the first line if stderr is not a terminal */
 export function createStatusLine(
   stderr: NodeJS.WriteStream,
   logs: keyof typeof FIRST_LOG_MS = "never",

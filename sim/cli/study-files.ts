@@ -8,7 +8,7 @@ import { knownNames } from "./known.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, UsageError } from "./usage-error.ts";
 
-/** The file that a word on the command line means: one that comes with the tool may be named as if it were here. */
+/** Resolves a command-line argument to a study file. Built-in studies can be named as if they were in the current folder. */
 export function studyPath(word: string, cwd: string): string {
   return shippedFile(word, cwd) ?? word;
 }
@@ -17,7 +17,7 @@ export function readStudy(file: string): Study {
   return loadedOrThrow(load(file));
 }
 
-/** Under a condition of a study everything is as in a scenario of its own. */
+/** Returns the complete scenario that a study runs under one of its conditions. */
 export function scenarioUnder(file: string, condition: string): Scenario {
   const scenarios = scenariosOf(readStudy(file));
   const found = scenarios.get(condition);
@@ -28,7 +28,7 @@ export function scenarioUnder(file: string, condition: string): Scenario {
   throw new UsageError(`--under: ${expected}`);
 }
 
-/** Whether a file is a study, with nothing wrong in it. */
+/** Whether the file is a valid study. */
 export function isStudy(file: string): boolean {
   return load(file).ok;
 }

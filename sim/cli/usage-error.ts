@@ -2,12 +2,12 @@ import { type Loaded, renderProblem } from "../engine/plan/load/load-problem.ts"
 import { visible } from "../campaign/report/text/visible.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 
-/** A mistake of the user, as lines to print. No stack trace: there is nothing wrong with the tool. */
+/** An error in the user's input. Its lines are printed without a stack trace, because it is not a bug in the tool. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
   readonly lines: readonly string[];
 
-  /** @param problem one line, whose control characters are escaped here; or lines that are ready to print */
+  /** @param problem a single line, whose control characters are escaped here, or a list of lines that are already safe to print */
   constructor(problem: string | readonly string[]) {
     const lines = typeof problem === "string" ? [visible(problem)] : problem;
     super(lines.join("\n"));
@@ -15,12 +15,12 @@ export class UsageError extends Error {
   }
 }
 
-/** The mistake of a name that is none of the known ones. @param place where it was given */
+/** The error for an unknown name, with a suggestion. @param place the flag or field that gave the name */
 export function unknownName(place: string, what: string, name: string, known: readonly string[]): UsageError {
   return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${didYouMean(name, known)}`);
 }
 
-/** Does the work, now or as a promise. Its errors of that class become a UsageError, with `before` in front. */
+/** Runs synchronous or asynchronous work, and converts errors of the given class to UsageErrors, prefixed with `before`. */
 export function asUsageError<T>(kind: new (...args: never[]) => Error, work: () => T, before = ""): T {
   const rethrow = (error: unknown): never => {
     throw error instanceof kind ? new UsageError(before + error.message) : error;
@@ -33,7 +33,7 @@ export function asUsageError<T>(kind: new (...args: never[]) => Error, work: () 
   }
 }
 
-/** The value that was loaded, or a UsageError with everything that is wrong with its file. */
+/** Returns the loaded value, or throws a UsageError that lists all the problems in its file. */
 export function loadedOrThrow<T>(loaded: Loaded<T>): T {
   if (loaded.ok) return loaded.value;
   throw new UsageError(problemLines(loaded));

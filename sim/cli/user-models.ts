@@ -8,9 +8,9 @@ import { loadSubjectModule } from "../engine/registry/load-module.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
 
 /**
- * The model that `--model` names: one that comes with the harness, or what a file exports as `model` or by default.
+ * Resolves `--model` to a built-in model, or to a file's `model` or default export.
  *
- * @throws UsageError when there is none
+ * @throws UsageError if there is no such model
  */
 export async function modelNamed(name: string): Promise<Model> {
   if (isSubjectFile(name)) {
@@ -32,13 +32,13 @@ function modelIn(file: string, module: { readonly model?: unknown; readonly defa
   throw new UsageError(`--model ${file}: ${problem}: ${advice}`);
 }
 
-/** Only defineModel makes these. */
+/** Checks for properties that only `defineModel` adds. */
 function isModel(value: unknown): value is Model {
   if (typeof value !== "object" || value === null) return false;
   return "start" in value && typeof value.start === "function" && "prepare" in value && "names" in value;
 }
 
-/** What a model throws is said of its file, and not of the history or of the tool. */
+/** Wraps a user's model so that its exceptions are attributed to its file, rather than to the history or to this tool. */
 function guarded(file: string, model: Model): Model {
   const attempt = <T>(work: () => T): T => {
     try {

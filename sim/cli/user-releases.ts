@@ -8,12 +8,12 @@ import { visible } from "../campaign/report/text/visible.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
 import { pathFrom } from "./user-subjects.ts";
 
-/** What `--release` says, as often as it was given. */
+/** The name and path from each `--release` flag. */
 export type GivenReleases = readonly (readonly [name: string, path: string])[];
 
 /**
- * The scenarios with the releases that were given. Throws a UsageError for one that cannot be used, and for a name that
- * none of them has.
+ * Returns the scenarios with the given release paths filled in. Throws a UsageError for an unusable release, or a name that no
+ * scenario uses.
  */
 export function withGivenReleases(
   scenarios: readonly Scenario[],
@@ -27,7 +27,7 @@ export function withGivenReleases(
   });
 }
 
-/** The plan with its releases where they are now. Throws a UsageError when one is another build. */
+/** Returns the plan with its release paths updated from `--release`. Throws a UsageError if a path holds a different build. */
 export function withMovedReleases(plan: Plan, given: GivenReleases = [], cwd: string): Plan {
   const releases = asUsageError(ReleaseError, () =>
     movedReleases(plan.releases ?? {}, pathsFrom(given, cwd)),
@@ -40,7 +40,7 @@ export function buildAt(path: string): Release {
   return asUsageError(ReleaseError, () => releaseAt(path));
 }
 
-/** A line for each scenario about releases of which none was given. */
+/** Returns a note for each scenario that is meant to mix releases, but was given none. */
 export function releaseRemarks(scenarios: readonly Scenario[]): string[] {
   return [...new Set(scenarios)].flatMap((scenario) => {
     const [name] = releaseNamesOf(scenario);

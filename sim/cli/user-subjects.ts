@@ -21,9 +21,9 @@ import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 
 /**
- * The subjects of a system's file: all of its variants, or those of these names.
+ * Lists the subjects (`file#variant`) of a system file: the named variants, or all of them if none is named.
  *
- * @throws UsageError when the file or a name cannot be used
+ * @throws UsageError for an unusable file or an unknown variant
  */
 export async function systemSubjects(
   system: string,
@@ -53,7 +53,7 @@ export async function systemSubjects(
   });
 }
 
-/** `--variant` needs a system; with one, `--policy` names variants, too. */
+/** Combines `--variant` and `--policy`, which both name variants when `--system` is given. `--variant` requires `--system`. */
 export function namedVariants({
   system,
   variant = [],
@@ -75,7 +75,7 @@ interface OneSystem {
   readonly policy?: string | undefined;
 }
 
-/** The flags of a command on one run, with the one subject that `--system` and `--variant` mean. */
+/** For commands that operate on a single run: resolves `--system` and `--variant` to one subject, and stores it in `policy`. */
 export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: string): Promise<Flags> {
   const { system, variant, policy } = flags;
   const named = namedVariants({
@@ -92,7 +92,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
 }
 
 export interface NamedBy {
-  /** What names the subjects, if that is a file, and what they are: a system's file names its variants. */
+  /** For error messages: the file that named the subjects, if any. `what` says whether they are policies or systems. */
   readonly file?: string;
   readonly what?: "policy" | "system";
   readonly invariants?: readonly string[];
@@ -100,8 +100,8 @@ export interface NamedBy {
 }
 
 /**
- * The harness with those of the subjects and invariants that are files, and with releases. Throws a UsageError for one
- * that cannot be used.
+ * Extends the built-in registry with the user's policy, system and invariant files, and with releases. Throws a UsageError if any
+ * cannot be loaded.
  */
 export async function registryFor(
   subjects: readonly string[],
@@ -119,7 +119,7 @@ export async function registryFor(
   );
 }
 
-/** The same for the plan in a file. */
+/** Builds the registry that a plan file needs. */
 export function registryOfPlan(
   { system, policy, invariants, releases }: Plan,
   file: string,
@@ -128,7 +128,7 @@ export function registryOfPlan(
   return registryFor([policy], { file, what, invariants, releases: [releases] });
 }
 
-/** Every command loads its systems through here, some of them many times. Threads load them too, and say nothing. */
+/** Prints each system's notes once per command, however often the system is loaded. Worker threads load systems without printing. */
 function printNotes({ systems }: Registry): void {
   for (const note of systems.flatMap(({ notes = [] }) => notes)) {
     if (!printedNotes.has(note)) process.stderr.write(`${visible(note)}\n`);
@@ -159,22 +159,22 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
   }
 }
 
-/** A subject as plans and commands name it: a file by its path from the current folder, anything else as it is. */
+/** Normalizes a policy or system name as plans and commands spell it: a file path becomes relative to the current folder. */
 export function subjectPath(subject: string, cwd: string): string {
   const name = subjectBaseName(subject);
   if (!isSubjectFile(name)) return subject;
   return pathFrom(name, cwd) + subject.slice(name.length);
 }
 
-/** The same for an invariant. */
+/** Normalizes an invariant name: a file path becomes relative to the current folder. */
 export function invariantPath(invariant: string, cwd: string): string {
   return isInvariantFile(invariant) ? pathFrom(invariant, cwd) : invariant;
 }
 
 /**
- * A file or a folder, by its path from the current folder.
+ * Returns the path of a file or folder relative to the current folder.
  *
- * @param given with what chooses a variant of a system, if it does
+ * @param given the path, optionally followed by `#variant`
  */
 export function pathFrom(given: string, cwd: string): string {
   const file = systemFileOf(given);

@@ -9,37 +9,40 @@ import { type Replay, replay } from "../engine/trace/replay.ts";
 
 const MIB = 1024 * 1024;
 /**
- * Node.js ends the process when its memory is full, without a useful message. This reserve holds the events until the next
- * check, and the report.
+ * Node.js aborts without a useful message when its heap is full. This reserve leaves space for the events until the next memory
+ * check, and for the report.
  */
 const RESERVE = { share: 0.05, bytes: 16 * MIB };
-/** The part of the limit that short-lived objects use. Worker threads have a larger one. */
+/** The part of the heap limit that belongs to V8's young generation. It is larger in worker threads. */
 const YOUNG_BYTES = (resourceLimits.maxYoungGenerationSizeMb ?? 48) * MIB;
 
-/** The start of a run says little about the rest. */
+/** Memory use is extrapolated from at least this fraction of the run, because the very start is not representative. */
 const SHARE_MIN = 0.01;
 const STEPS_PER_CHECK = 1024;
-/** Taken before any run, whose guards forbid the function. */
+/** Captured at load time, because the determinism guards forbid this function during a run. */
 const heapStatistics = getHeapStatistics;
 
 const REPORT_AFTER_MS = 10_000;
 const LONG_MS = 60_000;
 
-/** Watches the time and memory of a run. */
+/** Monitors a replay's duration and memory use. */
 export interface ReplayWatch {
-  /** Call it regularly with the virtual time; true if there is no memory for more events. */
+  /** Call this regularly with the virtual time. Returns true if there is no memory left for more events. */
   readonly isFull: (nowUs: number) => boolean;
-  /** For the recorded run, which it ends with an AbortedError. The kernel asks `isFull` too rarely for a small heap. */
+  /**
+   * The trace hook of the recorded run, which throws an AbortedError if memory runs out. The kernel polls `isFull` too rarely for
+   * a small heap.
+   */
   readonly step: (step: KernelStep) => void;
-  /** Why the run could not go on; null when it could. */
+  /** The reason why the run had to be stopped, or null if it was not. */
   readonly problem: () => string | null;
 }
 
-/** @param say called once if the run will take long */
+/** @param say called once with a warning if the run will take a long time */
 export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatch {
   const machines = counted(plan.cluster.machines.length, "machine");
   let startedMs: number | null = null;
-  // Trials end long before the end of their plan.
+  // Give no time estimate for trials, which finish long before their plan's end time.
   let isReported = plan.trials !== undefined;
   let problem: string | null = null;
   let stepCount = 0;
@@ -66,9 +69,9 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
 }
 
 /**
- * Replays a plan for its page.
+ * Replays a plan while monitoring memory use.
  *
- * @throws AbortedError if the events do not fit into memory, and any error of the run
+ * @throws AbortedError if the events do not fit in memory, or any error that the run throws
  */
 export function replayWithinRoom(plan: Plan, options: Parameters<typeof replay>[1]): Promise<Replay> {
   const { isFull, step } = watchReplay(plan, () => undefined);

@@ -1,4 +1,7 @@
-/** What a thread of `startWorkers` runs. Code that a campaign does not need is loaded with the first task that does. */
+/**
+ * The entry point of the threads that `startWorkers` starts. Code that a campaign does not need is imported by the first task
+ * that uses it.
+ */
 import { workerData } from "node:worker_threads";
 import type { BatchTask } from "../campaign/search/batch-task.ts";
 import { reasonOf } from "../campaign/search/findings.ts";
@@ -34,13 +37,13 @@ type Task =
   | CompareTask
   | ValidationTask;
 
-// The first element belongs to the thread pool.
+// The first element of `workerData` is used by the thread pool.
 const [, setup] = workerData as [unknown, WorkerSetup];
 const control = openControl(setup.control);
 
 /**
- * Includes the files of the jobs so far. The systems are loaded before the worker is ready, because an idle worker sleeps
- * and could not continue loading. The first task reports a failure.
+ * The registry, extended with the user's files of every job so far. It is loaded before the worker reports ready, because an idle
+ * worker blocks and could not finish loading. A load error is thrown by the first task.
  */
 let registry = await loadRegistry(setup.systemsModule).catch((error: unknown) => ({ error }));
 
@@ -62,7 +65,7 @@ async function work(task: Task): Promise<unknown> {
       const { plan, slot } = task;
       const own = await withFilesOfPlan(registry, plan);
       return runKept(plan, own, {
-        // The time limit begins anew with each run, and after the files of the plan have been loaded.
+        // Reporting progress restarts the time limit, so it applies to each run and excludes loading the plan's files.
         onRun: (doneCount) =>
           control.show(slot, { seed: plan.seed + doneCount, doneCount, violatingCount: 0 }),
         isAborted(nowUs) {
@@ -123,7 +126,7 @@ async function pageOf({ plan, command, isStrict }: PageTask, own: Registry): Pro
   });
 }
 
-/** Installs the guards once for all runs of a task, each of which takes only a few milliseconds. */
+/** Installs the determinism guards once for a whole task, rather than for each of its runs, which take only milliseconds. */
 async function guarded<Result>(runs: () => Promise<Result>): Promise<Result> {
   const letGo = holdGuards();
   try {

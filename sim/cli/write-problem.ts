@@ -16,13 +16,13 @@ const WORDS: Readonly<Record<string, string>> = {
 export const isNoRoom = (error: unknown): error is NodeJS.ErrnoException =>
   ["ENOSPC", "EDQUOT"].includes((error as NodeJS.ErrnoException | null)?.code ?? "");
 
-/** One line about a file or folder that could not be written. */
+/** A one-line error message for a file or folder that could not be written. */
 export function writeProblem(path: string, error: unknown, advice = ""): string {
   const { code = "", message } = error as NodeJS.ErrnoException;
   return visible(`cannot write ${path}: ${WORDS[code] ?? message}${advice === "" ? "" : `; ${advice}`}`);
 }
 
-/** Writes a file whole. @returns a line if that failed, otherwise none */
+/** Writes a file atomically. Returns an error message if that fails, and otherwise an empty list. */
 export async function tryWrite(path: string, content: Content, advice = ""): Promise<string[]> {
   try {
     await writeFileWhole(path, content);
@@ -32,7 +32,7 @@ export async function tryWrite(path: string, content: Content, advice = ""): Pro
   }
 }
 
-/** Makes a folder, or throws a UsageError. */
+/** Creates a folder if needed. Throws a UsageError if that fails. */
 export function requireWritableFolder(folder: string): void {
   try {
     makeFolder(folder);

@@ -1,4 +1,4 @@
-/** Runs the jobs of a report again: in this checkout, or in that of the base commit with the cache-sim that is installed there. */
+/** Reruns the jobs of a report, either in this checkout or in the base commit's checkout with the cache-sim installed there. */
 import { execFile } from "node:child_process";
 // oxlint-disable-next-line no-restricted-imports -- A copied machine file must keep its secrets, and is no output.
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -13,7 +13,7 @@ import { packageFile } from "../../engine/files/package-files.ts";
 import { isShippedScenario } from "../../engine/files/shipped-files.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
-/** One side of the comparison. */
+/** One of the two checkouts being compared: the change or its base commit. */
 export interface Side {
   readonly folder: string;
   /** The script of the `cache-sim` command. Undefined if it is not installed. */
@@ -21,12 +21,15 @@ export interface Side {
 }
 
 const BIN = "bin/cache-sim.js";
-/** How long a command may take beyond its time budget, to start and to end. */
+/** Extra time that a command gets beyond its time budget, for startup and shutdown. */
 const PATIENCE_MS = 15_000;
 
 export const ownSide = (folder: string): Side => ({ folder, bin: fileURLToPath(packageFile(BIN)) });
 
-/** The package contains the cache, so this checkout's copy would bring the bugs of an upgrade to the base. */
+/**
+ * Finds the base checkout's own cache-sim. The package contains the cache, so using this checkout's copy would make the bugs of a
+ * package upgrade appear in the base too.
+ */
 export function baseSide(cwd: string, base: string): Side {
   const root = repositoryRoot(cwd);
   const folder = resolve(cwd, base, relative(root, cwd));
@@ -34,7 +37,7 @@ export function baseSide(cwd: string, base: string): Side {
   const bin = installedIn(
     foldersAbove(folder).filter((each) => isInside(resolve(cwd, base), each) || !isInside(root, each)),
   );
-  // A global installation is no part of the change.
+  // If neither checkout installs cache-sim, it is installed globally, and both can use the same copy.
   return bin === undefined && installedIn(foldersAbove(cwd)) === undefined
     ? ownSide(folder)
     : { folder, bin };
@@ -50,10 +53,10 @@ function installedIn(folders: readonly string[]): string | undefined {
 }
 
 /**
- * Lets the change that adds a machine file test the base's service with it. Copies the file and the data that it names, but no
- * other code, and overwrites nothing.
+ * Copies a newly added machine file into the base checkout, so that the base's service can be tested with it. Data files that it
+ * names are copied too, but no other code, and nothing is overwritten.
  *
- * @returns the new files and folders, which the caller removes
+ * @returns the new files and folders, which the caller must remove
  */
 export function lendMachineFile(file: string, cwd: string, { folder }: Side): string[] {
   const source = resolve(cwd, file);
@@ -70,7 +73,7 @@ export function lendMachineFile(file: string, cwd: string, { folder }: Side): st
   });
 }
 
-/** Rows with the same flags can run in one command. */
+/** The command-line flags that rerun a report row. Rows with equal flags can share one command. */
 export function jobFlags(row: DocumentRow, cwd: string): string[] {
   return [
     ...subjectFlags(row),
@@ -83,7 +86,10 @@ export function jobFlags(row: DocumentRow, cwd: string): string[] {
   ];
 }
 
-/** The path of this checkout's scenario file, or the name of a shipped scenario, since each version has its own. */
+/**
+ * The command-line argument for a row's scenario: the path of the user's file, or the name of a built-in scenario, because each
+ * version of cache-sim has its own copy of those.
+ */
 export function scenarioWord(
   { file, scenario }: Pick<DocumentRow, "file" | "scenario">,
   cwd: string,
@@ -92,7 +98,7 @@ export function scenarioWord(
   return isShippedScenario(path) || file === scenario || !existsSync(path) ? scenario : path;
 }
 
-/** @returns the command's standard error */
+/** Runs cache-sim in the given checkout, and returns its standard error. */
 export function commandIn(
   { folder, bin }: Side,
   words: readonly string[],
@@ -107,9 +113,9 @@ export function commandIn(
 }
 
 /**
- * Calls `run`, only with flags that older versions have too.
+ * Runs `cache-sim run` in the given checkout, using only flags that older versions also support.
  *
- * @returns the report, or why there is none
+ * @returns the report, or a message that says why there is none
  */
 export async function campaignIn(
   side: Side,

@@ -1,4 +1,7 @@
-/** A scenario file holds a test and the settings of the tested system. The base runs the change's test with its own settings. */
+/**
+ * Prepares the scenario that the base commit runs. A scenario file holds both a test and the tested system's settings, and the
+ * base gets the change's test with its own settings.
+ */
 // oxlint-disable-next-line no-restricted-imports -- The temporary scenario must keep its settings whole, and is no output.
 import { mkdirSync, existsSync, writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
@@ -15,17 +18,17 @@ import { foldersAbove, repositoryRoot } from "./checkout.ts";
 const SETTINGS = ["config", "cache", "cluster", "timing", "thresholds", "application"];
 
 interface BaseScenario {
-  /** Names the scenario on the base's command line. */
+  /** The scenario's name or path on the base's command line. */
   readonly word: string;
   /** A temporary file or folder, which the caller removes. */
   readonly created?: string | undefined;
-  /** Why the base must not run the row. */
+  /** The reason why the base cannot run this scenario, if there is one. */
   readonly obstacle?: string;
 }
 
 type Row = Pick<DocumentRow, "file" | "scenario" | "policy">;
 
-/** @param folder the base's counterpart of `cwd` */
+/** @param folder the folder of the base checkout that corresponds to `cwd` */
 export function baseScenario(row: Row, cwd: string, folder: string): BaseScenario {
   const word = scenarioWord(row, cwd);
   const now = isAbsolute(word) && isInside(repositoryRoot(cwd), word) ? fieldsIn(word) : undefined;
@@ -39,7 +42,7 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
   }
   if (fields["config"] === undefined && isDeepStrictEqual(fields, now)) return { word };
   const found = isDeepStrictEqual(fields, before) ? { word: counterpart } : writeBeside(counterpart, fields);
-  // The base is called with --policy, which would replace the policy that it has configured.
+  // The base is run with --policy, which would override the policy that its scenario configures.
   const [policiesNow, policiesBefore] = [policiesIn(word), policiesIn(found.word)];
   return policiesBefore.length === 0 ||
     policiesBefore.includes(row.policy) ||
@@ -48,7 +51,7 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
     : { ...found, obstacle: `the base is configured with the policy ${policiesBefore.join(", ")}` };
 }
 
-/** In this folder, the relative paths of `config` lead to the base's files. */
+/** Writes a temporary scenario next to `file`, so that relative paths in its `config` resolve to the base's files. */
 function writeBeside(file: string, fields: object): BaseScenario {
   const word = join(dirname(file), `.cache-sim-${process.pid}-${basename(file)}`);
   const created = foldersAbove(word).findLast((each) => !existsSync(each));

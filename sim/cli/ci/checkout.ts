@@ -1,14 +1,14 @@
-/** The repository that a command runs in. */
+/** Locates the git repository that a command runs in, and the files inside it. */
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import type { Checkout } from "../../campaign/report/campaign/placed-findings.ts";
 
-/** The folder itself if it is in no repository. */
+/** Returns `cwd` itself if it is not inside a git repository. */
 export function repositoryRoot(cwd: string): string {
   return foldersAbove(cwd).find((folder) => existsSync(join(folder, ".git"))) ?? cwd;
 }
 
-/** The folder itself comes first. */
+/** Lists a folder and all its ancestors, innermost first. */
 export function foldersAbove(folder: string): string[] {
   return dirname(folder) === folder ? [folder] : [folder, ...foldersAbove(dirname(folder))];
 }
@@ -19,7 +19,7 @@ export function checkoutAt(cwd: string): Checkout {
     pathOf(file) {
       const path = resolve(cwd, file);
       if (!existsSync(path) || !statSync(path).isFile()) return null;
-      // A package of a workspace is a link in node_modules, and code scanning follows no links.
+      // Resolve symlinks: workspace packages are links in node_modules, and code scanning services do not follow links.
       const way = relative(root, realpathSync(path));
       const parts = way.split(sep);
       return isAbsolute(way) || parts[0] === ".." || parts.includes("node_modules") ? null : parts.join("/");

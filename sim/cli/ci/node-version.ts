@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
 const OLDEST_SUPPORTED = 20;
-/** A plan of the cache has the same result on every version, and this one runs it fastest. */
+/** The Node.js version that simulates the cache fastest. The results are the same on every version. */
 const FASTEST = 26;
 
 const FIRST_LINE = /^\s*([^#\s]+)/m;
@@ -22,7 +22,7 @@ const PINS: readonly (readonly [file: string, pattern: RegExp])[] = [
   ["package.json", /"engines"\s*:\s*\{[^}]*"node"\s*:\s*"([^"]+)"/],
 ];
 
-/** @param runningMajor is used if the pin names no single supported version, as with `lts/*` or `20 || 22` */
+/** @param runningMajor the fallback if the project's pin is not a single supported version, such as `lts/*` or `20 || 22` */
 export function nodeMajorForCache(cwd: string, runningMajor: number): number {
   const above = foldersAbove(cwd);
   const pin = above

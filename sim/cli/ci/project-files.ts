@@ -4,25 +4,25 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseSync } from "rolldown/utils";
 
-/** Paths from the folder of the project, which begin with `./`. */
+/** All paths are relative to the project folder, and begin with `./`. */
 export interface ProjectFiles {
   readonly systems: readonly string[];
   readonly policies: readonly string[];
-  /** Any of them may be a scenario. */
+  /** All YAML files, since any of them may be a scenario. */
   readonly yamls: readonly string[];
-  /** Named `*.sim.*`, but without a system. */
+  /** Files that are named `*.sim.*` but export no system. */
   readonly helpers: readonly string[];
 }
 
 const MODULE = /(?<!\.d|\.test|\.spec)\.[cm]?[jt]s$/;
 const SIM = /\.sim\.[cm]?[jt]s$/;
 const PACKAGE = /^cache-sim(?:\/|$)/;
-/** Folders with the code of others, or with compiled copies. */
+/** Folders that hold third-party code or build output. */
 const SKIPPED = /^(?:\..*|node_modules|dist|coverage)$/;
-/** A larger file is a bundle or data. */
+/** Larger files are skipped, because they are bundles or data. */
 const BYTES_MAX = 1_000_000;
 
-/** As paths from the folder. */
+/** Lists the project's files, as paths relative to `cwd`. */
 export const allFiles = (cwd: string): string[] => filesOfGit(cwd) ?? filesBelow(cwd, "");
 
 export function projectFiles(cwd: string): ProjectFiles {
@@ -51,7 +51,7 @@ function kindOf(file: string, text: string): Kind {
   const entries = module.staticExports.flatMap((each) => each.entries);
   const names = new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name));
   if (isSim) {
-    // `export *` has no name, and CommonJS no list of exports. Loading tells, and reports a syntax error.
+    // The export names of `export *` and CommonJS are unknown until the file is loaded. Loading also reports syntax errors.
     const isOpen = entries.some(({ exportName }) => exportName.kind === "None") || !module.hasModuleSyntax;
     if (names.has("system") || errors.length > 0 || (isOpen && /\bsystem\b|\*/.test(text))) return "system";
     return names.has("policy") ? "policy" : "helper";
@@ -60,7 +60,7 @@ function kindOf(file: string, text: string): Kind {
   return names.has("system") ? "system" : names.has("policy") ? "policy" : null;
 }
 
-/** What a checkout has once all is committed. Null outside of a repository, and in a folder that it ignores. */
+/** Lists the files that git tracks or would track. Returns null outside a repository, or in an ignored folder. */
 function filesOfGit(cwd: string): string[] | null {
   const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--exclude=node_modules"];
   const { status, stdout } = spawnSync("git", args, { cwd, encoding: "utf8", maxBuffer: Infinity });
@@ -74,7 +74,7 @@ function filesBelow(cwd: string, folder: string): string[] {
   });
 }
 
-/** A project may have the data folder of a container, which belongs to another user. */
+/** Treats an unreadable folder as empty. A project may contain a container's data folder, which another user owns. */
 function readableEntries(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });

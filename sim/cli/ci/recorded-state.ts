@@ -1,4 +1,7 @@
-/** A recorded system starts from copies that git does not get. So a job makes them anew, from the service on its test database. */
+/**
+ * A recorded system starts from database copies that are not committed to git. A CI job therefore recreates them by running the
+ * service against its test database.
+ */
 import { basename, dirname, relative, resolve } from "../../services/nodejs/host/paths.ts";
 import { isOfTests, isRecorded, recordedIn } from "../../services/record/existing-file.ts";
 import { readRecording } from "../../services/record/recording.ts";
@@ -8,23 +11,23 @@ import type { InitCiFlags } from "../routes/init.ts";
 import { UsageError } from "../usage-error.ts";
 import { shellWords } from "./shell-words.ts";
 
-/** Commands are for the folder of the project. */
+/** The shell commands that recreate the recorded state. They run in the project folder. */
 export interface RecordedState {
-  /** They start and seed the databases. */
+  /** Commands that start and seed the databases. */
   readonly preparation: readonly string[];
   readonly commands: readonly string[];
-  /** They give the state to the checkout in `$project`. */
+  /** Commands that copy the recorded state into the checkout at `$project`. */
   readonly sharing: readonly string[];
-  /** What the commands need of the CI server's secrets. */
+  /** The environment variables that must be set as CI secrets. */
   readonly variables: readonly string[];
-  /** What is left to the user. */
+  /** Messages that tell the user what remains to be set up. */
   readonly remarks: readonly string[];
 }
 
 const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
 const PLACE = "# Start the test databases here, seed them, and write the service's settings.";
 
-/** Undefined if none of the files is recorded. @throws UsageError */
+/** Returns undefined if none of the files is a recorded system. @throws UsageError */
 export async function recordedStateOf(
   cwd: string,
   files: readonly string[],
@@ -82,7 +85,7 @@ export async function recordedStateOf(
     // `set -e` ignores a failure of `a` in `a && b`, but not that of the `eval` around it.
     preparation: prepare.length === 0 ? [PLACE] : prepare.map((command) => shellWords(["eval", command])),
     commands,
-    // Such as the `.env` that the job has written.
+    // Also copy git-ignored files, such as the `.env` that the job has written.
     sharing: [
       ...sharing,
       `git ls-files --others --ignored --exclude-standard --directory -z | grep -zv '/$' | xargs -0 -r cp --parents -t "$project" || true`,

@@ -1,4 +1,7 @@
-/** Gives a job the major version of each recorded server, where the usual package has another one and conda-forge has that. */
+/**
+ * Makes a CI job install the recorded major version of each database server from conda-forge, if the default package has a
+ * different version.
+ */
 import { readCopies } from "../../services/backends/copies.ts";
 import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
 import { NEEDS } from "../../services/backends/needs.ts";
@@ -7,7 +10,7 @@ import type { Machine } from "../../services/machine-file/service-system.ts";
 export const FETCH_MICROMAMBA =
   "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba";
 
-/** The product that each conda package has. MariaDB and Valkey get the usual package. */
+/** The product name of each conda package. Recordings of MariaDB and Valkey match none, and use the default package. */
 const PRODUCTS = { postgres: "PostgreSQL", mysql: "MySQL", mongodb: "MongoDB", redis: "Redis" };
 
 export interface RecordedVersion {
@@ -15,7 +18,7 @@ export interface RecordedVersion {
   readonly major: number;
 }
 
-/** @param machine runs an installed server */
+/** @param machine a machine that runs a locally installed database server */
 export function recordedVersionsOf(file: string, machine: Machine): RecordedVersion[] {
   const [[kind, { data }]] = Object.entries(machine) as [[RecordedVersion["kind"], { data?: string }]];
   return readCopies(file, kind, data).flatMap(({ server }) => {
@@ -23,7 +26,10 @@ export function recordedVersionsOf(file: string, machine: Machine): RecordedVers
   });
 }
 
-/** They run after the usual packages are installed. A job has one server of each kind, so the newest recorded version wins. */
+/**
+ * Shell commands that run after the default packages are installed. A job has one server of each kind, so the newest recorded
+ * version is used.
+ */
 export function versionCommands(versions: readonly RecordedVersion[], sudo: string): string[] {
   const newest = new Map(
     versions.toSorted((a, b) => a.major - b.major).map(({ kind, major }) => [kind, major]),

@@ -1,4 +1,4 @@
-/** What a new checkout needs before its systems can run. */
+/** Works out what CI must install and build in a fresh checkout before the project's systems can run. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
@@ -15,15 +15,15 @@ import type { RecordedState } from "./recorded-state.ts";
 import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts";
 import { hostPath } from "../../services/nodejs/host/paths.ts";
 
-/** Folders are paths from the root of the repository, which is "". */
+/** Folder paths are relative to the repository root, and "" is the root itself. */
 export interface Setup {
-  /** Of the project. */
+  /** The project folder. */
   readonly folder: string;
   readonly nodeMajor: number;
-  /** The default branch, or the usual names if Git does not know it. */
+  /** The repository's default branch, or `main` and `master` if git does not know it. */
   readonly defaultBranches: readonly string[];
   readonly debianPackages: readonly string[];
-  /** From conda-forge, for servers that Debian does not have. */
+  /** Packages from conda-forge, for servers that Debian does not provide. */
   readonly condaPackages: readonly string[];
   readonly versions?: readonly RecordedVersion[];
   readonly steps: readonly { readonly folder: string; readonly command: string }[];
@@ -41,7 +41,7 @@ type Manager = keyof typeof LOCK_FILES;
 
 const MANAGERS = Object.keys(LOCK_FILES) as Manager[];
 
-/** The first Node.js that comes without Corepack. */
+/** The first Node.js version that does not bundle Corepack. */
 const WITHOUT_COREPACK = 25;
 
 const table = z.record(z.string(), z.unknown()).catch({});
@@ -53,7 +53,7 @@ const manifestSchema = z.object({
   devDependencies: table,
 });
 
-/** @param files the systems and policies under test, which can be loaded */
+/** @param files the system and policy files under test, which must be loadable */
 export async function setupOf(cwd: string, files: readonly string[], nodeMajor: number): Promise<Setup> {
   const root = repositoryRoot(cwd);
   const paths = files.map((file) => resolve(cwd, file));
@@ -141,13 +141,13 @@ function packagesOf(software: readonly Software[], manager: keyof Software["pack
   return [...new Set(software.flatMap(({ packages }) => packages[manager]?.split(" ") ?? []))];
 }
 
-/** The nearest folder with a lock file, or else with a package.json. */
+/** The nearest folder that has a lock file, or failing that, a package.json. */
 export function installFolder(start: string, root: string): string | undefined {
   const folders = packageFolders(start, root);
   return folders.find((folder) => MANAGERS.some((manager) => isLocked(folder, manager))) ?? folders[0];
 }
 
-/** The nearest first. None for a folder outside of the repository. */
+/** Lists the folders with a package.json from `start` up to the repository root. Empty if `start` is outside the repository. */
 function packageFolders(start: string, root: string): string[] {
   const above = foldersAbove(start);
   return above.slice(0, above.indexOf(root) + 1).filter((folder) => existsSync(join(folder, "package.json")));
@@ -176,7 +176,7 @@ export function installCommand(folder: string): string {
   const manager = managerOf(folder);
   if (!isLocked(folder, manager)) return `${manager} install`;
   if (manager === "npm") return "npm ci";
-  // Only Yarn 2 and later write this entry.
+  // Only Yarn 2 and later write `__metadata` to the lock file.
   const isBerry = manager === "yarn" && /^__metadata:/m.test(readFileSync(join(folder, "yarn.lock"), "utf8"));
   return `${manager} install ${isBerry ? "--immutable" : "--frozen-lockfile"}`;
 }

@@ -1,4 +1,4 @@
-/** A base that borrows the change's `node_modules` may run the change's code, and would then share all its bugs. */
+/** Detects a base checkout that links to the change's `node_modules`. It might run the change's code, and so share its bugs. */
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { isInside } from "./base-checkout.ts";
@@ -6,7 +6,7 @@ import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
 const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
 
-/** @returns why the base's installation is not its own, if it may differ from what the base would install */
+/** Returns an error message if the base uses a package of this checkout that may differ from the one it would install itself. */
 export function sharedPackageProblem(cwd: string, base: string): string | undefined {
   const [root, baseRoot] = [realpathSync(repositoryRoot(cwd)), realpathSync(resolve(cwd, base))];
   const folders = foldersAbove(join(baseRoot, relative(repositoryRoot(cwd), cwd))).filter((each) =>

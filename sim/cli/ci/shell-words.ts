@@ -1,10 +1,10 @@
 import { UsageError } from "../usage-error.ts";
 
 /**
- * Words for a POSIX shell whose script is a line of YAML. GitHub expands `${{`, GitLab `$[[`, and Kubernetes `$(` and `$$`
- * before the shell sees a quote, so the quotes close after every dollar sign.
+ * Quotes arguments for a POSIX shell command that is embedded in a line of YAML. GitHub expands `${{`, GitLab `$[[`, and
+ * Kubernetes `$(` and `$$` before the shell sees any quotes, so the quotes are closed after every dollar sign.
  *
- * @throws UsageError for a word that does not fit on a line
+ * @throws UsageError if an argument contains a line break or control character
  */
 export function shellWords(words: readonly string[]): string {
   return words.map(quoted).join(" ");

@@ -1,4 +1,7 @@
-/** Decides what the jobs of a project test. Everything is loaded as the jobs will load it, so no job is written that cannot start. */
+/**
+ * Decides what a project's CI jobs test. Everything is loaded here as the jobs will load it, so that no generated job fails to
+ * start.
+ */
 import { basename, dirname, resolve } from "node:path";
 import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts";
 import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
@@ -14,34 +17,34 @@ import { ownScenarioFiles } from "../scenario-files.ts";
 import { isStudy } from "../study-files.ts";
 import { systemSubjects } from "../user-subjects.ts";
 
-/** What one job tests. */
+/** The system or policy, and the scenarios, that one CI job tests. */
 export interface Target {
-  /** Small letters, digits and '-', so it is safe in any file and as a folder. */
+  /** Contains only lowercase letters, digits and '-', so it is safe in any file format and as a folder name. */
   readonly name: string;
-  /** For `run` and `hunt`. */
+  /** Command-line arguments for `run` and `hunt`. */
   readonly args: readonly string[];
-  /** For `run`. */
+  /** The value of `--seeds` for `run`. */
   readonly seeds: string;
-  /** Node.js programs, whose search has a time budget in place of a hunt. */
+  /** Whether the target consists of Node.js services, which are searched with a time budget instead of `hunt`. */
   readonly hasServices: boolean;
-  /** `run` tries all its pairs, and there is nothing to hunt. */
+  /** Whether `run` already tries every request pair, which leaves nothing for `hunt` to do. */
   readonly hasOnlyTrials?: boolean;
-  /** Its scenarios under its policies. */
+  /** Each of the target's scenarios, paired with each of its policies. */
   readonly jobs: readonly FileJob[];
 }
 
 export interface Targets {
   readonly targets: readonly Target[];
-  /** The project's scenarios are divided among targets, so that none selects all regressions by itself. */
+  /** Whether jobs need `--regressions all`, because the scenarios are split among targets and none would select every regression. */
   readonly needsAllRegressions: boolean;
-  /** What the user should know, a line for each. */
+  /** Notes to print for the user, one per line. */
   readonly remarks: readonly string[];
 }
 
 /** A system with some or all of its variants, or a policy. */
 export type Tested = Pick<JobFlags, "system" | "variant" | "policy">;
 
-/** @throws UsageError as `run` would */
+/** Loads the jobs that `cache-sim run` would run with these arguments. @throws UsageError if `run` would reject them */
 export type LoadJobs = (flags: JobFlags, words: readonly string[]) => Promise<readonly FileJob[]>;
 
 interface Selection {
@@ -52,22 +55,22 @@ interface Selection {
 
 interface OwnScenario {
   readonly file: string;
-  /** In `scenarios/`, which takes the place of the shipped scenarios. */
+  /** Whether the file is in the project's `scenarios/` folder, which replaces the built-in scenarios. */
   readonly isUsual: boolean;
   readonly namesPolicies: boolean;
 }
 
-/** One or two seeds for each of four shards. The hunt does the searching. */
+/** Built-in scenarios get one or two seeds for each of four shards, because `hunt` does the real search. */
 const SEEDS_SHIPPED = { cache: "1..8", system: "1..4" };
-/** A scenario may bound a share or a quantile, which a few seeds do not measure. */
+/** The project's own scenarios get more seeds, because they may set bounds on a rate or a percentile. */
 const SEEDS_OWN = { cache: "1..30", system: "1..20" };
 const NAME_LENGTH_MAX = 40;
-/** The server's default and the recommended policy. A plain `cache-sim run` has neither. */
+/** The server's default policy and the recommended one. */
 const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
 
 /**
- * Each system and policy runs the project's scenarios that it can load, and the shipped ones unless `scenarios/` has one
- * for it. A scenario that names its policies runs under these.
+ * Plans the CI jobs. Each system or policy runs the project's scenarios that it can load, plus the built-in scenarios unless
+ * `scenarios/` has one for it. A scenario that lists its own policies runs under those.
  *
  * @param yamls files that may be scenarios
  */
@@ -99,7 +102,7 @@ export async function targetsOf(
     return found;
   }
 
-  /** Without names, a job also takes the scenarios that are added later. */
+  /** Names no scenarios if all are selected, so that the job also picks up scenarios that are added later. */
   const wordsOf = (usual: readonly OwnScenario[]): string[] =>
     usual.length === usualCount ? [] : usual.map(({ file }) => file);
 
@@ -169,7 +172,7 @@ export async function targetsOf(
   return { targets, needsAllRegressions, remarks };
 }
 
-/** @throws UsageError if a file in `scenarios/` is no scenario, since `run` would refuse it */
+/** @throws UsageError if a file in `scenarios/` is not a valid scenario, because `run` would reject it too */
 function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]): OwnScenario[] {
   const usual = ownScenarioFiles(cwd).map((file) => `./${file.replaceAll("\\", "/")}`);
   const fileByName = new Map<string, string>();
@@ -192,7 +195,7 @@ function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]):
   });
 }
 
-/** Every scenario has a story, and hardly any other YAML file but a study. */
+/** Every scenario has a `story` field. Apart from studies, other YAML files rarely have one. */
 function hasStory(file: string): boolean {
   const text = readTextFile(file, scenarioFile);
   return text.ok && /\bstory["']?\s*:/.test(text.value);

@@ -1,4 +1,4 @@
-/** Fills the files of `templates/`, in which `__NAME__` stands for a value. */
+/** Generates CI files from `templates/`, replacing each `__NAME__` placeholder with a value. */
 import { readFileSync } from "node:fs";
 import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -10,7 +10,7 @@ import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 
 export interface CiFile {
-  /** From the root of the repository for GitHub and GitLab, otherwise from the folder of the project. */
+  /** The path is relative to the repository root for GitHub and GitLab, and otherwise to the project folder. */
   readonly file: string;
   readonly text: string;
 }
@@ -23,7 +23,7 @@ export interface CiCampaign extends Pick<Targets, "needsAllRegressions"> {
 
 type Values = Readonly<Record<string, string>>;
 
-/** Debian's container images, in which GitLab's job runs, have this policy already. */
+/** Stops Debian packages from starting their servers. GitLab does not need this, because Debian's container images already do it. */
 const NO_AUTOSTART = [
   "# Packages must not start their servers, whose ports your test databases may need.",
   "policy=/usr/sbin/policy-rc.d",
@@ -51,7 +51,7 @@ export function ciFiles(
     state === undefined
       ? ""
       : [`project="$base"/${shellWords([`./${setup.folder}`])}`, ...state.sharing].join("\n");
-  /** The scripts of a pull request. */
+  /** The scripts that test a pull request. */
   const changeValues = (OUTPUTS: string): Values => ({
     SEARCH: text("search-change.sh", {}).trimEnd(),
     JUDGE: text("judge-change.sh", {
@@ -105,7 +105,7 @@ export function ciFiles(
   });
 }
 
-/** A JSON string is a YAML string. */
+/** Formats a target as an entry of GitHub's job matrix. JSON quoting is also valid YAML. */
 function matrixEntry({ name, args, seeds, hasServices, hasOnlyTrials }: CiTarget): string {
   return `- name: "${name}"\n  args: ${JSON.stringify(shellWords(args))}\n  seeds: "${seeds}"\n  services: ${hasServices}\n  hunts: ${hasOnlyTrials !== true}`;
 }
@@ -120,7 +120,7 @@ function installCommands({ steps }: Setup): string[] {
   return steps.map(({ folder, command }) => (folder === "" ? command : `(${cd(folder)} && ${command})`));
 }
 
-/** The commands that install them on Debian. */
+/** The shell commands that install the system packages on Debian. */
 export function systemCommands({ debianPackages, condaPackages }: SystemPackages, sudo: string): string[] {
   const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
   const conda = [
@@ -139,14 +139,14 @@ function recordValues({ variables, preparation, commands }: RecordedState): Valu
   };
 }
 
-/** For GitLab, whose job is a single script. */
+/** The commands that recreate recorded state on GitLab, where a job is a single script. */
 function recordCommands({ folder, state }: Setup): string[] {
   if (state === undefined) return [];
   const commands = [...state.preparation, ...state.commands];
   return folder === "" ? commands : ["(", cd(folder), ...commands, ")"];
 }
 
-/** For a job that begins in the root of a new checkout. */
+/** Template values for a job that starts in the root of a fresh checkout. */
 function checkoutValues({ folder, nodeMajor }: Setup): Values {
   return {
     NODE: String(nodeMajor),
@@ -155,7 +155,10 @@ function checkoutValues({ folder, nodeMajor }: Setup): Values {
   };
 }
 
-/** A placeholder on a line of its own stands for any number of lines with its indentation. Values are not searched. */
+/**
+ * Replaces the placeholders in a template. One that is alone on its line expands to any number of lines with the same
+ * indentation. Placeholders inside values are not expanded.
+ */
 function fill(template: string, values: Values): string {
   const valueOf = (name: string): string => {
     const value = values[name];

@@ -1,4 +1,7 @@
-/** The paired experiment of `merge --base`. It only collects runs; `judge-failure.ts` decides what they mean, and when they are enough. */
+/**
+ * Runs the same jobs on the change and on its base commit, for `merge --base`. This file only collects the runs.
+ * `judge-failure.ts` interprets them, and decides when there are enough.
+ */
 import { existsSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { subjectFlags } from "../../campaign/report/text/command-line.ts";
@@ -27,24 +30,27 @@ import { UsageError } from "../usage-error.ts";
 
 export interface ExperimentOptions {
   readonly cwd: string;
-  /** The root of the base's checkout, which is installed and built. */
+  /** The root folder of the base commit's checkout, which must already be installed and built. */
   readonly base: string;
   readonly baseline: CampaignDocument | null;
-  /** The seeds of the campaign, without those of a hunt. */
+  /** The campaign's seed range, excluding seeds that `hunt` ran. */
   readonly seeds: SeedRange;
   readonly budgetMs: number;
 }
 
-/** The base's first runs get this long even if the budget is used up, because without them every failure is new. */
+/**
+ * The base commit's first runs get this much time even if the budget is used up, because without them every failure would count
+ * as new.
+ */
 const FIRST_RUNS_MS = 15_000;
-/** A command needs about this long to start. */
+/** The approximate startup time of a command. */
 const COMMAND_MS_MIN = 1000;
 
 interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
   readonly experiment: Experiment;
   readonly base: Side;
-  /** The scenario that the base runs for each row. It cannot run the rows that are missing. */
+  /** The scenario argument that the base commit runs for each report row. Rows that it cannot run have no entry. */
   readonly baseWords: Map<DocumentRow, string>;
   leftMs(): number;
 }
@@ -81,12 +87,12 @@ export async function runExperiment(
     }
     const doubtful = rowsWith(session, ({ verdict, needsRuns }) => verdict !== "known" || needsRuns);
     await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
-    // A baseline may be older than the base, and excuse a bug that was fixed since.
+    // The baseline report may be older than the base commit, and so may excuse a bug that has since been fixed.
     const excused = rowsWith(session, () => true).filter((row) => !doubtful.includes(row));
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
-    // These rows cannot fail the change, but show its dropped guarantees, lost coverage and costs.
+    // The remaining rows have no failures, but rerunning them reveals dropped guarantees, lost coverage and changed costs.
     if (baseline === null)
       await repeatCampaign(
         session,
@@ -134,11 +140,11 @@ async function repeatCampaign(
   );
   for (const [index, batch] of batches.entries()) {
     const [row] = batch;
-    // Failures of seeded runs need time for the later steps too.
+    // For seeded runs, reserve one extra share of the time for the later steps of the experiment.
     const shares = batches.length - index + (floorMs > 0 && !isOfTrials(row) ? 1 : 0);
     const shareMs = (): number => Math.max(floorMs, session.leftMs() / shares);
     if (shareMs() < COMMAND_MS_MIN) continue;
-    // Fills the base's disk cache. Under a time budget, `run` would leave operations out of its survey.
+    // Warm the base's disk cache first. Under a time budget, `run` would skip some operations when it surveys the service.
     if (row.system !== undefined && isServiceFile(row.system))
       await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
     const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));
@@ -154,7 +160,7 @@ async function repeatCampaign(
   }
 }
 
-/** A rare failure, as from a hunt, is most likely to occur on the base with its own seed. */
+/** Runs each failing seed on the base commit, because a rare failure is most likely to recur with the seed that found it. */
 async function replayFailingSeeds(session: Session): Promise<void> {
   const { base, document, seeds, experiment } = session;
   const tried = new Set<string>();
@@ -181,12 +187,15 @@ async function replayFailingSeeds(session: Session): Promise<void> {
   }
 }
 
-/** An edit changes what a seed does, so both sides run new seeds until their rates are clearly alike or clearly different. */
+/**
+ * Runs new seeds on both commits until their failure rates are clearly alike or clearly different. Comparing single seeds is not
+ * enough, because a code change alters what a seed does.
+ */
 async function addSeeds(session: Session): Promise<void> {
   const { base, cwd, document, experiment } = session;
   let first = Math.max(document.campaign.seeds.last, session.seeds.last) + 1;
   const sizes: number[] = [];
-  // How much longer the latest round took than the campaign's timings suggest.
+  // The ratio of the last round's actual duration to the estimate from the campaign's timings.
   let slowdown = 1;
   for (;;) {
     const jobs = new Set(unsettledFailures(failuresIn(session)).map(({ failure }) => jobName(failure)));
@@ -214,7 +223,7 @@ function msPerSeed({ rows: all, timings }: CampaignDocument, rows: readonly Docu
   return Math.max(1, busyMs / Math.max(1, timings.workers));
 }
 
-/** @returns the rows that have run. Records an obstacle for those that the command rejects. */
+/** Runs a batch in one checkout, and returns the rows that ran. Records an obstacle for each row that the command rejects. */
 async function runBatch(
   session: Session,
   side: Side,
@@ -228,7 +237,7 @@ async function runBatch(
   const words = [
     ...batch.map(wordOf),
     ...jobFlags(batch[0], cwd),
-    // The seeds of trials number the request pairs, and the base may have other pairs.
+    // In trials, a seed is the index of a request pair. The base may have different pairs, so pass no seeds.
     ...(isOfTrials(batch[0]) ? [] : ["--seeds", `${seeds.first}..${seeds.last}`]),
     ...(document.campaign.isStrict ? ["--strict"] : []),
     ...(document.timings.workers === 1 ? ["--workers", "1"] : []),

@@ -20,7 +20,7 @@ import { scenarioFiles } from "../scenario-files.ts";
 import { createStatusLine } from "../status-line.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 
-/** Hunts the defects of the bug bank, and prints how many seeds each one took. */
+/** Searches for each planted bug in the bug bank, and prints how many seeds it took to find. */
 async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode> {
   const { process, takeOver } = context;
   const { stdout, stderr } = process;
@@ -81,7 +81,7 @@ function chosen(bugs: readonly Bug[], words: readonly string[]): readonly Bug[] 
   return words.length === 0 ? bugs : bugs.filter((bug) => words.some((word) => isMeant(bug, word)));
 }
 
-/** Whether a word selects the bug: its number, or its name with `*` for any text. */
+/** Whether a command-line argument selects the bug, by number or by name. In a name, `*` matches any text. */
 function isMeant({ id, name }: Bug, word: string): boolean {
   if (/^\d+$/.test(word)) return Number(word) === id;
   const parts = word.split("*");
@@ -96,7 +96,7 @@ function isMeant({ id, name }: Bug, word: string): boolean {
   return from === name.length;
 }
 
-/** @param word one scenario for all defects, instead of each one's own */
+/** @param word a scenario to use for all bugs, instead of each bug's own */
 function scenarioFinder(word: string | undefined, cwd: string): (bug: Bug) => string {
   if (word === undefined) return ({ scenario }) => fileURLToPath(packageFile(`scenarios/${scenario}.yaml`));
   const [file, ...others] = scenarioFiles([word], cwd);

@@ -5,17 +5,20 @@ import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 
-/** The set `core` has the common faults. */
+/** The weight of scenarios tagged `core`, which contain the common faults. */
 const CORE_WEIGHT = 3;
 const LEADERLESS: ReadonlySet<string> = new Set(["naive", "abd", "quorum", "paxos"]);
-/** The set `protocol` has its large weights because bugs in a change of leader need many seeds. */
+/**
+ * Caps the weight of `protocol` scenarios for leaderless policies. Those weights are high only because leader-change bugs need
+ * many seeds.
+ */
 const PROTOCOL_WEIGHT_WITHOUT_LEADER = 5;
-/** Many bugs show in the first run of the right scenario, so first runs count as if their jobs had this weight. */
+/** Many bugs appear in the first run of the right scenario, so each job's first run is scheduled as if the job had this weight. */
 const FIRST_RUN_WEIGHT = 2;
-/** Calls of an operation seldom overlap unless it has at least this share of the mix. */
+/** Calls of an operation rarely overlap unless it makes up at least this fraction of the workload. */
 const FREQUENT_SHARE = 0.25;
 
-/** Each shipped scenario gets an early first run. The next one is the scenario that adds the most to those before it, for its cost. */
+/** Schedules an early first run of each built-in scenario, ordered by how many new features each one adds relative to its cost. */
 export function scheduleBuiltInJobs(jobs: readonly FileJob[]): FileJob[] {
   const scenarios = new Map(jobs.filter(isBuiltIn).map(({ scenario }) => [scenario.name, scenario]));
   const order = orderByCoverage(
@@ -30,7 +33,7 @@ export function scheduleBuiltInJobs(jobs: readonly FileJob[]): FileJob[] {
     if (!isBuiltIn(job)) return job;
     const weight = weightOf(job.scenario, !LEADERLESS.has(subjectBaseName(job.policy)));
     const turn = order.indexOf(job.scenario.name) / order.length / FIRST_RUN_WEIGHT;
-    // The order never delays a run that the weight has earned.
+    // A job's first run is never later than its weight alone would schedule it.
     return { ...job, weight, firstTurn: Math.min(turn, costOf(job.scenario) / weight) };
   });
 }
@@ -68,11 +71,12 @@ function weightOf({ tags, weight }: Scenario, hasLeader: boolean): number {
 /** A rough estimate of a run's CPU time, relative to a simple run of ten seconds on three machines. */
 function costOf({ cluster, workload, faults, phases }: Scenario): number {
   const { others, several, model = 0 } = workload.mix;
-  // The model fuzzer opens whole clusters of its own, and simulates minutes on them.
+  // The model fuzzer creates its own clusters, and simulates minutes of time on them.
   if (model > 0) return 20;
   const hasConnections = cluster.transport === "connections" || workload.protocol === "redis";
   const machineCount = cluster.machines.length + cluster.spares.length;
-  // Terms end the safety phase early, and scenarios of hours have little background work.
+  // `term` faults end the safety phase early. The 30-second cap is for scenarios that last hours, which have little background
+  // work.
   const safetyMs = faults.some(({ kind }) => kind === "term") ? 10_000 : phases.safetyMs;
   const seconds = Math.min(30, (safetyMs + phases.settleMs + phases.auditMs) / 1000);
   // The operations are half of the cost, and background work is the other half.

@@ -67,7 +67,7 @@ function tableAt(name: string, path: string, flags: CalibrateFlags): LatencyPoin
   return asUsageError(TableError, () => readLatencies(name, bytes, flags));
 }
 
-/** Everything else of the scenario stays as it is, comments too. */
+/** Returns the scenario's YAML with the measured latencies filled in. All other fields and comments are preserved. */
 function withLatencies(scenario: string, network: LatencyPoints, disk: LatencyPoints): string {
   const document = scenario === "" ? new Document({}) : parseDocument(scenario);
   const hasJournal = scenario === "" || document.getIn(["cluster", "durability"]) === "journal";
@@ -85,7 +85,7 @@ function latencyNode(document: Document, points: LatencyPoints) {
   return node;
 }
 
-/** With three digits, which is more than a measurement is worth. */
+/** Formats a delay with three significant digits, which exceeds the accuracy of the measurement. */
 function delayText(ms: number): string {
   return ms < 1 ? `${Number((ms * 1000).toPrecision(3))}us` : `${Number(ms.toPrecision(3))}ms`;
 }

@@ -1,4 +1,4 @@
-/** `calibrate --cpu`. */
+/** Implements `calibrate --cpu`. */
 import { accessSync, constants, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -94,7 +94,10 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
   return cache;
 }
 
-/** Other flags of this command name files to read, so a scenario may be given by mistake. */
+/**
+ * Rejects overwriting anything but a calibration. The command's other flags name input files, so a user may pass a scenario by
+ * mistake.
+ */
 function requireReplaceable(file: string, path: string): void {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isDirectory() === true)
@@ -109,7 +112,7 @@ function requireReplaceable(file: string, path: string): void {
 
 function requireAccess(folder: string): void {
   try {
-    // With a slash, a file is an error.
+    // The trailing slash makes the check fail if the path is a regular file.
     accessSync(`${folder}/`, constants.W_OK);
   } catch (error) {
     throw new UsageError(writeProblem(folder, error));

@@ -7,21 +7,21 @@ import { namesWith, subjectProblems } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { subjectPath } from "../user-subjects.ts";
 
-/** A job, and the file of its scenario, for the commands that reports print. */
+/** A job with the path of its scenario file, which reports need in order to print replay commands. */
 export interface FileJob extends Job {
   readonly file: string;
 }
 
-/** A baseline that breaks, the simplest sound policy, the server's default and the recommended one. */
+/** The default policies: a deliberately broken one, the simplest correct one, the server's default, and the recommended one. */
 const USUAL_POLICIES = ["naive", "abd", "paxos", "multi-paxos"];
 
 /**
- * Every scenario under every subject, in the order given. Throws a UsageError with everything that is wrong with
- * any of the files.
+ * Creates one job for each combination of scenario and subject (a policy or a system), in the order given.
  *
- * @param subjects those of the command line; when there are none, each scenario's own
- * @param tags of which a scenario needs one; none asks for none
- * @param usual the subjects of a scenario that has none of its own
+ * @param subjects the subjects from the command line; if empty, each scenario's own list is used
+ * @param tags if not empty, only scenarios with one of these tags are kept
+ * @param usual the subjects for a scenario that lists none
+ * @throws UsageError with all the problems of all the files
  */
 export function campaignJobs(
   files: readonly string[],
@@ -34,7 +34,7 @@ export function campaignJobs(
   const fileByName = new Map<string, string>();
   const jobs = files.flatMap((file): FileJob[] => {
     const loaded = readScenarioFile(file, namesWith(subjects));
-    // As when a shell expands `--system *.sim.ts` to several files.
+    // This happens when a shell expands `--system *.sim.ts` to several files.
     if (!loaded.ok && /\.[cm]?[jt]s$/.test(file))
       problems.push(visible(`${file}: not a scenario; give each machine file with its own --system`));
     else problems.push(...problemLines(loaded));

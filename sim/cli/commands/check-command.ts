@@ -50,7 +50,7 @@ async function check(
     stdin,
     typeof options.expect === "object" ? options.expect : strictSerializable,
   );
-  // A search never lets a handler of signals run. Without one, Ctrl-C ends it.
+  // The checker blocks the event loop, so a signal handler would never run. Remove the handlers so that Ctrl-C ends the process.
   takeOver();
   const files: CheckedFile[] = [];
   for (const source of sources) files.push(await checkSource(source, options));
@@ -100,12 +100,12 @@ async function checkSource(
   }
 }
 
-/** Whether reading the file failed; any other error is a defect of this tool. */
+/** Whether the error came from reading the file. Any other error is a bug in this tool. */
 function isSystemError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && "syscall" in error;
 }
 
-/** A violation takes precedence over an unreadable history, and that over an undecided one. */
+/** In order of precedence, the exit code reports a violation, an unreadable history, or an undecided history. */
 function exitCodeOf(files: readonly CheckedFile[]): ExitCode {
   const isWrong = (each: CheckedFile): boolean => {
     const verdict = each.checked?.report.verdict;
@@ -142,10 +142,10 @@ async function optionsOf(flags: CheckFlags): Promise<CheckRecordingOptions> {
 const OWN_MIB = 64;
 const MIB = 1_048_576;
 
-/** Memory of a search: the value of the flag, or the default if Node may use that much. */
+/** The checker's memory limit: the value of `--memory`, or else the default, capped to fit Node's heap. */
 function searchBytes(memoryMib: number | undefined): number {
   const heapMib = Math.floor(getHeapStatistics().heap_size_limit / MIB);
-  // The other half holds the history, and copies of tables while they grow.
+  // The search gets half of the heap. The rest holds the history, and copies of hash tables while they are resized.
   const mostMib = Math.max(1, Math.floor((heapMib - OWN_MIB) / 2));
   if (memoryMib === undefined) return Math.min(SEARCH_BYTES_USUAL, mostMib * MIB);
   if (memoryMib <= mostMib) return memoryMib * MIB;
@@ -172,10 +172,10 @@ function expectationCalled(name: string): Expectation {
   throw new UsageError(`--expect: ${whyNoExpectation(name)}`);
 }
 
-/** A value as JSON or EDN has it: `0`, `"a"`, `[1, 2]`, `nil`. */
+/** Parses a flag's value as JSON or EDN, such as `0`, `"a"`, `[1, 2]` or `nil`. */
 function valueOf(flag: string, text: string): Data {
   try {
-    // JSON comes first: to EDN the `:1` of `{"a":1}` is a keyword, and `null` a symbol.
+    // Try JSON first, because EDN would read the `:1` in `{"a":1}` as a keyword, and `null` as a symbol.
     return isJson(text) ? parseExactJson(`{"value":${text}}`, 1).value("value") : parseEdn(text, 1);
   } catch (error) {
     if (!(error instanceof HistoryProblem)) throw error;

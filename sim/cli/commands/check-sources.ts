@@ -15,20 +15,20 @@ export interface CheckSource {
   /** Size of the file; 0 for standard input. */
   readonly bytes: number;
   readonly open: () => AsyncIterable<Uint8Array>;
-  /** What a reader of the result needs to know. */
+  /** A note to print with the result. */
   readonly note?: string;
 }
 
-/** Extensions of histories in a folder without a table. */
+/** File extensions that identify histories in a folder that has no table of expected verdicts. */
 const EXTENSIONS: readonly string[] = [".jsonl", ".log", ".edn", ".txt"];
-/** Also the extension of reports, which lie beside histories; so it counts only if there is no other history. */
+/** Reports also use this extension, so such files count as histories only if the folder has no others. */
 const PERHAPS = ".json";
 
 /**
- * The histories that the words of a command line stand for: files, `-` for the standard input, folders. Of a folder
- * with a table of verdicts, what the table names; of another one, whatever is called like a history.
+ * Resolves command-line arguments to histories. An argument is a file, a folder, or `-` for standard input. A folder yields the
+ * files in its table of expected verdicts if it has one, and otherwise all files that are named like histories.
  *
- * @param level that transactions must keep, whose column of a table counts
+ * @param level the required isolation level, which selects a column of the table
  */
 export function checkSources(
   words: readonly string[],
@@ -71,7 +71,7 @@ function extensionOf(file: string): string {
   return extname(file.replace(/\.gz$/i, "")).toLowerCase();
 }
 
-/** Jepsen keeps the history of a run three times in one folder, with what it found. */
+/** Keeps only `history.edn` of each Jepsen run. The other files are copies of that history, or Jepsen's results. */
 function withoutCopies(files: readonly string[]): readonly string[] {
   const folders = new Set(
     files.filter((file) => basename(file) === "history.edn").map((file) => dirname(file)),
@@ -82,7 +82,7 @@ function withoutCopies(files: readonly string[]): readonly string[] {
   );
 }
 
-/** In the folders within a run Jepsen keeps the logs of the machines, and what its checkers explain. */
+/** Skips the subfolders of a Jepsen run, which hold node logs and checker output. */
 function withoutMachineLogs(files: readonly string[], all: readonly string[]): readonly string[] {
   const present = new Set(all);
   const isRun = (folder: string): boolean =>
@@ -101,7 +101,7 @@ function isFolder(path: string): boolean {
   return statsOf(path)?.isDirectory() ?? false;
 }
 
-/** Undefined for a path that leads nowhere: opening it then says why. */
+/** Returns undefined if the path cannot be accessed. Opening the file later reports the reason. */
 function statsOf(path: string): Stats | undefined {
   try {
     return statSync(path);
@@ -113,14 +113,14 @@ function statsOf(path: string): Stats | undefined {
 const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;
 
 /**
- * The tests of etcd report what each client did, and what it watched, in a folder of its own: `client-3/operations.json`.
- * One history for each folder with the folders of clients.
+ * Combines the reports of etcd's tests into one history per test. Those tests store each client's operations and watch events in
+ * a separate folder, as in `client-3/operations.json`.
  */
 function clientReports(folder: string, files: readonly string[]): CheckSource[] {
   const parts = new Map<string, string[]>();
   for (const file of files) {
     const found = REPORT.exec(file);
-    // `gzip --keep` leaves both.
+    // Skip a compressed file whose original also exists, as after `gzip --keep`.
     if (found === null || (file.endsWith(".gz") && files.includes(file.slice(0, -".gz".length)))) continue;
     const [, parent = ""] = found;
     pushTo(parts, parent, join(folder, file));
@@ -144,9 +144,10 @@ async function* oneAfterTheOther(files: readonly string[]): AsyncGenerator<Uint8
 }
 
 /**
- * Others wrote what one client read, so that its part alone would look wrong.
+ * Rejects the history of a single client out of several. It would look wrong alone, because other clients wrote the values that
+ * it read.
  *
- * @throws UsageError for the file of one client of several
+ * @throws UsageError
  */
 function refusePart(file: string): void {
   const client = dirname(resolve(file));

@@ -31,7 +31,7 @@ import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 
-/** For all scenarios, under all policies. */
+/** The default seeds when every scenario is compared under every policy. */
 const SEEDS_OF_ALL: SeedRange = { first: 1, last: 1 };
 
 /** Runs the same plans with two builds, and prints where they differ. */
@@ -106,7 +106,7 @@ async function compareBuilds(
   }
 }
 
-/** The subjects that the earlier build does not have or cannot run, with what is wrong. */
+/** Maps each policy or system that the earlier build lacks or cannot run to its error messages. */
 async function missingSubjects(
   jobs: readonly FileJob[],
   before: Release,
@@ -124,7 +124,7 @@ async function missingSubjects(
   return missing;
 }
 
-/** What a job tests now, in the same form as the build before it. */
+/** The current version of the code that a job tests, in the same form as the earlier build (a file or a package folder). */
 function presentBuild({ system, policy }: FileJob, before: string): Release {
   const isOwn = isSubjectFile(policy);
   if (isOwn && isFile(before)) return buildAt(policy);

@@ -1,4 +1,4 @@
-/** Surveys the requests of a machine file that `init` or `record` has written, for its setting `searchedWrites`. */
+/** Computes the `searchedWrites` setting of a machine file that `init` or `record` has written, by trying its requests. */
 import { performance } from "node:perf_hooks";
 import { SCALE_OUT } from "../../campaign/trials/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
@@ -8,7 +8,7 @@ import { createStatusLine, showWhile } from "../status-line.ts";
 
 const SURVEY_MS_MAX = 60_000;
 
-/** The smallest count among the variants. 0 if a survey fails or takes too long. */
+/** Returns the smallest count among the system's variants, or 0 if counting fails or takes too long. */
 export async function countSearchedWrites(stderr: NodeJS.WriteStream, file: string): Promise<number> {
   try {
     return await showWhile(
@@ -34,7 +34,7 @@ async function survey(file: string): Promise<number> {
   const endMs = performance.now() + SURVEY_MS_MAX;
   const counts: number[] = [];
   for (const { name } of system.policies) {
-    // All catalogs have the same count. This one exists for any accepted request, and spares listing the races.
+    // Every trial catalog gives the same count. `SCALE_OUT` covers every accepted request, and avoids listing the races.
     const found = await system.trials?.findPairs(name, SCALE_OUT, () => performance.now() > endMs);
     counts.push(typeof found === "object" && "pairs" in found ? (found.requests?.searchable.length ?? 0) : 0);
   }

@@ -1,4 +1,4 @@
-/** After the search of services: gets the story and the line of each finding, within a share of the campaign's time. */
+/** After a campaign on services, finds an explanation and a source line for each finding, within a fraction of the campaign's time. */
 import { join } from "node:path";
 import { shownWarnings } from "../../campaign/report/campaign/check-warnings.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
@@ -23,19 +23,22 @@ import type { RunFlags } from "../routes/run.ts";
 import type { FindingPlans } from "./save-findings.ts";
 import { startBudget, type TimeBudget } from "./time-budget.ts";
 
-/** Of the time that the search took. */
+/** The time allowed for diagnosis, as a fraction of the time that the search took. */
 const SHARE = 0.25;
-/** After the first repairs, users run the campaign again. */
+/** Only this many failures are diagnosed, because users rerun the campaign after fixing the first few. */
 const FAILURES_MAX = 10;
-/** So many warnings get their line although the time is up. */
+/** This many warnings are diagnosed even if the time for diagnosis has run out. */
 const WARNINGS_MIN = 3;
-/** Shrinking begins with a run of the whole plan, and a run with its sources takes as long as three. */
+/**
+ * Costs, measured in plain runs: shrinking starts with one full run, a run that tracks source lines costs three, and shrinking is
+ * only worthwhile with time for four more.
+ */
 const RUNS = { first: 1, story: 3, worthShrinking: 4 };
-/** A smaller plan may loop for ever. */
+/** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
 const PATIENCE_MS = 60_000;
 
 interface Subject extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
-  /** Null for a warning. */
+  /** Null if this is a warning rather than a failure. */
   readonly failure: {
     readonly id: string;
     readonly finding: Finding;
@@ -57,8 +60,8 @@ function affectedRequests(findings: readonly Finding[], plans: FindingPlans): st
 }
 
 /**
- * Trials bring their story. Other failures and the first warnings get one, unless the time budget ends. Shrinking, and further warnings, get
- * the time that is left.
+ * Explains the findings of a campaign on services. Findings from trials already have an explanation. Other failures and the first
+ * warnings get one unless the time budget ends. Any time left goes to shrinking and further warnings.
  */
 export async function diagnoseFindings(
   { process, takeOver }: CliContext,
@@ -81,7 +84,7 @@ export async function diagnoseFindings(
 
   const pool = executor as unknown as WorkerPool<DiagnoseTask, Diagnosed | null>;
   const store = findingStore(flags.reports);
-  // What the user has given for shrinking comes on top of the budget.
+  // An explicit `--shrink-budget` is in addition to the campaign's time budget.
   const budgetLeftMs = (): number => (flags.shrinkBudget === undefined ? budget.leftMs() : Infinity);
   const endMs =
     performance.now() + (flags.shrinkBudget ?? Math.min(SHARE * document.timings.elapsedMs, budgetLeftMs()));
@@ -101,7 +104,7 @@ export async function diagnoseFindings(
     );
   }
 
-  /** Those that are still to come share what is left. */
+  /** The time for shrinking one failure. The remaining time is divided among the failures that are still waiting. */
   function shrinkMsOf(subject: Subject): number {
     const waiting = failures
       .slice(failures.indexOf(subject), FAILURES_MAX)
@@ -137,7 +140,7 @@ export async function diagnoseFindings(
     const file = `${failure?.id}.plan.json`;
     const { violation = null, shape = null } = failure?.finding ?? {};
     const shrinkMs = flags.shrink ? 0 : shrinkMsOf(subject);
-    // The page of a plan that is not shrunk is that of its run.
+    // Only a shrunk plan needs a new HTML page. An unshrunk plan uses the page of its original run.
     const pageCommand =
       flags.html && shrinkMs > 0
         ? commandLine(["npx", "cache-sim", "replay", join(store.folder, file)])

@@ -1,4 +1,4 @@
-/** In a worker: makes the plan of one finding small, runs it with its sources, and tells its story. */
+/** The worker task that shrinks one finding's plan, reruns it with source tracking, and explains the failure. */
 import { findingStory } from "../../services/explain/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
@@ -17,12 +17,12 @@ import { replayWithinRoom } from "../watch-replay.ts";
 export interface DiagnoseTask {
   readonly kind: "diagnose";
   readonly plan: Plan;
-  /** The invariant, or the warning. */
+  /** The name of the violated invariant, or of the warning. */
   readonly name: string;
   readonly summary: string;
-  /** 0 to leave the plan as it is. */
+  /** The time allowed for shrinking, or 0 to skip shrinking. */
   readonly shrinkMs: number;
-  /** The command that its page shows. Null for no page. */
+  /** The replay command to show on the HTML page, or null to write no page. */
   readonly pageCommand: string | null;
   readonly isStrict: boolean;
 }
@@ -31,16 +31,16 @@ export interface Diagnosed {
   readonly plan: Plan;
   readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "example" | "plan" | "page">;
   readonly page: string | null;
-  /** What succeeds in its run. */
+  /** The operations that succeed in this run, so that a later replay can check that they still do. */
   readonly retest?: Pick<PlanRegression, "worked" | "operations">;
 }
 
-/** Null if the run does not show it again. */
+/** Returns null if the rerun does not reproduce the finding. */
 export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<Diagnosed | null> {
   const { name, shrinkMs, pageCommand, isStrict } = task;
   const isMeant = ({ invariant }: Violation): boolean => invariant === name;
   const preferred = ({ summary }: Violation): boolean => summary === task.summary;
-  // The run for the story shows whether the result fails again.
+  // Shrinking skips its determinism check, because the replay below shows whether the shrunk plan fails again.
   const options = { registry, isMeant, preferred, timeMsMax: shrinkMs, checksDeterminism: false };
   const shrinking = shrinkMs > 0 ? await shrink(task.plan, options) : null;
   const { plan, violation: meant } = shrinking?.kind === "shrunk" ? shrinking : { ...task, violation: task };
@@ -52,7 +52,7 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const shown = withoutSecrets(replayed);
   const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
   const named = all.filter(isMeant);
-  // The plan of a trial has one finding, whose name depends on the machine file's `checks`.
+  // A trial's plan has a single finding, but its name depends on the machine file's `checks`, so accept any name.
   const violation =
     named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;

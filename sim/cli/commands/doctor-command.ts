@@ -1,4 +1,4 @@
-/** `doctor`: what each backend needs, and whether this computer has it. */
+/** Implements `doctor`, which lists the software that each backend needs and whether it is installed. */
 import { dirname, join, resolve } from "node:path";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { CONTAINER_VARIABLE } from "../../engine/files/container.ts";
@@ -28,10 +28,10 @@ import type { DoctorFlags } from "../routes/doctor.ts";
 interface Examined {
   readonly backend: string;
   readonly status: "ready" | "missing" | "unsupported";
-  /** The paths of programs, and the names of packages. */
+  /** The paths of the installed programs, and the names of the installed npm packages. */
   readonly installed: readonly string[];
   readonly missing: readonly string[];
-  /** It installs what is missing. */
+  /** The shell command that installs the missing software. */
   readonly command: string | null;
   readonly cannotShow: string | null;
 }

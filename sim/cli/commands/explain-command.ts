@@ -20,7 +20,6 @@ import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { describerOf, writeExplainedPage } from "./explained-page.ts";
 
-/** Explains why a plan fails. */
 async function explainPlan(context: CliContext, given: ExplainFlags, word: string): Promise<ExitCode> {
   const flags = await withSystem(given, context.process.cwd());
   const { process, takeOver } = context;
@@ -88,7 +87,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   return problems.length === 0 ? EXIT.ok : EXIT.usage;
 }
 
-/** JSON has no infinity, and would write null. */
+/** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */
 function infinityAsText(_name: string, value: unknown): unknown {
   return value === Number.POSITIVE_INFINITY ? "Infinity" : value;
 }

@@ -10,17 +10,17 @@ import { tryWrite } from "../write-problem.ts";
 
 export interface ExplainedPageOptions {
   readonly registry: Registry;
-  /** The line that replays the run. */
+  /** The command line that replays the run. */
   readonly command: string;
   readonly nodeVersion: string;
-  /** Further facts about the run. */
+  /** Extra name and value pairs to show on the page. */
   readonly facts?: readonly (readonly [name: string, text: string])[];
 }
 
 /**
- * Writes the page of a run with its explanation.
+ * Writes the HTML page of a run, including its explanation.
  *
- * @returns a line if it could not be written
+ * @returns an error message if the file could not be written
  */
 export async function writeExplainedPage(
   file: string,
@@ -43,7 +43,7 @@ export async function writeExplainedPage(
   return tryWrite(file, page);
 }
 
-/** Describes an event of the system in its own words, or as JSON. */
+/** Returns the system's own event formatter, or a JSON formatter if it has none. */
 export function describerOf({ tell }: System): DescribeEvent {
   return tell ?? (({ data }) => JSON.stringify(data));
 }

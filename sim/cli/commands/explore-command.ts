@@ -72,7 +72,7 @@ async function exploreStudies(
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
       if (report.policies.some((policy) => failureOf(report.rows, policy) !== null))
         exitCode = EXIT.violation;
-      // Fresh seeds can also violate a guarantee, or fail to finish.
+      // The extra seeds that confirm a candidate can also violate a guarantee, or fail to finish.
       if (report.search?.candidates.some(({ confirmation }) => confirmation?.eliminatedBy?.bound === null))
         exitCode = EXIT.violation;
       if (flags.out === undefined) continue;
@@ -97,7 +97,7 @@ async function exploreStudies(
   return interrupt.exitCode ?? exitCode;
 }
 
-/** Names the parts of its scenarios that a study does not test. */
+/** Returns notes about the parts of a study's scenarios that the study does not test. */
 function remarksOn(study: Study): string[] {
   const isCompared = (policy: string): boolean =>
     study.candidates.some((each) => isSameSubject(each.policy, policy));
@@ -115,7 +115,7 @@ function remarksOn(study: Study): string[] {
   ]);
 }
 
-/** A report has the name of its study, so two studies of one name would overwrite each other. */
+/** Rejects two studies with the same name, because their reports would overwrite each other. */
 function refuseSameNames(studies: readonly { readonly file: string; readonly study: Study }[]): void {
   const fileByName = new Map<string, string>();
   const problems = studies.flatMap(({ file, study: { name } }) => {

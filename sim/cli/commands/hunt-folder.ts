@@ -12,11 +12,11 @@ import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
 
-/** Where a hunt keeps what it finds, and where it goes on when it was stopped. */
+/** The folder in which `hunt` saves its findings, and from which it resumes after being stopped. */
 export interface HuntFolder {
-  /** The report so far. Null for a new hunt. */
+  /** The report saved by the previous session, or null for a new hunt. */
   readonly earlier: CampaignDocument | null;
-  /** The same report, as a page and as the file to go on from. */
+  /** The report files: an HTML page, and the JSON file from which the hunt resumes. */
   readonly outputs: readonly ReportOutput[];
   readonly page: string;
   readonly lock: HuntLock;
@@ -38,21 +38,21 @@ function nameOf(shard: Shard | null): string {
   return shard === null ? "campaign" : `shard-${shard.index}`;
 }
 
-/** The report of the hunt in a folder. Null if there is none. */
+/** Reads the report of an earlier hunt in the folder. Returns null if there is none. */
 export function earlierHunt(folder: string, shard: Shard | null): CampaignDocument | null {
   requireFolder("--folder", folder);
   const file = reportFile(folder, shard);
   return existsSync(file) ? documentIn(file) : null;
 }
 
-/** What earlier releases hunted by default, the latest first. */
+/** The default policies of earlier releases, newest first. */
 const FORMER_POLICIES = [
   ["abd", "quorum", "async-primary", "paxos", "raft", "chain"],
   ["abd", "quorum", "async-primary", "paxos"],
   ["naive", "abd"],
 ];
 
-/** The policies of a hunt that names none. One that an earlier release began keeps the default of that release. */
+/** The default policies for `hunt`. A hunt that an earlier release started keeps that release's defaults. */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {
   const jobs = earlier?.campaign.jobs ?? [];
   const policiesOf = (name: string): string[] =>
@@ -61,7 +61,7 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
   return [soundPolicies, ...FORMER_POLICIES].find((list) => lists.has(list.join())) ?? soundPolicies;
 }
 
-/** Throws a UsageError if the folder has another hunt, or if one is running there. */
+/** Throws a UsageError if the folder belongs to a different hunt, or if a hunt is already running in it. */
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
   requireWritableFolder(folder);

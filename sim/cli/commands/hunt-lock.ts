@@ -12,14 +12,14 @@ import { hostname } from "node:os";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
 
-/** Keeps two hunts from writing the same report. A hunt that was killed leaves its lock, which then no longer counts. */
+/** Prevents two hunts from writing the same report. A lock left behind by a killed process is ignored. */
 export interface HuntLock {
   /** Call this at least once a minute. */
   refresh(): void;
   release(): void;
 }
 
-/** A lock that was not refreshed for this long belongs to a hunt that is gone. */
+/** A lock that has not been refreshed for this long is considered abandoned. */
 const STALE_MS = 300_000;
 
 /** Throws a UsageError if another hunt holds the lock. */
@@ -28,7 +28,7 @@ export function lockHunt(file: string): HuntLock {
   const draft = `${file}.${process.pid}`;
   try {
     rmSync(file, { force: true });
-    // Nobody must find the lock before it says whose it is.
+    // Write to a temporary file first, so that no other process can see a lock file without its owner.
     writeFileSync(draft, `${process.pid} ${hostname()}\n`);
     claim(draft, file);
   } catch (error) {
@@ -42,17 +42,17 @@ export function lockHunt(file: string): HuntLock {
       try {
         utimesSync(file, new Date(), new Date());
       } catch {
-        // Whoever deleted the file wants to start another hunt.
+        // The lock file was deleted, presumably to start another hunt, so do not recreate it.
       }
     },
     release: () => rmSync(file, { force: true }),
   };
 }
 
-/** What file systems without hard links answer, such as that of a memory stick. */
+/** The error codes of file systems that do not support hard links, as on many USB drives. */
 const NO_LINKS: ReadonlySet<string | undefined> = new Set(["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"]);
 
-/** Gives the draft its name, unless there is a file of that name. */
+/** Creates `file` with the contents of `draft`, and fails if `file` already exists. */
 function claim(draft: string, file: string): void {
   try {
     linkSync(draft, file);
@@ -78,7 +78,7 @@ function isHeld(file: string): boolean {
 }
 
 function isRunning(pid: number): boolean {
-  // In a container that was started again, this process may have the number of the one before.
+  // After a container restart, this process may have the same pid as the lock's previous owner.
   if (!(pid > 0) || pid === process.pid) return false;
   try {
     process.kill(pid, 0);

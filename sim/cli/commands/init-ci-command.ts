@@ -23,7 +23,7 @@ import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 
-/** GitLab's limit for a matrix; GitHub's is 256. */
+/** The maximum size of a job matrix on GitLab. GitHub allows 256. */
 const TARGETS_MAX = 200;
 
 const IN_SHARDS = "Four shards replay the regressions, run every scenario, and hunt for 4 minutes in all.";
@@ -61,7 +61,7 @@ const NOTHING_FOUND = [
   "To test your code, run `npx cache-sim init`, and then this command with --force.",
 ];
 
-/** Writes jobs that test what the project has, or what the flags name. */
+/** Writes CI jobs for the systems and policies that the flags name, or else for all those in the project. */
 async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer): Promise<ExitCode> {
   const { stdout, stderr, versions } = context.process;
   const cwd = context.process.cwd();
@@ -89,7 +89,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   if (state === undefined && (flags.prepare ?? flags.start) !== undefined)
     throw new UsageError("--prepare and --start are for a recorded system, on GitHub or GitLab");
   const runningMajor = Number.parseInt(versions.node, 10);
-  // A user's system may depend on the version, so it keeps the one on which it has just loaded.
+  // A user's system may depend on the Node.js version, so CI uses the version on which it has just loaded.
   const nodeMajor = targets.every(({ jobs }) => testsCache(jobs))
     ? nodeMajorForCache(cwd, runningMajor)
     : runningMajor;
@@ -134,7 +134,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   return EXIT.ok;
 }
 
-/** Remarks on a campaign are for the log of its job. */
+/** Discards standard error. The notes printed while preparing a campaign belong in the CI job's log, not in this command's output. */
 function withoutStderr(context: CliContext): CliContext {
   const stderr = { value: new PassThrough().resume() };
   return { ...context, process: Object.create(context.process, { stderr }) as CliProcess };
@@ -163,7 +163,7 @@ function targetLines({ name, args, jobs }: Target): string[] {
   ];
 }
 
-/** If one of the files exists, it writes none. */
+/** Writes the files. Without `force`, nothing is written if any of them already exists. */
 function writeAll(files: readonly CiFile[], cwd: string, force: boolean): void {
   const taken = force ? [] : files.filter(({ file }) => existsSync(join(cwd, file)));
   if (taken.length > 0) {
@@ -173,7 +173,7 @@ function writeAll(files: readonly CiFile[], cwd: string, force: boolean): void {
   }
   for (const { file, text } of files) {
     try {
-      // Jobs have only names and paths. Hiding secrets would take the `key` of a cache for one.
+      // Write without redaction: the files contain no secrets, and a CI cache `key` would be mistaken for one.
       writeSourceWhole(join(cwd, file), text);
     } catch (error) {
       throw new UsageError(writeProblem(file, error));

@@ -1,4 +1,7 @@
-/** `init` and `init service`: writes or extends the machine file of the project in this folder, tries it, and asks for what blocks. */
+/**
+ * Implements `init` and `init service`: writes or extends the project's machine file, tests it, and asks the user for anything
+ * missing.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cache } from "../library/cache-machine.ts";
@@ -56,11 +59,11 @@ const BUILD_LINES_MAX = 30;
 interface Conversation {
   readonly context: CliContext;
   readonly flags: InitServiceFlags;
-  /** `FILE`, as it was given. */
+  /** The `FILE` argument, exactly as the user typed it. */
   readonly program: string | undefined;
   readonly root: string;
   readonly terminal: Terminal | undefined;
-  /** Prints nothing with `--json`. */
+  /** Prints lines to standard output, unless `--json` is set. */
   readonly print: (lines: readonly string[]) => void;
   readonly onWrite: (path: string) => void;
 }
@@ -116,7 +119,10 @@ async function initService(
   }
 }
 
-/** An account and a header may work only together, so earlier answers stay, unless the machine file has all that they give. */
+/**
+ * Merges the user's new answer with the earlier ones, because an account and a header may only work together. Answers that the
+ * machine file has already absorbed are dropped.
+ */
 function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
   const used = hasFile ? { build: undefined, curl: undefined, from: undefined, setup: undefined } : {};
   return { ...earlier, ...used, ...given, env: { ...earlier.env, ...given.env } };
@@ -164,7 +170,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   const isBlocked = verdict.status === "blocked";
   const needs = isBlocked ? [] : await needsOfNewCheckout(path, isAllowed ? text : (before ?? ""), proof);
   status.clear();
-  // A file that has done without the number gets it only along with other changes.
+  // An existing file without a `workingWrites` count gets one only if it is being changed anyway.
   const notesWrites =
     isAllowed &&
     !isBlocked &&
@@ -172,7 +178,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
     (isChanged || hasGuard(proposal.file, text, "workingWrites"));
   const noted = notesWrites ? await noteGuards(conversation, proposal, path, writes.workedCount) : [];
   print(noted.length === 0 ? [] : [...noted.flatMap(changeLines), ""]);
-  // The changes may be all that it needs.
+  // Ask nothing while changes are still unwritten, because they may be enough to fix the problem.
   const question = isPending ? undefined : verdict.question;
   const command = commandOf(conversation, answers, path);
   const result: InitResult = {
@@ -194,7 +200,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
         : commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"]),
   };
   print(trialLines(result));
-  // With FILE, 0 has always meant that a new file is written.
+  // For compatibility, `init service FILE` exits with 0 whenever it writes a new machine file.
   const isOk = !isBlocked || (program !== undefined && before === undefined);
   return {
     result,
@@ -203,7 +209,10 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   };
 }
 
-/** The only thing that `init` runs outside the simulator. Its output stays out of stdout, which may be JSON. */
+/**
+ * Runs the user's build command, the only thing that `init` runs outside the simulator. Its output is kept off stdout, which may
+ * be JSON.
+ */
 function build({ context, root, print }: Conversation, command: string): void {
   print([`Running ${command}`]);
   const { env, stderr } = context.process;
@@ -259,7 +268,7 @@ async function write(
   if (before === undefined) writeNew(context, relative(context.process.cwd(), path), text);
 }
 
-/** @returns the changes to a file that was there before */
+/** Records the counts of working and searched writes in the machine file. Returns the changes, unless the file is new. */
 async function noteGuards(
   { root, context }: Conversation,
   { file, before, text }: Proposal,
@@ -280,7 +289,7 @@ async function noteGuards(
   return before === undefined || noted.text === text ? [] : noted.changes;
 }
 
-/** The command that comes to the same machine file. */
+/** The `init` command line that selects the same machine file again. */
 function commandOf({ flags, program }: Conversation, answers: Answers, path = flags.system): string {
   const words = [
     ...(program === undefined ? [] : ["service", program]),

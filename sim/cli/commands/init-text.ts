@@ -1,4 +1,4 @@
-/** What `init` has found, as text. */
+/** Formats the results of `init` for the terminal. */
 import { stripVTControlCharacters } from "node:util";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -21,7 +21,7 @@ const CHANGE_LINES_MAX = 20;
 const ANSWER_LENGTH_MAX = 140;
 const LINE_LENGTH_MAX = 1200;
 
-/** Without colours, and with paths from the project's root. */
+/** Removes colour codes, and makes paths relative to the project root. */
 export const plainText = (text: string, root: string): string =>
   withoutPortablePaths(stripVTControlCharacters(text)).replaceAll(`${root}/`, "");
 
@@ -57,7 +57,7 @@ export function changeLines({ action, place, code }: Change): string[] {
   return shown.map((line) => `  ${SIGNS[action]} ${line}`);
 }
 
-/** What is known before the file is tried. */
+/** The lines printed before the machine file is tested: a summary, the proposed changes, and notes. */
 export function proposalLines(proposal: Proposal, willWrite: boolean): string[] {
   const { file, before, changes, discovery } = proposal;
   const { notes } = discovery.draft;
@@ -111,7 +111,7 @@ export function trialLines({
   ];
 }
 
-/** @param isAsked whether the terminal offers the ways */
+/** @param isAsked whether an interactive prompt will list the options, so that they need not be printed here */
 export function questionLines({ question }: InitResult, isAsked: boolean): string[] {
   if (question === null) return [];
   const { problem, ways, choices } = question;

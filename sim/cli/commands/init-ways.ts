@@ -1,4 +1,7 @@
-/** The ways to answer `init`, as flags and on a terminal. No message repeats an answer, which may be a password. */
+/**
+ * Reads the user's answers to the questions of `init`, from flags or from the terminal. Messages never echo an answer, because it
+ * may be a password.
+ */
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import type { Answers, Question, Way } from "../../services/init/questions.ts";
@@ -15,7 +18,7 @@ function pairOf(way: Way, input: string, pattern: RegExp): [string, string] {
   return [name, value];
 }
 
-/** @throws UsageError */
+/** Parses the answers that were given as flags. @throws UsageError if one is malformed */
 export function answersOf({
   account,
   header,
@@ -49,15 +52,18 @@ export function answersOf({
 
 export interface Terminal {
   confirm(text: string): Promise<boolean>;
-  /** Undefined if the user stops. */
+  /** Returns undefined if the user cancels. */
   ask(question: Question): Promise<Answers | undefined>;
 }
 
-/** Undefined where nobody may be there to answer. */
+/** Returns undefined unless the terminal is interactive. */
 export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undefined {
   if (!stdout.isTTY || !stdin.isTTY || (env["CI"] ?? "") !== "") return undefined;
 
-  /** Undefined after Ctrl-C or Ctrl-D. A line that ends with a backslash goes on, as in a pasted curl command. */
+  /**
+   * Reads a line, or returns undefined after Ctrl-C or Ctrl-D. A trailing backslash continues the line, as in a pasted curl
+   * command.
+   */
   async function read(prompt: string, isHidden = false): Promise<string | undefined> {
     if (isHidden) stdout.write(prompt);
     const output = isHidden ? new Writable({ write: (_chunk, _encoding, done) => done() }) : stdout;

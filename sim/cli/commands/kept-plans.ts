@@ -34,26 +34,26 @@ import { registryFor, registryOfPlan } from "../user-subjects.ts";
 import { requireWritableFolder, writeProblem } from "../write-problem.ts";
 import type { RunFlags } from "../routes/run.ts";
 
-/** A kept plan, ready to run. */
+/** A saved plan that has been loaded and is ready to run. */
 export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly file: string;
-  /** Includes the plan's subject, which may be a file. */
+  /** A registry that includes the plan's policy or system, which may come from a user's file. */
   readonly registry: Registry;
   readonly plan: Kept;
 }
 
 /** A plan of the corpus that still fails, perhaps in another way than before. */
 export interface CorpusFailure extends Omit<KeptPlan, "from"> {
-  /** What it breaks, as `findingIdentity` tells findings apart. */
+  /** The `findingIdentity` of each violation that the plan causes. */
   readonly identities: readonly string[];
 }
 
 export type ReplayOptions = Omit<KeptRunOptions, "onProgress">;
 
-/** Fewer plans than this are done before anybody wonders. */
+/** With at least this many plans, the progress line appears immediately. */
 const MANY_PLANS = 10;
 
-/** Shows the progress. @returns the plans that ran, each with its run or the error that ended it */
+/** Replays the plans while showing progress. Returns each plan that ran, with its result or the error that ended it. */
 async function replayAll<Each extends LoadedPlan<Plan>>(
   { process }: CliContext,
   loaded: readonly Each[],
@@ -69,10 +69,10 @@ async function replayAll<Each extends LoadedPlan<Plan>>(
 }
 
 /**
- * Loads the regressions that a campaign replays. Unless the flag says otherwise, these are the ones of the systems under
- * test and, if the command line selects scenarios, only of these.
+ * Loads the regression plans that a campaign replays. Unless `--regressions` says otherwise, these are the plans for the systems
+ * under test, limited to the selected scenarios if the command line selects any.
  *
- * @param words the scenarios that the command line names
+ * @param words the scenarios named on the command line
  */
 export async function regressionsFor(
   jobs: readonly Job[],
@@ -85,17 +85,17 @@ export async function regressionsFor(
   const files = new Set(jobs.map(({ policy }) => fileOf(policy)));
   const isSelective = tag.length > 0 || (words.length > 0 && !words.includes("*"));
   const scenarios = new Set(jobs.map(({ scenario }) => scenario.name));
-  // Those that come with the package are all of the cache.
+  // The built-in regression plans all test the cache, so skip them if only user files are being tested.
   const folders = files.has(null) ? regressionFolders(cwd) : [regressionFolder()];
   const shipped = fileURLToPath(packageFile("scenarios/regressions/"));
-  // Checking a plan takes ten times as long as parsing it, and those of the package are known to be right.
+  // Filter built-in plans before validating them. Validation takes ten times as long as parsing, and they are known to be valid.
   const paths = regressionFiles(folders).filter(
     (path) => !isSelective || !resolve(path).startsWith(shipped) || mayBeOf(scenarios, path),
   );
   return loadRegressions(paths, ({ policy, scenario }, path) => {
     if (isSelective && !scenarios.has(scenario)) return false;
     const file = fileOf(policy);
-    // No campaign would ever select the regression of a file that has moved, so it is an error.
+    // A regression plan for a file that has moved would never be selected again, so report it as an error.
     if (file !== null && !existsSync(file)) {
       const advice = 'correct "system" and "policy" in it, or add --regressions none';
       throw new UsageError(`${path} is a regression of ${policy}, and there is no such file: ${advice}`);
@@ -104,13 +104,16 @@ export async function regressionsFor(
   });
 }
 
-/** The user's file that a subject comes from. Null for a policy of the cache. */
+/** The path of the user's file that defines a policy or system, or null for a built-in policy. */
 function fileOf(subject: string): string | null {
   const name = subjectBaseName(subject);
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 
-/** True also for a file that cannot be parsed, which is reported when it is loaded. */
+/**
+ * Whether the plan file may belong to one of the scenarios. Also true if it cannot be parsed, so that loading it reports the
+ * error.
+ */
 function mayBeOf(scenarios: ReadonlySet<string>, path: string): boolean {
   try {
     const { scenario } = JSON.parse(readFileSync(path, "utf8")) as Partial<Plan>;
@@ -124,7 +127,7 @@ export function regressionFiles(folders: readonly string[]): string[] {
   return folders.flatMap((folder) => regressionStore(folder).files());
 }
 
-/** Loads the wanted regressions among these files. Throws a UsageError for a file that is no regression. */
+/** Loads the regression plans that `isWanted` accepts. Throws a UsageError if a file is not a regression plan. */
 export function loadRegressions(
   files: readonly string[],
   isWanted: (plan: RegressionPlan, file: string) => boolean = () => true,
@@ -152,7 +155,7 @@ export async function runRegressions(
   const shipped = fileURLToPath(packageFile("scenarios/"));
   const rows = (await replayAll(context, regressions, "regression", options)).map(([{ file, plan }, ran]) => {
     const judged = ran instanceof Error ? unfinished(ran) : judgeRegression(plan, ran);
-    // A user can do nothing about the plans that come with the package.
+    // Hide the coverage gaps of built-in plans, because a user cannot fix them.
     const result = resolve(file).startsWith(shipped) ? { ...judged, gaps: [] } : judged;
     return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), result };
   });
@@ -172,7 +175,7 @@ function unfinished({ name, message }: Error): RegressionResult {
   return { isAsExpected: false, summary, violation: null, notApplied: [], appliedCount: 0 };
 }
 
-/** Replays the corpus, and removes the plans that pass by now. @returns those that still fail */
+/** Replays the corpus of saved failing plans, deletes the plans that now pass, and returns those that still fail. */
 export async function runCorpus(
   context: CliContext,
   folder: string,
@@ -193,7 +196,7 @@ export async function runCorpus(
     const { file } = loaded;
     const failure = ran instanceof Error ? couldNotEnd(file, ran) : failureIn(loaded, ran, isStrict);
     if (failure !== null) failing.push(failure);
-    // It would still fail the strict campaign that added it.
+    // Keep a plan that was added under `--strict` if it would still fail under `--strict`.
     const isStrictOnly = STRICT_NAME.test(file) && "broken" in ran && ran.broken.length > 0;
     if (failure !== null || isStrictOnly) continue;
     if ("gaps" in ran && ran.gaps.isUntested) {
@@ -225,7 +228,7 @@ export async function runCorpus(
   return failing;
 }
 
-/** A plan that cannot be loaded has failed. */
+/** A plan that cannot be loaded counts as a failure. */
 async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFailure> {
   const loaded = readPlan(file, knownNames);
   if (!loaded.ok) return { file, summary: "cannot be read; replay it to see why", identities: [] };
@@ -236,7 +239,7 @@ async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFa
   );
 }
 
-/** Null if the run breaks nothing unexpected. */
+/** Returns null if the run has no unexpected violation. */
 function failureIn(
   { file, plan, registry }: LoadedPlan<Plan>,
   { broken }: KeptRun,

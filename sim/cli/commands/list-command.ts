@@ -1,4 +1,4 @@
-/** The overview is often a user's first command, so it loads the simulator only if there are scenarios of the user's to validate. */
+/** Implements `list`. It is often a user's first command, so it loads the simulator only if the user has scenarios to validate. */
 import { POLICY_NAMES } from "../../cache/policy-names.ts";
 import { firstSentence, renderOverview } from "../../campaign/report/listing.ts";
 import { TRIAL_SCENARIOS } from "../../campaign/trials/trials.ts";
@@ -9,7 +9,7 @@ import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { SET_FACTS, TIMED_FLAGS } from "../scenario-sets.ts";
 
-/** Reports unreadable scenarios, and lists the others. */
+/** Lists the scenarios, and reports those that cannot be read. */
 async function list(context: CliContext, flags: ListFlags): Promise<ExitCode> {
   const isFull = flags.full || (flags.policy ?? []).length + (flags.invariant ?? []).length > 0;
   const problems = isFull
@@ -19,7 +19,7 @@ async function list(context: CliContext, flags: ListFlags): Promise<ExitCode> {
   return problems.length > 0 ? EXIT.usage : EXIT.ok;
 }
 
-/** @returns the problems of unreadable scenarios */
+/** Prints the short overview, and returns the error messages of unreadable scenarios. */
 async function listOverview({ process }: CliContext): Promise<string[]> {
   const files = namedFiles(process.cwd());
   const shipped = files.filter(isShippedScenario);

@@ -47,7 +47,10 @@ export function readScenarios(files: readonly string[]): { scenarios: Scenario[]
   };
 }
 
-/** The order of the list: core, the user's own, general and dense, those of the cache. */
+/**
+ * A scenario's sort key in the list: core scenarios first, then the user's own, then general-purpose ones, then cache-specific
+ * ones.
+ */
 function rankOf({ tags, isShipped }: Scenario): number {
   if (tags.includes(SCENARIO_SETS.core)) return 0;
   if (isShipped !== true) return 1;

@@ -50,7 +50,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
     ]);
   }
   const outputs = flags.output ?? [];
-  // Pages are beside the reports of the shards, or beside the page that this command writes.
+  // Look for the HTML pages of runs next to this command's HTML output, and next to the input reports.
   const pageFolders = [
     ...outputs.filter(({ format }) => format === "html"),
     ...files.concat(flags.hunt ?? []).map((file) => ({ file })),
@@ -63,7 +63,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
 }
 
-/** Adds the hunt, and compares the result with the baseline and the base commit. */
+/** Merges in the report given with `--hunt`, and compares the result with the baseline and the base commit. */
 async function compare(
   campaign: CampaignDocument,
   flags: MergeFlags,
@@ -85,20 +85,20 @@ async function compare(
           await import("./base-experiment.ts")
         ).runExperiment(document, { cwd, base, baseline, seeds, budgetMs });
   const comparison = compareWith(document, baseline, experiment);
-  // Costs are compared on equal seeds, which the hunt does not have.
+  // Compare costs without the hunt's runs, because that comparison needs the same seeds on both sides.
   const { shifts } = hunt === null ? comparison : compareWith(campaign, baseline, experiment);
   return { document, comparison: { ...comparison, shifts } };
 }
 
 interface ReadShards {
   readonly shards: Shards;
-  /** What the user should know of the files, a line for each. */
+  /** Warnings about the report files, one per line. */
   readonly remarks: readonly string[];
 }
 
 /**
- * Reads the reports of shards. Files that a lost machine left half-written are remarks, as long as there is another
- * report. Throws a UsageError if the files are anything else than shards of one campaign.
+ * Reads the shards' reports. A half-written file from a crashed machine only causes a warning, provided that another report is
+ * readable. Throws a UsageError unless the files are all shards of one campaign.
  */
 function readShards(files: readonly string[]): ReadShards {
   const parts: NamedDocument[] = [];

@@ -25,10 +25,10 @@ import { writeProblem } from "../write-problem.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
-/** Most defects show early in a row, so each row gets up to this much time before one is searched to its end. */
+/** Most bugs appear early in a search, so every row first gets up to this much time before any row is searched exhaustively. */
 const FIRST_LOOK_MS = 1000;
 
-/** Runs a few operations in every order, and prints for which of them that was possible. */
+/** Runs small sets of operations in every possible interleaving, and prints which sets were searched completely. */
 async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags): Promise<ExitCode> {
   const { stdout, stderr } = process;
   const scenario = scenarioOf(flags);
@@ -106,7 +106,7 @@ async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Prom
   if (shards > cases.length) {
     throw new UsageError(`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`);
   }
-  // Neighbours share most of their transitions.
+  // Give each shard consecutive rows, because neighbouring rows share most of their state transitions.
   const own = cases.filter((_, at) => Math.floor((at * shards) / cases.length) === index - 1);
   return own.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
 }

@@ -4,15 +4,15 @@ import { startWorkers } from "../../campaign/search/worker-pool.ts";
 export interface PageTask {
   readonly kind: "page";
   readonly plan: Plan;
-  /** Replays the run. */
+  /** The command line that replays the run. */
   readonly command: string;
-  /** Whether every violation is unexpected. */
+  /** Whether every violation counts as a failure, as with `--strict`. */
   readonly isStrict: boolean;
 }
 
 /**
- * Makes the pages of runs in a thread of their own: one that does not fit into memory ends the thread, and not the process.
- * Such a page is null, as is that of a run that cannot end.
+ * Renders the HTML pages of runs in a worker thread, so that running out of memory kills only that thread. Yields null for a page
+ * that ran out of memory, or whose run never ends.
  */
 export async function* pagesOf(
   tasks: ReadonlyMap<string, Omit<PageTask, "kind">>,

@@ -28,9 +28,9 @@ import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 
-/** Selects what runs. */
+/** The command-line flags that select which jobs run. */
 export interface JobFlags extends ScenarioOverrides {
-  /** The user's system file, and which of its variants: `policy` may name them as well. */
+  /** The user's system file. Its variants are selected with `variant`, or equivalently with `policy`. */
   readonly system?: string;
   readonly variant?: readonly string[];
   readonly policy?: readonly string[];
@@ -40,20 +40,20 @@ export interface JobFlags extends ScenarioOverrides {
   readonly release?: GivenReleases;
 }
 
-/** What runs unless the command line says otherwise. */
+/** The defaults and capabilities of the command that is preparing the campaign. */
 export interface UsualJobs {
-  /** For scenarios that name none. */
+  /** The policies for scenarios that list none. */
   readonly policies?: readonly string[];
-  /** The names of the scenarios of a hunt that goes on. */
+  /** When a hunt is resumed, the names of the scenarios that it started with. */
   readonly scenarios?: readonly string[] | undefined;
-  /** Whether the command can run the scenarios of trials. */
+  /** Whether the command can run trial scenarios, such as `races` and `partial-failures`. */
   readonly hasTrials?: boolean;
-  /** Gives it those for a system that can run no others. */
+  /** Whether to use trial scenarios anyway for a system that supports no other kind. */
   readonly fallsBackToTrials?: boolean;
-  /** Those that will search. One of them prepares a system of services. */
+  /** The worker pool that will run the campaign. One of its workers also prepares a system of services. */
   readonly workers?: WorkerPool;
   readonly budget?: TimeBudget;
-  /** The numbers of the pairs must be those of other commands. */
+  /** Whether request pairs must be numbered as in other commands, which forbids cutting the survey short. */
   readonly needsAllPairs?: boolean;
 }
 
@@ -61,13 +61,11 @@ export interface PreparedCampaign {
   readonly jobs: readonly FileJob[];
   readonly registry: Registry;
   readonly invariantFiles: readonly string[];
-  /** Lines that list the scenarios which a policy skips. */
+  /** Messages that list the scenarios that each policy skips. */
   readonly skipped: readonly string[];
 }
 
-/**
- * Loads everything that the command line names. Throws a UsageError with all that is wrong.
- */
+/** Loads everything that the command line names. Throws a UsageError that lists all the problems found. */
 export async function prepareCampaign(
   context: CliContext,
   flags: JobFlags & PreparationFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean },
@@ -181,7 +179,7 @@ export async function prepareCampaign(
     const limits = { isBesideOthers: isUsual, mayCut: usual.needsAllPairs !== true };
     const { failed, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits) : undefined) ?? {};
-    // The searches share what they have found out about the requests.
+    // The searches share one survey of the requests, so print each of its notes only once.
     const printed = new Set<string>();
     for (const name of own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
@@ -217,7 +215,7 @@ export async function prepareCampaign(
   return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
 }
 
-/** It has loaded the machine file. Null for another system. */
+/** Returns a preparer that has loaded the machine file, or null if the system is not defined by a machine file. */
 async function preparerOf(
   context: CliContext,
   flags: JobFlags & PreparationFlags,
@@ -231,7 +229,10 @@ async function preparerOf(
   return preparer;
 }
 
-/** A run of programs is expensive, so each has to try much. */
+/**
+ * The default scenario sets for a user's system. Real programs are expensive to run, so they get the scenarios with many faults
+ * per run.
+ */
 export async function usualSets(subjects: readonly string[]): Promise<string[]> {
   const { systems } = await registryFor(subjects);
   const machines = findSubject(systems, subjects[0] ?? "")?.system.machines;
@@ -239,7 +240,7 @@ export async function usualSets(subjects: readonly string[]): Promise<string[]> 
   return [SCENARIO_SETS.dense, ...(machines.replicas?.[0] === undefined ? [] : [SCENARIO_SETS.replicas])];
 }
 
-/** Whether a user's system runs a scenario that nobody has named. */
+/** Whether a user's system runs this scenario when the command line names none. */
 function isDefault(
   { name, tags, isShipped }: Scenario,
   sets: readonly string[],
@@ -249,7 +250,7 @@ function isDefault(
   return scenarios?.includes(name) ?? sets.some((set) => tags.includes(set));
 }
 
-/** Whether the cache runs a scenario that nobody has named. A resumed hunt keeps the scenarios with which it began. */
+/** Whether the cache runs this scenario when the command line names none. A resumed hunt keeps its original scenarios. */
 function isDefaultForCache(
   { name, isShipped, workload }: Scenario,
   { monitors, tag = [] }: JobFlags,
@@ -262,7 +263,7 @@ function isDefaultForCache(
   return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);
 }
 
-/** Reports a path that cannot be a folder before the first run. */
+/** Throws a UsageError if the path exists and is not a folder, so that the mistake is reported before any run. */
 export function requireFolder(flag: string, path: string): void {
   if (!existsSync(path) || statSync(path).isDirectory()) return;
   throw new UsageError([visible(`${flag} ${path}: expected a folder, and this is a file`)]);

@@ -1,4 +1,4 @@
-/** The main thread's side of `prepare-task.ts`. */
+/** Sends the tasks of `prepare-task.ts` from the main thread to a worker. */
 import { counted, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
@@ -15,23 +15,23 @@ import type { Prepared, PrepareTask } from "./prepare-task.ts";
 import { startBudget, type TimeBudget } from "./time-budget.ts";
 
 export interface PreparationFlags {
-  /** In milliseconds, as the flag gives it. */
+  /** The value of `--run-limit`, in milliseconds. */
   readonly runLimit?: number | undefined;
   readonly changed?: boolean;
 }
 
 export interface SurveyLimits {
-  /** Other scenarios follow, so it leaves them time, and is given up if it needs more. */
+  /** Whether other scenarios run afterwards. If so, the survey gets only part of the time, and is abandoned if it needs more. */
   readonly isBesideOthers: boolean;
-  /** Whether it may leave out operations, which gives the pairs other numbers. */
+  /** Whether the survey may skip operations to finish in time, which changes the numbering of the request pairs. */
   readonly mayCut: boolean;
 }
 
-/** Each step throws a UsageError if the time budget ends during it. */
+/** Prepares a system of services for a campaign. Each method throws a UsageError if the time budget runs out. */
 export interface Preparer {
   /** Sets up the backends, and runs a generated workload without faults. @throws UsageError */
   load(file: string): Promise<void>;
-  /** Finds out whether runs begin after the first start, and says so. */
+  /** Decides whether runs can start from the data that the service's first start stored, and tells the user if so. */
   start(subject: string): Promise<void>;
   survey(
     subject: string,
@@ -40,9 +40,9 @@ export interface Preparer {
   ): Promise<Pick<Prepared, "unchanged"> & { readonly failed?: FailedSurvey }>;
 }
 
-/** Of the time that is left, beside other scenarios. */
+/** The fraction of the remaining time that the survey may use when other scenarios follow. */
 const SURVEY_SHARE = 0.75;
-/** Two first starts, a second one, and the loading of code. */
+/** Measuring the first start may take this many run limits: two first starts, one restart, and loading the code. */
 const STARTS_PER_LIMIT = 4;
 
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
@@ -59,7 +59,7 @@ export function createPreparer(
 ): Preparer {
   const status = createStatusLine(stderr, "when slow");
 
-  /** After an error, whoever needs the result does the work again, and reports it. */
+  /** Returns undefined if the task fails. The code that needs the result then repeats the work, and reports the error. */
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
     budget.begin(STEPS[task.step]);
     const pool = workers as unknown as WorkerPool<PrepareTask, Prepared>;

@@ -1,6 +1,6 @@
 /**
- * Prepares a system of services in a worker, which then searches with its code compiled. The main thread finds the results on disk, and
- * so never loads the programs.
+ * Prepares a system of services in a worker, which keeps the compiled code for the search that follows. The main thread reads the
+ * results from the disk cache, so it never has to load the programs.
  */
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
@@ -23,26 +23,26 @@ export type PrepareTask = { readonly kind: "prepare" } & (
       readonly step: "survey";
       readonly subject: string;
       readonly scenarios: readonly TrialScenario[];
-      /** In real time. */
+      /** The survey's time limit, in wall-clock time. */
       readonly limitMs: number;
-      /** Whether it may leave out operations to end in time. */
+      /** Whether the survey may skip operations to finish in time. */
       readonly mayCut?: boolean;
       readonly tracksCode?: boolean;
     }
 );
 
 export interface Prepared {
-  /** The ids of what it has checked or written on disk. */
+  /** The ids of the disk cache entries that the task validated or wrote. */
   readonly entries: readonly string[];
-  /** Later commands cannot reuse it. */
+  /** Whether the result is valid only for this command, so that later commands cannot reuse it. */
   readonly isTemporary?: boolean;
-  /** Why the file cannot be used. */
+  /** The reason why the machine file cannot be used. */
   readonly problem?: string;
   readonly firstStart?: (FirstStart & { readonly disturbedEvery: number }) | null;
   readonly firstStartError?: string | undefined;
-  /** The time was over first. */
+  /** Whether the time limit ended the task early. */
   readonly isCut?: boolean;
-  /** What `--changed` skips. */
+  /** The request pairs that `--changed` skips, for each trial scenario. */
   readonly unchanged?: ReadonlyMap<TrialScenario, Unchanged>;
 }
 

@@ -17,16 +17,19 @@ import type { TimeBudget } from "./time-budget.ts";
 
 export interface CampaignParts {
   readonly jobs: readonly FileJob[];
-  /** Null if there are more shards than seeds, and this shard has none. */
+  /** The seeds of this shard, or null if it has none because there are more shards than seeds. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
   readonly budget: TimeBudget;
-  /** One run of theirs may take longer than the budget, and their findings are diagnosed within it. */
+  /**
+   * Whether the campaign tests services. A single run may then exceed the time budget, and diagnosis must also fit within the
+   * budget.
+   */
   readonly hasServices: boolean;
-  /** The identities of the failures of the baseline. */
+  /** The identities of the failures that the baseline report already contains. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
-  /** The lines for a complete row that has failed. */
+  /** Returns the lines to print when a finished row has a failure. */
   readonly failureOf: (row: CampaignRow) => readonly string[];
   /** Saves the results so far, in case the process is killed. */
   readonly keep: (soFar: Omit<Ran, "exitCode">) => void;
@@ -37,13 +40,13 @@ export interface Ran {
   readonly exitCode: ExitCode | null;
   /** The regressions with an unexpected result. */
   readonly wrong: readonly KeptPlan[];
-  /** On regressions that pass, but test less than they did. */
+  /** Warnings about regression plans that still pass, but exercise less than when they were saved. */
   readonly remarks?: readonly string[];
   /** The plans of the corpus that still fail. */
   readonly corpus: readonly CorpusFailure[];
 }
 
-/** A campaign that has run this long reports failures as they come, and not only at its end. */
+/** Once a campaign has run this long, it also prints each failure as soon as it is found. */
 const LONG_MS = 10_000;
 
 /** Replays the regressions and the corpus, then runs the campaign, and shows their progress. */
@@ -79,7 +82,7 @@ export async function printedCampaign(
             timeBudgetMs,
             mustEnd: () => hasServices && budget.leftMs() <= reservedMs,
             onResults(jobIndex, { tally: { violations, warnings = [] } }) {
-              // Trials tell their own stories.
+              // Reserve time for diagnosis, except for trials, whose findings already include an explanation.
               if (
                 jobs[jobIndex]?.trials === undefined &&
                 violations.length + warnings.length > 0 &&
@@ -117,12 +120,12 @@ export async function printedCampaign(
   }
 }
 
-/** Once there is something to diagnose, the search leaves this share of its time. */
+/** The fraction of the search's time budget that is reserved for diagnosis once there is a finding. */
 const DIAGNOSIS_SHARE = 0.2;
-/** For other systems than services, the search keeps this share of the budget. */
+/** The minimum fraction of the time budget that the search gets, however long preparation took. Does not apply to services. */
 const SEARCH_SHARE_MIN = 0.25;
 
-/** What loading, the survey of requests and the kept plans have left of the budget. */
+/** The time budget that remains for the search after loading, surveying requests and replaying saved plans. */
 function searchBudgetMs(
   { process }: CliContext,
   budgetMs: number | undefined,
@@ -139,7 +142,7 @@ function searchBudgetMs(
   return leftMs;
 }
 
-/** Ends the range at the seeds that were reached, since coverage is reported by tenths of the range. */
+/** Trims the seed range to the seeds that actually ran, because coverage is reported per tenth of the range. */
 function withSeedsRun(report: CampaignReport): CampaignReport {
   const reached = report.rows.map(({ tally }) =>
     tally.behaviour.transitions.reduce((last, [, seed]) => Math.max(last, seed), tally.seedCount),
@@ -147,7 +150,7 @@ function withSeedsRun(report: CampaignReport): CampaignReport {
   return { ...report, seeds: { ...report.seeds, last: Math.max(1, ...reached) } };
 }
 
-/** A search is not complete if its survey has left out operations. */
+/** Marks a row as incomplete if its survey skipped operations to save time. */
 function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[]): CampaignReport {
   const cut = jobs.filter(({ trials }) => trials?.isCut === true);
   if (cut.length === 0) return report;
@@ -159,7 +162,7 @@ function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[]): Campa
   return { ...report, rows, isComplete: false, stoppedBy: report.stoppedBy ?? "time" };
 }
 
-/** The user has also waited for the loading of files, and for the regressions. */
+/** Measures the elapsed time from process start, because the user also waited for loading and for the regression plans. */
 function sinceStart(report: CampaignReport): CampaignReport {
   return { ...report, timings: { ...report.timings, elapsedMs: performance.now() } };
 }

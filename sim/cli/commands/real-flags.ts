@@ -1,6 +1,6 @@
 import { UsageError } from "../usage-error.ts";
 
-/** Refuses what only `--real` has. */
+/** Rejects flags that are only valid together with `--real`. */
 export function requireReal(flags: {
   readonly times?: number;
   readonly programs?: string;
@@ -16,9 +16,9 @@ export function requireReal(flags: {
 }
 
 /**
- * Refuses flags that have no meaning for real processes, so that nobody believes that they had an effect.
+ * Rejects flags that do not apply to real processes, rather than silently ignoring them.
  *
- * @param given the flags of the command; those that are off are undefined or false
+ * @param given the command's flags, which are undefined or false when not set
  */
 export function refuseWithReal<Flags extends object>(
   given: Flags,
@@ -30,7 +30,7 @@ export function refuseWithReal<Flags extends object>(
   throw new UsageError(`--real does not support ${flags.join(", ")}: leave it out`);
 }
 
-/** The words of a command that runs the same programs again. */
+/** The command-line flags that repeat a real run with the same programs. */
 export function realWords(programs: string | undefined): string[] {
   return ["--real", ...(programs === undefined ? [] : ["--programs", programs])];
 }

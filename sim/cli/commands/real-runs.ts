@@ -31,19 +31,19 @@ import { tryWrite } from "../write-problem.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 
 export interface RealPlan extends Replayable {
-  /** The command that runs it again. */
+  /** The command line that repeats this run. */
   readonly command: string;
-  /** Where the page goes, if the user has said that. Otherwise only failures have one, in `reports`. */
+  /** The HTML page's path, if the user asked for one. Otherwise only failed runs get a page, in the `reports` folder. */
   readonly html?: string | undefined;
 }
 
 export interface RealFlags {
-  /** How often each plan is run. */
+  /** The number of times to run each plan. */
   readonly times: number;
   readonly strict: boolean;
-  /** A file with programs in place of the system's own. */
+  /** A file that exports programs to run instead of the system's own. */
   readonly programs?: string | undefined;
-  /** The folder for pages of failures. */
+  /** The folder for the HTML pages of failed runs. */
   readonly reports: string;
 }
 
@@ -52,15 +52,15 @@ interface Shown {
   readonly isFailed: boolean;
 }
 
-/** The runs of one plan that have ended. */
+/** The results of one plan's finished runs. */
 export interface RealOutcomes {
   readonly real: RealRun;
   readonly outcomes: readonly Outcome[];
-  /** The one to show: the first that failed, or else the first. */
+  /** The run to display: the first one that failed, or else the first one. */
   readonly shown: Replay | null;
 }
 
-/** Runs each plan as often as the flags say. */
+/** Runs each plan `flags.times` times with real processes. */
 export async function runReal(
   context: CliContext,
   plans: readonly RealPlan[],
@@ -128,7 +128,7 @@ export async function runReal(
   return { exitCode: interrupt.exitCode ?? exitCode, runs };
 }
 
-/** Null if the user has interrupted it. */
+/** Returns null if the user interrupted the run. */
 async function runOnce(real: RealRun, isAborted: () => boolean): Promise<Replay | { error: string } | null> {
   try {
     return await real.run(isAborted);
@@ -166,7 +166,7 @@ function factsOf({ leftOut, unchecked }: RealRun): (readonly [string, string])[]
   ];
 }
 
-/** @returns the name of the page, which differs from that of a simulated run */
+/** The file name of a real run's HTML page, which must not collide with that of the simulated run. */
 export function realPageName({ plan }: Pick<RealRun, "plan">): string {
   return pageFileName(plan).replace(/\.html$/, ".real.html");
 }

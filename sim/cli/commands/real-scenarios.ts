@@ -25,7 +25,7 @@ import { withFixedPhases } from "../../engine/contract/plan.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 
-/** Runs scenarios with real processes: one seed under one subject, unless the user wants more. */
+/** Runs scenarios with real processes, by default with one seed and one policy each. */
 export async function runRealScenarios(
   context: CliContext,
   flags: GivenRunFlags,
@@ -99,7 +99,10 @@ function planned(
   };
 }
 
-/** Without subjects, each scenario runs once: with the usual policy, or with the first of its own that processes have. */
+/**
+ * If no policy was named, picks one per scenario: the default policy, or the first of the scenario's own that real processes
+ * support.
+ */
 function usualJobs(jobs: readonly FileJob[], subjects: readonly string[]): readonly FileJob[] {
   if (subjects.length > 0) return jobs;
   return [...new Map(jobs.map((job) => [job.file, job])).values()].map((job) => {
@@ -116,7 +119,7 @@ function isPossible(job: FileJob): boolean {
   return (systemOf(known, plan).programs?.problem?.(plan) ?? null) === null;
 }
 
-/** Simulates the plans that have run with processes, and puts the runs of each scenario together. */
+/** Simulates the plans that ran with real processes, and groups both kinds of outcome by scenario and policy. */
 async function compareWorlds(runs: readonly RealOutcomes[]): Promise<ComparedWorlds[]> {
   const rows = new Map<string, { scenario: string; simulated: Outcome[]; real: Outcome[] }>();
   for (const { real, outcomes } of runs) {

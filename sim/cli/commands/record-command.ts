@@ -1,4 +1,7 @@
-/** `record`: watches the user's running service, writes its machine file, and replays the requests in the simulator. */
+/**
+ * Implements `record`, which observes the user's running service, writes its machine file, and replays the requests in the
+ * simulator.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
@@ -32,7 +35,10 @@ import { withEntry } from "../../services/record/tests/test-recording.ts";
 
 const MACHINE_FILE = /\.sim\.[cm]?[jt]s$/;
 
-/** The one that has been recorded before. Undefined if its name will come from the program. */
+/**
+ * Finds the machine file of an earlier recording. Returns undefined if there is none, and the file will be named after the
+ * program.
+ */
 function knownFile(root: string, ofTests?: boolean): string | undefined {
   const namesIn = (folder: string): string[] =>
     existsSync(hostPath(folder)) ? readdirSync(hostPath(folder)) : [];
@@ -65,7 +71,7 @@ const wroteLines = ({ files, machines }: Pick<Written, "files" | "machines">): s
 const pathOf = ({ process }: CliContext, root: string, file: string): string =>
   relative(process.cwd(), join(root, file)).replace(/^(?!\.\.)/, "./");
 
-/** @param entry of `--entry`, absolute */
+/** @param entry the absolute path given with `--entry` */
 async function writeTests(
   context: CliContext,
   root: string,
@@ -81,7 +87,7 @@ async function writeTests(
     status.clear(),
   );
   const works = tried.workedCount > 0;
-  // The replay of tests also finds the providers that they mock, so it has to be repeated.
+  // Advise rerunning `record` rather than `run`, because replaying the tests also discovers the providers that they mock.
   const advice = works ? undefined : await containerAdvice(path, ["record"]);
   const lines = [
     "",
@@ -105,7 +111,7 @@ async function writeTests(
   return advice?.code ?? (works ? EXIT.ok : EXIT.violation);
 }
 
-/** Writes the files, tries them, and says what works. */
+/** Writes the machine file and its requests, replays them in the simulator, and reports which of them work. */
 async function writeAndReplay(
   context: CliContext,
   root: string,
@@ -144,7 +150,7 @@ async function writeAndReplay(
         ...items(uncalled),
         "",
       ]);
-    // The search that follows fails if fewer writes work than before.
+    // Exit successfully, because the search that follows will fail if fewer writes work than before.
     return EXIT.ok;
   }
   noteLinks(root, file, recording, proof.learnedLinks?.() ?? []);

@@ -12,7 +12,7 @@ import type { ReplayFlags } from "../routes/replay.ts";
 import { isInspected } from "./replay-flags.ts";
 import { replayInThread } from "./replay-watchdog.ts";
 
-/** The user's own code may loop for ever, so another thread loads, runs and shows it, while this one watches. */
+/** Replays a plan. User code may loop forever, so it is loaded and run in a worker thread that this thread can terminate. */
 async function replayCommand(context: CliContext, flags: ReplayFlags, ...words: string[]): Promise<ExitCode> {
   const needsThisThread = isInspected(flags) || flags.real || flags.diff || flags.step;
   if (!needsThisThread && namesOwnCode(words[0] ?? "", flags, context.process.cwd()))
@@ -20,7 +20,7 @@ async function replayCommand(context: CliContext, flags: ReplayFlags, ...words: 
   return (await import("./replay-plan.ts")).replayPlan(context, flags, words);
 }
 
-/** Decides without loading that code. */
+/** Whether the replay involves user code, decided without loading that code. */
 function namesOwnCode(source: string, { system, policy, invariant }: ReplayFlags, cwd: string): boolean {
   if (system !== undefined || isInvariantFile(invariant ?? "")) return true;
   if (policy !== undefined) return isSubjectFile(policy);
@@ -34,7 +34,7 @@ function namesOwnCode(source: string, { system, policy, invariant }: ReplayFlags
   return plan.ok && hasOwnCode(plan.value);
 }
 
-/** A pipe cannot. */
+/** Only regular files can be read twice. Reading a pipe would consume its contents. */
 function canBeReadTwice(file: string): boolean {
   try {
     return statSync(file).isFile();

@@ -7,19 +7,19 @@ import { packageVersion } from "../../engine/files/package-files.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
 import { tryWrite } from "../write-problem.ts";
 
-/** The files that a replay writes, each completely or not at all. */
+/** Options for the files that a replay writes. Each file is written atomically. */
 export interface ReplayOutputs {
   readonly flags: ReplayFlags;
-  /** File of the export. */
+  /** The output file of `--export`. */
   readonly exportFile: string | null;
-  /** The line that replays this run, for the page. */
+  /** The replay command line to show on the HTML page. */
   readonly command: string;
-  /** Why a violation is expected; null if it is a failure. */
+  /** Returns the reason why a violation is expected, or null if it is a failure. */
   readonly whyExpected: Parameters<typeof htmlPage>[1]["whyExpected"];
   readonly nodeVersion: string;
 }
 
-/** @returns a line for each file that could not be written */
+/** Writes the trace, HTML page and export that the flags request. Returns an error message for each file that could not be written. */
 export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Promise<string[]> {
   const { flags, exportFile, command, whyExpected, nodeVersion } = outputs;
   const writer = { code: packageVersion(), node: nodeVersion };

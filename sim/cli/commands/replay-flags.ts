@@ -1,7 +1,7 @@
 import type { ReplayFlags } from "../routes/replay.ts";
 import { UsageError } from "../usage-error.ts";
 
-/** Whether the run is for a debugger. Refuses flags that contradict that. */
+/** Whether the replay runs under a debugger. Throws a UsageError for flags that conflict with debugging. */
 export function isInspected({ inspect, inspectPort, breakAt, twice, diff, runLimit }: ReplayFlags): boolean {
   if (!inspect && inspectPort === undefined && breakAt === undefined) return false;
   const other = [twice && "--twice", diff && "--diff", runLimit !== undefined && "--run-limit"].find(Boolean);
@@ -9,10 +9,10 @@ export function isInspected({ inspect, inspectPort, breakAt, twice, diff, runLim
   throw new UsageError(`under a debugger the plan runs once, without a time limit: leave out ${other}`);
 }
 
-/** The arguments: a file to run, and with some flags a second file. */
+/** The positional arguments of `replay`: the file to run and, with some flags, a second file. */
 export interface ReplayFiles {
   readonly source: string;
-  /** File of the export, or the trace to compare with. */
+  /** The output file of `--export`, or the second trace of `--diff`. */
   readonly other: string | null;
 }
 

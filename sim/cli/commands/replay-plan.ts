@@ -52,19 +52,19 @@ import { packageVersion } from "../../engine/files/package-files.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { requireInvariant } from "../require-invariant.ts";
 
-/** Another thread, which ends this one if a run does not end. */
+/** The interface to a supervising thread, which terminates this thread if a run hangs. */
 export interface Watchdog {
   begin(heading: readonly string[]): void;
-  /** Each run has its own time limit. */
+  /** Restarts the time limit, which applies to each run separately. */
   nextRun(): void;
   heartbeat(): void;
   end(): void;
 }
 
 /**
- * Runs one plan, records every event, and shows the run.
+ * Runs one plan, records every event, and prints the run.
  *
- * @param watchdog without one, the user's own code first runs in another thread, to see that it ends
+ * @param watchdog if absent, user code is first run in another thread to check that it terminates
  */
 export async function replayPlan(
   context: CliContext,
@@ -105,7 +105,7 @@ export async function replayPlan(
     watchdog?.heartbeat();
     watch.step(next);
   }
-  /** Each run asks for it once. */
+  /** Every run calls this once at its start, so it also tells the watchdog that a new run has begun. */
   function chooser(usual: Chooser): Chooser {
     watchdog?.nextRun();
     return usual;
@@ -129,16 +129,16 @@ export async function replayPlan(
         }
       }
       if (flags.twice) {
-        // First, since some defects show only in the first run of a process.
+        // Record the two runs before any other, because some nondeterminism appears only in a process's first run.
         twice = await recordTwice(plan, options);
-        // The run without a trace, as in a campaign, must equal the run with one.
+        // Also run without tracing, as a campaign does, to check that tracing does not change the result.
         plainDigest = (await run(plan, options)).digest;
       }
       replayed = await replay(plan, { ...options, trace: { event() {}, step } });
     } else {
-      // A handler of Ctrl-C could not run while the thread is paused.
+      // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the thread.
       interrupt.release();
-      // Timing the start runs the user's code too, where no breakpoint is meant.
+      // Measure the startup time before debugging begins, because that also runs user code and should not stop at `--break-at`.
       const timed = (await options.system.fitPlan?.(plan, options))?.plan ?? plan;
       replayed = await replay(timed, { ...options, trace: debugging.begin() });
     }
@@ -217,7 +217,7 @@ export async function replayPlan(
   }
 }
 
-/** The plan in a trace file. */
+/** Prepares the plan from a trace file for replay. */
 async function recordedPlan(
   written: Plan,
   file: string,
@@ -245,7 +245,7 @@ function requireMachine({ state }: ReplayFlags, machines: readonly string[]): vo
   );
 }
 
-/** The part of the run that the flags select in place of the report; null without such a flag. */
+/** The views that flags such as `--until` and `--state` print instead of the report, or null if no such flag is set. */
 function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] | null {
   const { until, around, state, print, breakAt } = flags;
   const { length } = replayed.events;

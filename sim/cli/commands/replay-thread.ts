@@ -1,4 +1,4 @@
-/** The thread in which `replay` loads, runs and shows the user's own code. `replay-watchdog.ts` starts it. */
+/** The worker thread in which `replay` loads and runs user code, and prints the result. `replay-watchdog.ts` starts it. */
 import process from "node:process";
 import { inspect } from "node:util";
 import { parentPort, workerData } from "node:worker_threads";
@@ -10,7 +10,10 @@ import type { ReplayMessage, ReplaySetup, StreamName } from "./replay-watchdog.t
 const { flags, words, terminals, counts } = workerData as ReplaySetup;
 const post = (message: ReplayMessage): void => parentPort?.postMessage(message, []);
 
-/** Node's own streams of a thread hold text back while the thread is busy, and lose the order between the two. */
+/**
+ * Sends a stream's output to the main thread. Node's own worker streams buffer while the thread is busy, and reorder stdout and
+ * stderr.
+ */
 function forward(stream: StreamName): void {
   Object.assign(process[stream], terminals[stream], {
     getColorDepth: () => 4,
@@ -21,7 +24,7 @@ function forward(stream: StreamName): void {
   });
 }
 
-/** Only this thread writes. */
+/** No atomic operation is needed, because only this thread writes to the counter. */
 function increment(count: Int32Array): void {
   count[0] = (count[0] as number) + 1;
 }
@@ -38,7 +41,7 @@ const watchdog: Watchdog = {
 
 forward("stdout");
 forward("stderr");
-// Only this thread knows the secrets that the error may have.
+// Print uncaught errors here, because only this thread knows which secrets to redact from them.
 process.on("uncaughtException", (error) => {
   process.stderr.write(`${inspect(error)}\n`);
   process.exit(1);
@@ -46,5 +49,5 @@ process.on("uncaughtException", (error) => {
 post({ kind: "started" });
 const action = toAction((context) => replayPlan(context, flags, words, watchdog));
 await action.call({ process: process as CliProcess, takeOver() {} });
-// The user's files may have left a server or a timer behind.
+// Exit explicitly, because user code may have left a server or timer running.
 process.exit();

@@ -1,4 +1,4 @@
-/** Starts `replay-thread.ts`, prints its output, and ends it if its run does not end. */
+/** Starts `replay-thread.ts`, prints its output, and terminates it if its run hangs. */
 import { Worker } from "node:worker_threads";
 import { renderUnfinished } from "../../campaign/report/run/replay-report.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
@@ -26,17 +26,17 @@ export interface ReplaySetup {
   readonly flags: ReplayFlags;
   readonly words: readonly string[];
   readonly terminals: Readonly<Record<StreamName, { readonly columns: number; readonly isTTY: boolean }>>;
-  /** Shared: how many runs have begun, and how often the kernel has shown that it is alive. */
+  /** Counters in shared memory: the runs started so far, and the heartbeats of the simulation kernel. */
   readonly counts: Readonly<Record<"runs" | "heartbeats", Int32Array>>;
 }
 
 export type ReplayMessage =
   | { readonly kind: "started" | "ran" }
   | { readonly kind: "output"; readonly stream: StreamName; readonly chunk: string | Uint8Array }
-  /** `heading` describes the plan, in case that the run does not end. */
+  /** `heading` describes the plan, and is printed if the run hangs. */
   | { readonly kind: "running"; readonly heading: readonly string[] };
 
-/** The limit is that of a run in a campaign, which records nothing. */
+/** A replay may take this many times the run limit, because that limit is meant for campaign runs, which record no events. */
 const RECORDING_FACTOR = 4;
 
 export async function replayInThread(
@@ -111,7 +111,7 @@ interface WatchedRun {
 
 interface ThreadState {
   hasStarted: boolean;
-  /** Null before the run, and after it has ended by itself. */
+  /** Null before the run starts, and after it finishes normally. */
   run: WatchedRun | null;
   overdue: string | null;
   death: Error | null;
@@ -119,7 +119,7 @@ interface ThreadState {
 
 const sharedCount = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 
-/** @returns a function to call regularly, which says why the run must be stopped, or else null */
+/** Returns a function to poll, which gives the reason why the run must be stopped, or null if it may continue. */
 function createDeadline({ runs, heartbeats }: ReplaySetup["counts"], limitMs: number): () => string | null {
   const [ofRun, ofSilence] = [timeUnchanged(runs), timeUnchanged(heartbeats)];
   return () => {

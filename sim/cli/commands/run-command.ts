@@ -16,13 +16,13 @@ function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
   return seed === undefined ? seeds : { first: seed, last: seed };
 }
 
-/** `run --policy FILE --time-budget TIME`, with nothing else that selects runs. */
+/** Whether the command is `run --policy FILE --time-budget TIME`, with no other flag that selects runs. */
 function isPolicySearch({ policy = [], tag = [], timeBudget, system, shard }: GivenRunFlags): boolean {
   if (timeBudget === undefined || system !== undefined || shard !== undefined || tag.length > 0) return false;
   return policy.some((each) => isSubjectFile(subjectBaseName(each)));
 }
 
-/** Loading code takes half of the time until the first row, so the workers load theirs at the same time as this thread. */
+/** Starts the workers early so that all threads load their code in parallel. Loading takes half of the time to the first result. */
 async function run(context: CliContext, given: GivenRunFlags, ...words: string[]): Promise<ExitCode> {
   const budget = startBudget(given.timeBudget);
   const seeds = seedsIn(given);

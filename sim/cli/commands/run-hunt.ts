@@ -38,17 +38,17 @@ import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { findingPlans, keepCauses } from "./save-findings.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
-/** Between rounds, the hunt shrinks what it has found, and starts new threads, which have leaked no memory yet. */
+/** The length of a round. Between rounds, the hunt shrinks its findings, and replaces its worker threads to free any leaked memory. */
 const ROUND_MS = 300_000;
-/** A hunt that is killed loses at most a tenth of its time, and never more than a minute. */
+/** The report is saved after each tenth of the elapsed time, within these limits, so a killed hunt loses at most a minute. */
 const SAVE_MS_MIN = 2000;
 const SAVE_MS_MAX = 60_000;
-/** How long the stories of warnings may take, at the end. */
+/** The time allowed for explaining warnings at the end of a hunt. */
 const WARNINGS_MS = 10_000;
 /** A hunt gives up after this many runs if none of them has tested anything. */
 const UNTESTED_RUNS_MAX = 20;
 
-/** Runs new seeds until somebody stops it, most of them where they still show something new. */
+/** Runs new seeds until it is stopped, favouring the jobs that still show new behaviour. */
 export async function runHunt(
   context: CliContext,
   flags: HuntFlags,
@@ -86,7 +86,7 @@ export async function runHunt(
     const exitCode = await runRounds(context, flags, { workers, hunt, prepared, files, documentNow });
     const document = await withDiagnoses(context, documentNow(), prepared, flags, exitCode !== null);
     const comparison = compareWith(document, null);
-    // By now the page can link to the pages of what was found last.
+    // Write the report again, so that it can link to the HTML pages of the latest findings.
     const report = { document, comparison, pageFolders: [folder] };
     const isWritten = await writeOutputs(context, [...files.outputs, ...(flags.output ?? [])], report);
     const page = pageFor(stdout, context.process.env);
@@ -106,7 +106,7 @@ export async function runHunt(
   }
 }
 
-/** Adds the story and the line of each finding of services. The rounds have done the shrinking. */
+/** Adds an explanation and a source line to each finding in services. The rounds have already shrunk the plans. */
 async function withDiagnoses(
   context: CliContext,
   document: CampaignDocument,
@@ -131,7 +131,7 @@ interface HuntParts {
   readonly documentNow: () => CampaignDocument;
 }
 
-/** @returns the exit code of an interrupted hunt, otherwise null */
+/** Runs rounds until the hunt ends. Returns the exit code if it was interrupted, and otherwise null. */
 async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts): Promise<ExitCode | null> {
   const { process, takeOver } = context;
   const { workers, hunt, prepared, files, documentNow } = parts;
@@ -141,7 +141,8 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const elapsedMs = (): number => performance.now() - startedMs;
   const leftMs = (): number => (forMs ?? Infinity) - elapsedMs();
   const status = createStatusLine(process.stderr);
-  // The example of a bound is the worst run, which is another one each time.
+  // Mark earlier bound violations as already reported. Their example is the worst run so far, which keeps changing, so they would
+  // look new.
   const earlier = files.earlier === null ? [] : groupFindings(documentFindings(files.earlier));
   const done = new Set(earlier.flatMap(({ id, finding }) => (finding.kind === "bound" ? [id] : [])));
   const reportOf = (document: CampaignDocument) => {
@@ -198,9 +199,9 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
       await writeOutputs(context, files.outputs, reportOf(documentNow()));
       giveUpIfPointless();
       const isOver = (): boolean => signal.aborted || pointless.signal.aborted || leftMs() <= 0;
-      // What else fails while nothing works follows from that, and is not worth shrinking.
+      // While the system does not work at all, other failures are only side effects, and are not worth shrinking.
       if (testsNothing() && !isOver()) continue;
-      // Bounds on all runs together are only judged at the end.
+      // An "untested" finding depends on all runs together, so it is only reported at the end.
       const findings = findingsOf(hunt.report(), expectedViolations(registry, isStrict)).filter(({ kind }) =>
         kind === "untested" ? isOver() : !testsNothing(),
       );
@@ -214,7 +215,7 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   }
 }
 
-/** What the progress says of the results so far. */
+/** Summarizes the results so far for the progress line. */
 function foundIn(document: CampaignDocument): { errorCount: number; text: string } {
   const { rows, campaign } = document;
   const failures = documentFindings(document).filter(({ isExpected }) => !isExpected);

@@ -28,7 +28,7 @@ import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 import { pairsOfShard } from "../../campaign/search/batches.ts";
 
-/** Runs scenarios under subjects with many seeds, and prints what broke. */
+/** Implements `run`: runs each scenario under each policy with many seeds, and prints the violations. */
 export async function runScenarios(
   given: CliContext,
   flags: RunFlags,
@@ -48,7 +48,7 @@ export async function runScenarios(
   });
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   requireFolder("--reports", flags.reports);
-  // A corpus is meant to be committed.
+  // Do not mark the folder as git-ignored if it also holds the corpus, which is meant to be committed.
   if (flags.corpus === undefined || resolve(flags.corpus) !== resolve(flags.reports))
     useReportFolder(flags.reports);
   if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);
@@ -84,11 +84,11 @@ export async function runScenarios(
     });
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<Ran, "exitCode">) => {
     const document = documentOfCampaign(ran);
-    // Pages of runs are written at the end.
+    // Checkpoints link to no HTML pages, because those are only written at the end.
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
-  // Beside other scenarios, the seeds are theirs.
+  // `--seeds` selects request pairs only if every job is a trial. Otherwise it applies to the other scenarios.
   const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
   const ofShard = jobs.flatMap((job) => {
     if (job.trials === undefined) return slice === null ? [] : job;
@@ -126,7 +126,7 @@ export async function runScenarios(
   const searched = documentOfCampaign(ran);
   const plans = findingPlans(registry, jobs, documentFindings(searched));
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
-  // Pages and shrinking may take minutes, in which a build server may end the process.
+  // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process meanwhile.
   if (flags.html || flags.shrink || hasServices) {
     checkpoints.write(ran);
     await checkpoints.end();
@@ -175,7 +175,7 @@ export async function runScenarios(
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
 }
 
-/** Printed first, so that a campaign of random seeds can be repeated even if it is interrupted. */
+/** Describes the seed range. It is printed first, so that a campaign with random seeds can be repeated even if it is interrupted. */
 function seedsText({ shard, seeds, fillsBudget }: RunFlags, slice: SeedRange | null): string {
   if (fillsBudget === true) return `seeds from ${seeds.first}, until the time is up`;
   const textOf = ({ first, last }: SeedRange): string =>

@@ -1,4 +1,4 @@
-/** Puts the plans of findings into a store, with their pages and shrunk plans: for a campaign, its corpus, and a hunt. */
+/** Saves the plans of findings, along with their HTML pages and shrunk plans. Used by campaigns, corpora and hunts. */
 import { join } from "node:path";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import { renderFailures } from "../../campaign/report/campaign/findings.ts";
@@ -35,11 +35,11 @@ import type { RunFlags } from "../routes/run.ts";
 export interface FindingPlans {
   readonly registry: Registry;
   readonly findings: readonly Finding[];
-  /** Draws the plan of a finding's seed again; null if that fails. */
+  /** Regenerates the plan for a finding's seed. Returns null if that fails. */
   readonly planOf: (
     finding: Pick<Finding, "scenario" | "policy" | "seed"> & Partial<Pick<Finding, "violation">>,
   ) => Plan | null;
-  /** The file of the scenario, as commands name it. */
+  /** The scenario file of a finding, as it should appear in printed commands. */
   readonly fileOf: (finding: Finding) => string;
 }
 
@@ -58,7 +58,7 @@ export function findingPlans(
       try {
         return job === undefined ? null : planOf(registry, job, finding.seed, finding.violation?.suspect);
       } catch {
-        // The run failed because its plan cannot be drawn; the finding says so.
+        // Failing to generate the plan is why the run failed, and the finding already reports that.
         return null;
       }
     },
@@ -66,17 +66,17 @@ export function findingPlans(
   };
 }
 
-/** The functions below print what they cannot write. The files are then missing, and the report is complete. */
+/** The context for saving files. A write error is printed rather than thrown, so the report is still completed. */
 interface Saving {
   readonly stderr: NodeJS.WriteStream;
   readonly store: PlanStore;
   readonly plans: FindingPlans;
 }
 
-/** Of the time budget, and in addition to it. */
+/** The extra time allowed for rendering HTML pages, as a fraction of the time budget. */
 const PAGES_SHARE = 0.1;
 
-/** Writes plans, pages and shrunk plans of a campaign. @returns lines that say where they are */
+/** Writes a campaign's plans, HTML pages and shrunk plans. Returns messages that say where they are. */
 export async function saveFindings(
   { process, takeOver }: CliContext,
   plans: FindingPlans,
@@ -112,7 +112,7 @@ export async function saveFindings(
   return [...lines, ...(await shrunk.finally(() => interrupt.release()))];
 }
 
-/** Adds a plan for each bug that the failing plans of the corpus do not show, or show in another way. */
+/** Adds a plan to the corpus for each failure that its existing plans do not already reproduce in the same way. */
 export function addToCorpus(
   { process: { stderr } }: CliContext,
   plans: FindingPlans,
@@ -124,7 +124,11 @@ export function addToCorpus(
   keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, failuresIn(plans.findings, kept));
 }
 
-/** One finding for each bug that broke a promise. @param kept identities to leave out: another way to show the bug takes their place */
+/**
+ * Picks one finding for each bug that violates a guarantee.
+ *
+ * @param kept the identities of findings to skip; a different finding of the same bug is picked instead
+ */
 function failuresIn(findings: readonly Finding[], kept: ReadonlySet<string> = new Set()): Finding[] {
   const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind === "violation");
   return groupFindings(failures).flatMap((group) => {
@@ -138,16 +142,16 @@ export interface CauseOptions {
   readonly isStrict: boolean;
   readonly invariantFiles: readonly string[];
   readonly signal: AbortSignal;
-  /** Causes that were printed, and names of files that were tried, so that none is twice. `keepCauses` adds to them. */
+  /** The ids of causes already printed, and the names of files already attempted. `keepCauses` adds to this set to avoid repeats. */
   readonly done: Set<string>;
 }
 
-/** A hunt shrinks no more than this at a time, because no seeds run meanwhile. The others have their turn next time. */
+/** A hunt shrinks at most this many plans per round, because no seeds run meanwhile. The rest wait for later rounds. */
 const SHRUNK_AT_ONCE = 3;
 
 /**
- * Keeps a plan, a page and a shrunk plan for each cause of a hunt's failures, and prints the causes that are new. What the
- * folder already has stays as it is, so an interrupted hunt goes on where it was.
+ * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a hunt, and prints the new failures. Existing files
+ * are kept, so an interrupted hunt continues where it stopped.
  */
 export async function keepCauses(
   { process: { stdout, stderr, env } }: CliContext,
@@ -159,7 +163,7 @@ export async function keepCauses(
   const groups = groupFindings(plans.findings.filter(({ isExpected }) => !isExpected));
   const keptOf = ({ finding, findings }: FindingGroup): Finding | undefined =>
     [finding, ...findings].find((each) => store.has(planFileName(each)));
-  /** Each file is tried once, since some runs cannot have one. */
+  /** Whether a file still has to be created. Each is attempted only once, because some runs can never produce it. */
   const isLacking = (name: string): boolean => !store.has(name) && !done.has(name);
 
   const fresh = groups.filter((group) => keptOf(group) === undefined && !done.has(group.id));
@@ -186,7 +190,7 @@ export async function keepCauses(
   if (!signal.aborted) for (const finding of next) done.add(shrunkName(finding));
 }
 
-/** Each plan once, by its file name, even if it shows several findings. Those that cannot be drawn are left out. */
+/** Yields each distinct plan once, even if it has several findings. Skips plans that cannot be generated. */
 function* plansOf(
   plans: FindingPlans,
   findings: readonly Finding[],
@@ -197,7 +201,7 @@ function* plansOf(
   }
 }
 
-/** Writes the plan of each finding's seed. @param advice for a user whose disk refuses them */
+/** Writes the plan of each finding's seed. @param advice appended to the error message if a write fails */
 export function keepPlans(
   { stderr, store, plans }: Saving,
   findings: readonly Finding[],
@@ -216,7 +220,7 @@ export function keepPlans(
   }
 }
 
-/** Replays each plan and writes a page beside it. @returns null if a page could not be written */
+/** Replays each plan, and writes its HTML page next to it. Returns null if a page could not be written. */
 async function keepPages(
   { stderr, store, plans }: Saving,
   findings: readonly Finding[],
@@ -247,12 +251,15 @@ async function keepPages(
   }
 }
 
-/** Shrinks no more findings than this: after the first fix, users run the campaign again. */
+/** At most this many findings are shrunk, because users rerun the campaign after their first fix. */
 const SHRUNK_MAX = 10;
-/** Runs for each finding, less than `cache-sim shrink` takes: seconds rather than minutes. */
+/**
+ * The maximum number of runs for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather than
+ * minutes.
+ */
 const CANDIDATES_MAX = 1000;
 
-/** Shrinks the plans of findings and writes them. @returns lines about each */
+/** Shrinks and saves the plans of findings. Returns the lines to print about them. */
 async function keepShrunk(
   { store, plans }: Saving,
   findings: readonly Finding[],

@@ -2,8 +2,8 @@ import { firstSentence } from "../../campaign/report/listing.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
 /**
- * Summaries for shipped scenarios whose story does not begin with a clear one. A story is part of a campaign's identity,
- * so rewording it would keep saved hunts from resuming and their shards from merging.
+ * Summaries for built-in scenarios whose `story` does not start with a clear one. The story itself cannot be reworded: it is part
+ * of a campaign's identity, so saved hunts could no longer resume, and their shards could no longer be merged.
  */
 const SUMMARIES: Readonly<Record<string, string>> = {
   "behind-a-load-balancer":

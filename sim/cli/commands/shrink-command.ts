@@ -29,7 +29,7 @@ import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { tryWrite } from "../write-problem.ts";
 
-/** Makes a failing plan small, and writes it. */
+/** Shrinks a failing plan, and writes the result to a file. */
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
   const flags = await withSystem(given, context.process.cwd());
   const { process, takeOver } = context;
@@ -84,7 +84,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     "the plan is printed; --out FILE writes it elsewhere",
   );
   if (problems.length > 0) {
-    // Finding the plan may have taken minutes, so print it.
+    // Print the plan if it cannot be saved, because shrinking may have taken minutes.
     printLines(stdout, ["", planText(kept)]);
     printLines(stderr, problems);
     return EXIT.usage;
@@ -101,7 +101,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   return writePage(context, flags.html, shrinking, registry, file);
 }
 
-/** Writes the page of the shrunk plan with its explanation. */
+/** Writes the HTML page of the shrunk plan, including its explanation. */
 async function writePage(
   { process, takeOver }: CliContext,
   html: string,
@@ -145,7 +145,7 @@ async function writePage(
   return EXIT.ok;
 }
 
-/** Refuses a plan whose run never ends. */
+/** Shrinks a plan. An interruption, or a run that never ends, is returned as a result instead of being thrown. */
 async function shrinkEnding(
   plan: Plan,
   options: ShrinkOptions & { readonly signal: AbortSignal },
@@ -159,7 +159,7 @@ async function shrinkEnding(
   }
 }
 
-/** File of the shrunk plan. */
+/** The path to which the shrunk plan is written. */
 function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan): string {
   if (save === undefined) {
     if (story !== undefined || expect !== undefined || force) {

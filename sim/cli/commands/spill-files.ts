@@ -5,7 +5,7 @@ import type { Spill } from "../../engine/check/large-history.ts";
 import { HISTORY_BYTES_MAX } from "../../engine/check/formats/text-chunks.ts";
 import { inTemporaryFolder } from "../../engine/files/full-disk.ts";
 
-/** Small enough for a heap of a gigabyte, large enough for few files. */
+/** The target size of a part: small enough to check in a 1 GB heap, and large enough to need few files. */
 const PART_BYTES_USUAL = 33_554_432;
 const PARTS_MAX = 256;
 
@@ -13,13 +13,13 @@ const PARTS_MAX = 256;
 const BUFFER_LENGTH_MAX = 262_144;
 
 export interface SpillFiles extends Spill {
-  /** Removes everything. */
+  /** Closes and deletes all the temporary files. */
   remove(): void;
 }
 
 /**
- * Keeps the parts of a history as temporary files. They are open, and have no name any more, so that nothing of them is
- * left however this process ends. Windows removes them at the end.
+ * Stores the parts of a large history in temporary files. The files are unlinked as soon as they are open, so nothing is left
+ * behind however the process ends. On Windows they are deleted at the end instead.
  */
 export function createSpillFiles(historyBytes: number): SpillFiles {
   const folder = inTemporaryFolder(tmpdir(), () => mkdtempSync(join(tmpdir(), "cache-sim-check-")));

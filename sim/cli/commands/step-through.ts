@@ -9,7 +9,7 @@ import { UsageError } from "../usage-error.ts";
 const CLEAR = "\u001b[2J\u001b[H";
 const [ENTER, LEAVE] = ["\u001b[?1049h\u001b[?25l", "\u001b[?25h\u001b[?1049l"];
 
-/** Checked before the run: `--step` needs somebody to press keys. */
+/** Throws a UsageError unless the terminal is interactive, which `--step` needs. Called before the run starts. */
 export function requireTerminal({ stdin, stdout }: CliProcess): void {
   if (stdin.isTTY && stdout.isTTY) return;
   throw new UsageError(
@@ -26,7 +26,7 @@ export async function stepThrough(
   const { stdin, stdout } = process;
   let stepper: Stepper = createStepper(replayed, whyExpected);
   const draw = (): void => {
-    // Cut to the width of the screen: a wrapped line would push others off it.
+    // Use the exact screen width, because a wrapped line would scroll other lines off the screen.
     const { style, width } = pageFor(stdout, process.env);
     const page = { style, width: stdout.columns > 0 ? stdout.columns : width };
     stdout.write(CLEAR + stepper.screen(page, (stdout.rows || 24) - 1).join("\r\n"));

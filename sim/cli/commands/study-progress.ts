@@ -11,7 +11,7 @@ interface StudyProgress {
   readonly stop: () => void;
 }
 
-/** Shows how far a study is. A task can take minutes, so the workers are also polled in between. */
+/** Shows a study's progress. A task can take minutes, so the workers are also polled while tasks run. */
 export function showStudyProgress(
   { control, slotCount }: { readonly control: Control; readonly slotCount: number },
   show: (text: string) => void,

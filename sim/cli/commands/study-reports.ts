@@ -16,24 +16,24 @@ import { pagesOf } from "./page-thread.ts";
 
 export interface StudyReportsOptions {
   readonly folder: string;
-  /** The study's file, as commands name it. */
+  /** The study file's path, as it should appear in printed commands. */
   readonly studyFile: string;
-  /** At most so many pages of runs that break something. */
+  /** The maximum number of HTML pages to write for runs with violations. */
   readonly pagesMax: number;
   readonly registry: Registry;
 }
 
 export interface WrittenReports {
-  /** The page's file, within the folder. */
+  /** The file name of the study's HTML page, relative to the output folder. */
   readonly page: string;
-  /** Why files could not be written: a line for each, or one for the folder. */
+  /** Error messages: one for each file that could not be written, or a single one if the folder is unusable. */
   readonly problems: readonly string[];
 }
 
 /**
- * Writes what came out of a study in every format, each file whole or not at all, the page last: what it links is then
- * there. A file that cannot be written costs no other file, a folder that cannot be made or written to costs all. Pages
- * of runs from before, which nothing links any more, are removed.
+ * Writes a study's results in every format. Each file is written atomically, and the HTML page comes last so that the files it
+ * links to already exist. A failure to write one file does not stop the others. Run pages left from an earlier execution of the
+ * study are removed.
  */
 export async function writeStudyReports(
   study: Study,
@@ -44,7 +44,7 @@ export async function writeStudyReports(
   const htmlFile = `${study.name}.html`;
   try {
     makeFolder(folder);
-    // The dot makes this fail if the path exists and is not a folder.
+    // The trailing `/.` makes this fail if the path exists but is not a folder.
     await access(`${folder}/.`, constants.W_OK);
   } catch (error) {
     return { page: htmlFile, problems: [writeProblem(folder, error)] };
@@ -88,7 +88,7 @@ async function removePages(folder: string): Promise<void> {
   }
 }
 
-/** Null if the run has no page: the study's page gives the reason, and the command that replays the run. */
+/** Returns null if the plan cannot be generated. The study's page still shows why the run failed, and how to replay it. */
 function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);
   try {

@@ -1,4 +1,4 @@
-/** The file that `init study` writes: a study that works, with comments on how to change it. */
+/** The file that `init study` writes: a working study, with comments that explain how to adapt it. */
 export const studySkeleton = (
   name: string,
 ): string => `# Run it with: npx cache-sim explore ${name}.yaml --out reports

@@ -1,21 +1,21 @@
-/** The `--time-budget` of a command, and what has used it. */
+/** Tracks a command's `--time-budget`, and the steps that have used it. */
 import { span } from "../../campaign/report/text/units.ts";
 import { cacheFolder } from "../../engine/files/disk-cache.ts";
 
 export interface TimeBudget {
-  /** Infinity without a budget. */
+  /** The remaining time, or Infinity if there is no budget. */
   leftMs(): number;
-  /** Aborts when the time is up. */
+  /** A signal that aborts when the budget runs out. */
   signal(): AbortSignal | undefined;
-  /** Ends the step before. */
+  /** Starts a named step, and ends the previous one. */
   begin(step: string): void;
-  /** Later commands reuse the result of the present step. */
+  /** Records that the current step's result is cached, so that later commands can reuse it. */
   noteKept(): void;
-  /** For a command whose time has ended in the present step, before anything was tested. */
+  /** The error message for a budget that ran out during the current step, before anything was tested. */
   usedUpLines(): string[];
 }
 
-/** A longer timer fires at once. */
+/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export function startBudget(budgetMs = Infinity, nowMs = (): number => performance.now()): TimeBudget {

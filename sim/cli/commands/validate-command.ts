@@ -18,7 +18,7 @@ export interface ValidationTask {
   readonly trialCount: number;
 }
 
-/** Prints every published number beside the measured one. A difference is a failure. */
+/** Prints each published figure next to the one that the simulator measures, and fails if any differ. */
 async function validate(
   { process, takeOver }: CliContext,
   flags: ValidateFlags,
@@ -61,7 +61,7 @@ async function validate(
   return interrupt.exitCode ?? exitCodeOf(findings);
 }
 
-/** A difference is a failure. Numbers without a verdict do not count. */
+/** Fails if any measured figure differs from the published one. Figures without a verdict are ignored. */
 export function exitCodeOf(findings: readonly Pick<Comparison, "verdict">[]): ExitCode {
   return findings.some(({ verdict }) => verdict === "differs") ? EXIT.violation : EXIT.ok;
 }

@@ -43,7 +43,7 @@ interface Saved {
 
 const EXIT_CODES = { repaired: EXIT.ok, "still-fails": EXIT.violation, "not-tested": EXIT.unknown };
 
-/** Tries findings again, and says of each whether it is repaired. */
+/** Retests findings, and reports for each whether it has been fixed. */
 async function verifyFindings(
   context: CliContext,
   flags: VerifyFlags,
@@ -100,7 +100,10 @@ async function verifyFindings(
   return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
 }
 
-/** A plan has only the name of its scenario. A scenario of that name beside the plan or in the current folder counts too. */
+/**
+ * Finds the scenario that generated a plan. The plan stores only the scenario's name, so this also searches the plan's folder and
+ * the current folder.
+ */
 async function originalJob(
   { scenario, policy, trials }: Plan,
   planFile: string,
@@ -135,7 +138,7 @@ async function originalJob(
 
 const idOf = (file: string): string => basename(file).replace(/(?:\.plan)?\.json$/i, "");
 
-/** @param all the files of the findings */
+/** Resolves command-line arguments to plan files. @param all the plan files of all saved findings */
 function filesOf(
   words: readonly string[],
   all: readonly string[],
@@ -160,7 +163,7 @@ function filesOf(
   return files;
 }
 
-/** Whatever keeps it from ending leaves the finding untested. */
+/** Verifies one finding in a worker. A timeout, an interruption or an error gives the verdict "not-tested". */
 async function perform(
   pool: WorkerPool<VerifyTask, Verified>,
   task: VerifyTask,
@@ -185,11 +188,11 @@ async function perform(
 interface Writing {
   readonly reports: string;
   readonly regressionFile: string | null;
-  /** Gets a line for each file that cannot be written. */
+  /** Collects an error message for each file that cannot be written. */
   readonly problems: string[];
 }
 
-/** Writes the new plan of a failure and the regression, and says where they are. */
+/** Writes the newly failing plan and the regression plan, if any, and returns the verdict with their paths. */
 async function written(
   { id, file, plan: saved }: Saved,
   { verification, story }: Verified,
@@ -222,7 +225,7 @@ async function written(
   const shownBy =
     (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
-  // Only trials know their cause. Otherwise the shape changes with the position of a fault.
+  // Only a trial's failure shape identifies its cause. In other plans, the shape changes with the timing of a fault.
   const isSameCause =
     saved.trials === undefined ||
     [verification.shape, formerShapeOf(verification.violation)].some(

@@ -1,4 +1,7 @@
-/** In a worker, since the user's code may loop for ever: verifies one finding, and gets the story of a failure. */
+/**
+ * The worker task that verifies one finding, and explains it if it still fails. It runs in a worker because user code may loop
+ * forever.
+ */
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -15,7 +18,7 @@ import { diagnose } from "./diagnose-task.ts";
 export interface VerifyTask {
   readonly kind: "verify";
   readonly plan: Plan;
-  /** The other findings of its subject, by id. */
+  /** The plans of the same system's other findings, by id. */
   readonly others: readonly (readonly [string, Plan])[];
   readonly runsMax: number;
   readonly original: VerifyOptions["original"];
@@ -23,7 +26,7 @@ export interface VerifyTask {
 
 export interface Verified {
   readonly verification: Verification;
-  /** Null unless it still fails. */
+  /** The explanation of the failure, or null unless the finding still fails. */
   readonly story: FindingStory | null;
 }
 

@@ -16,11 +16,11 @@ import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 export interface OutputsOptions {
   readonly document: CampaignDocument;
   readonly comparison: BaselineComparison;
-  /** Folders that may have pages of the runs. */
+  /** The folders to search for the HTML pages of individual runs. */
   readonly pageFolders: readonly string[];
 }
 
-/** Writes the report in each format of `--output`. @returns whether it could write all of them */
+/** Writes the report in each format that `--output` requests. Returns whether every write succeeded. */
 export async function writeOutputs(
   { process }: CliContext,
   outputs: readonly ReportOutput[],
@@ -46,7 +46,7 @@ export async function writeOutputs(
   return isWritten;
 }
 
-/** A campaign without `--output` does not load the formats. */
+/** Renders the report in one format. The renderers are imported here, so that a campaign without `--output` never loads them. */
 async function textOf(
   { format, file }: ReportOutput,
   { document, comparison, pageFolders }: OutputsOptions,
@@ -62,7 +62,7 @@ export async function detailsOf({ rows }: CampaignDocument): Promise<ReportDetai
   return (await import("../../services/report/details.ts")).serviceDetails;
 }
 
-/** Writes the report repeatedly during the campaign, in case a build server kills it or memory runs out. */
+/** Saves the report periodically during a campaign, in case CI kills the process or it runs out of memory. */
 export interface Checkpoints<Known> {
   /** Writes the results so far, unless the previous write has not finished. */
   write(known: Known): void;
@@ -70,19 +70,19 @@ export interface Checkpoints<Known> {
   end(): Promise<void>;
 }
 
-/** @param outputsOf makes the report of the results so far */
+/** @param outputsOf builds the report from the results so far */
 export function createCheckpoints<Known>(
   outputs: readonly ReportOutput[],
   outputsOf: (known: Known) => OutputsOptions,
 ): Checkpoints<Known> {
-  // A pipe or device takes a single report, at the end.
+  // Skip pipes and devices, which must receive only the final report.
   const files = outputs.filter(({ file }) => file !== "-" && (!existsSync(file) || statSync(file).isFile()));
   let writing: Promise<void> | null = null;
   return {
     write(known) {
       if (writing !== null || files.length === 0) return;
       const options = outputsOf(known);
-      // `writeOutputs` reports errors at the end.
+      // Ignore errors here, because `writeOutputs` reports them for the final write.
       const written = files.map((output) =>
         textOf(output, options)
           .then((text) => writeFileWhole(output.file, text))
@@ -97,18 +97,17 @@ export function createCheckpoints<Known>(
 }
 
 /**
- * Links from a report to the pages of runs.
+ * Returns a function that makes a link from a report to a run's HTML page, or gives null if the page does not exist.
  *
- * @param report the file of the report; "-" is standard output, which may end up anywhere, so its links are absolute
- * @param folders to search for pages, in this order
- * @returns null for a page that none of them has
+ * @param report the report's path; "-" means standard output, which gets absolute links because its destination is unknown
+ * @param folders the folders to search for pages, in order
  */
 export function pageLinks(report: string, folders: readonly string[]): (page: string) => string | null {
   return (page) => {
     const path = folders.map((folder) => resolve(folder, page)).find((candidate) => existsSync(candidate));
     if (path === undefined) return null;
     const way = relative(dirname(resolve(report)), path);
-    // On Windows no relative path leads to another drive.
+    // On Windows, `relative` returns an absolute path if the page is on another drive.
     if (report === "-" || isAbsolute(way)) return pathToFileURL(path).href;
     return way.split(sep).map(encodeURIComponent).join("/");
   };

@@ -7,7 +7,7 @@ import { writeProblem } from "../write-problem.ts";
 import { exampleSkeleton } from "./example-skeleton.ts";
 import { studySkeleton } from "./study-skeleton.ts";
 
-/** What `init` can write, and the words before and after the file in the command that tries it. */
+/** The templates that `init` can write, each with the text around the file name in the suggested next command. */
 const SKELETONS = {
   policy: { before: "run calm --policy ./", after: "" },
   system: { before: "run calm --system ./", after: "" },
@@ -19,7 +19,7 @@ export type SkeletonKind = keyof typeof SKELETONS;
 
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
-/** The command that writes a file to start from. It never replaces an existing one. */
+/** Creates the `init` subcommand that writes a starter file. It never overwrites an existing file. */
 export function initSkeleton(kind: SkeletonKind) {
   const { before, after } = SKELETONS[kind];
   return toAction(async (context, _flags: object, name: string): Promise<ExitCode> => {
@@ -38,7 +38,7 @@ export function initSkeleton(kind: SkeletonKind) {
   });
 }
 
-/** Writes a file in the current folder, if there is none of that name. */
+/** Creates a file in the current folder. Throws a UsageError if it already exists. */
 export function writeNew(
   { process }: CliContext,
   file: string,

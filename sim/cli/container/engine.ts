@@ -1,4 +1,4 @@
-/** Docker or Podman. Both take the flags that are used here. */
+/** A container engine: Docker or Podman. Both accept all the flags used here. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
@@ -9,7 +9,7 @@ import { UsageError } from "../usage-error.ts";
 
 export interface Engine {
   readonly program: string;
-  /** Root in a container is then the user of the host. */
+  /** Whether the engine is rootless, in which case root inside a container maps to the host user. */
   readonly isRootless: boolean;
   readonly isX64: boolean;
 }
@@ -17,7 +17,7 @@ export interface Engine {
 export const ENGINE_ADVICE =
   "--container needs Docker or Podman, and found neither in PATH: see https://docs.docker.com/get-started/get-docker/ or https://podman.io/docs/installation";
 
-/** Docker's fields, and then Podman's. */
+/** The output of `docker info` or `podman info`. The `host` field is Podman's, and the others are Docker's. */
 const infoSchema = z.object({
   ServerErrors: z.array(z.string()).nullish(),
   OSType: z.string().optional(),
@@ -36,7 +36,7 @@ export function installedEngines(computer: Computer): string[] {
   );
 }
 
-/** The first that answers. @throws UsageError */
+/** Returns the first installed container engine that responds. @throws UsageError if none does */
 export function findEngine(computer: Computer): Engine {
   const problems: string[] = [];
   for (const program of installedEngines(computer)) {
@@ -69,7 +69,7 @@ function infoOf(text: string): z.infer<typeof infoSchema> | undefined {
   }
 }
 
-/** The value of `--mount` is a line of CSV. */
+/** Formats the value of `--mount`, which the engine parses as a line of CSV. */
 export function mountOf(type: "bind" | "volume", source: string, target: string): string {
   return [`type=${type}`, `source=${source}`, `target=${target}`]
     .map((field) => (/[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field))
@@ -79,17 +79,20 @@ export function mountOf(type: "bind" | "volume", source: string, target: string)
 export interface Call {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** A step before the command reads nothing, and prints to stderr, since stdout may be JSON. */
+  /** A "step" is a setup command. It gets no input, and its output goes to stderr because stdout may be JSON. */
   readonly mode: "step" | "streams" | "terminal";
 }
 
 export interface Ended {
   readonly code: number;
-  /** The exit code for the signal that this process got meanwhile. */
+  /** The exit code that corresponds to a signal that this process received while the engine ran, if any. */
   readonly interruptCode: number | undefined;
 }
 
-/** Runs the engine, and passes each signal on exactly once: a second Ctrl-C would end the command without its report. */
+/**
+ * Runs the container engine, and forwards each signal exactly once. A duplicate Ctrl-C would kill the command before it prints
+ * its report.
+ */
 export async function callEngine(
   process: CliProcess,
   { program }: Engine,
@@ -99,13 +102,14 @@ export async function callEngine(
   const child = spawn(program, args, {
     env: { ...process.env, ...env },
     stdio: mode === "step" ? ["ignore", 2, 2] : "inherit",
-    // Otherwise the terminal would signal it too. With --tty, Ctrl-C is a byte of input.
+    // Detach the engine so that the terminal does not signal it as well. With --tty that is unnecessary, because Ctrl-C arrives
+    // as input.
     detached: !isWindows && mode !== "terminal",
   });
   let interruptCode: number | undefined;
   function passOn(signal: NodeJS.Signals): void {
     interruptCode = 128 + constants.signals[signal];
-    // The console of Windows has told it already.
+    // On Windows, the console has already delivered the signal to the child.
     if (!isWindows) child.kill(signal);
   }
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

@@ -1,4 +1,4 @@
-/** What a project needs in a container: an image, volumes, and its packages. `--container` and `init devcontainer` both use it. */
+/** Describes the container that a project needs: its image, volumes and packages. Used by `--container` and `init devcontainer`. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -21,37 +21,40 @@ import { UsageError } from "../usage-error.ts";
 import { installHash } from "./install-inputs.ts";
 import { readMachineFiles } from "./read-machine-files.ts";
 
-/** A volume, for the disk cache and for what package managers download. */
+/** The home folder in the container. It is a volume that holds the disk cache and the package managers' downloads. */
 export const HOME = "/home/cache-sim";
 
-/** In `node_modules`: the hash of what was installed there. */
+/** The file that stores the hash of the inputs from which `node_modules` was installed. */
 const STAMP = "node_modules/.cache-sim";
 
 export interface Wishes {
   readonly cwd: string;
-  /** If there is none, all of the project count. */
+  /** The machine files to support. If empty, all machine files in the project are used. */
   readonly systems: readonly string[];
-  /** `all`: for `init`, which does not know them yet. `real`: real processes have no PGlite. */
+  /**
+   * The database servers to install. `all` is for `init`, which does not yet know which are used. `real` adds PostgreSQL in place
+   * of PGlite, which real processes cannot use.
+   */
   readonly servers: "used" | "real" | "all";
   readonly nodeVersion: string;
   readonly isX64: boolean;
-  /** PostgreSQL runs only under a user that has a name. */
+  /** The id of the user to add to the image, because PostgreSQL refuses to run under a user without a name. */
   readonly uid?: number;
-  /** The path in the container of one on the host. */
+  /** Maps a host path to its path inside the container. */
   readonly inside: (path: string) => string;
 }
 
 export interface Environment {
   readonly dockerfile: string;
-  /** The `node_modules` of the host that volumes cover. */
+  /** The host's `node_modules` folders, which are hidden by volumes inside the container. */
   readonly covered: readonly string[];
   /** A shell command that installs the packages. */
   readonly install: string;
-  /** One that does so unless they are up to date. @param outputs the files and folders that cache-sim writes */
+  /** Returns a shell command that installs the packages unless they are up to date. @param outputs the paths that cache-sim writes */
   readonly update: (outputs: readonly string[]) => string;
 }
 
-/** @throws UsageError */
+/** @throws UsageError if the project does not depend on cache-sim, or its machine files cannot run in the container */
 export function environmentOf(wishes: Wishes): Environment {
   const { cwd, systems, inside } = wishes;
   if (!hasCacheSim(cwd))
@@ -82,7 +85,7 @@ export function environmentOf(wishes: Wishes): Environment {
     covered,
     install: inEach(({ folder }) => installCommand(folder)),
     update(outputs) {
-      // All machine files, or the hash would change with each other `--system`.
+      // Exclude every machine file from the hash, because otherwise choosing a different `--system` would trigger a reinstall.
       const own = [...files, ...[...projectFiles(cwd).systems, ...outputs].map((path) => resolve(cwd, path))];
       return inEach(({ folder, packages }) => updateCommand(folder, installHash({ root, packages, own })));
     },
@@ -90,9 +93,9 @@ export function environmentOf(wishes: Wishes): Environment {
 }
 
 interface Project {
-  /** Where the package manager runs. */
+  /** The folder in which the package manager runs. */
   readonly folder: string;
-  /** The folders that it installs into. */
+  /** The package folders that get a `node_modules`, including workspace members. */
   readonly packages: readonly string[];
 }
 
@@ -130,7 +133,7 @@ function imageSteps(
   ];
   return [
     ...commands.filter(({ length }) => length > 0).map((each) => `RUN ${each.join(" \\\n && ")}`),
-    // Otherwise pnpm would put its store into the repository.
+    // Move pnpm's store to the home volume, because pnpm would otherwise create it inside the repository.
     ...(managers.has("pnpm")
       ? [`ENV npm_config_store_dir=${HOME}/pnpm pnpm_config_store_dir=${HOME}/pnpm`]
       : []),

@@ -1,21 +1,24 @@
-/** The repository has the same path in the container as on the host, so that printed paths open. `C:\shop` is `/c/shop`. */
+/**
+ * Maps host paths into the container. The repository keeps its host path, so that printed paths work on the host. On Windows,
+ * `C:\shop` becomes `/c/shop`.
+ */
 import { posix, win32 } from "node:path";
 import { HOST_ROOT_VARIABLE, mountPointOf } from "../../engine/files/container.ts";
 import { UsageError } from "../usage-error.ts";
 
 export interface HostPaths {
-  /** @param path absolute */
+  /** Maps an absolute host path to its path inside the container. */
   readonly inside: (path: string) => string;
-  /** @throws UsageError for a path that the container cannot see */
+  /** Maps the paths in command-line arguments. @throws UsageError for a path that is not visible in the container */
   readonly argumentsInside: (args: readonly string[], cwd: string) => string[];
-  /** As `NAME=VALUE`: what the command in the container needs to print the host's paths. */
+  /** Environment variables, as `NAME=VALUE`, that let the command in the container print host paths. */
   readonly variables: readonly string[];
 }
 
-/** Flags whose values are no paths, and may be secret. */
+/** Flags whose values are not paths, and may be secret. */
 const TEXT_FLAG = /^--(?:account|header|curl|env|build|setup|key|initial|story|column)$/;
 
-/** @param root of the repository */
+/** @param root the repository's root folder */
 export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
   const isWindows = platform === "win32";
   const path = isWindows ? win32 : posix;
@@ -33,7 +36,7 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
         `--container: ${value} is outside of ${root}, which is all that the container sees`,
       );
     if (!isWindows || !path.isAbsolute(value)) return slashed(value);
-    // A plan may keep an argument, and only a relative path is right on both sides.
+    // Use a relative path, because the argument may be saved in a plan, which must work both in the container and on the host.
     const fromCwd = slashed(path.relative(cwd, path.resolve(cwd, value)));
     return fromCwd.startsWith("../") ? fromCwd : `./${fromCwd}`;
   }
@@ -42,7 +45,7 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
     inside,
     argumentsInside: (args, cwd) =>
       args.map((word, at) => {
-        // As in `--reports=DIR`, `junit=FILE` and `--release=old=DIR`.
+        // Split off any `name=` prefixes before the path, as in `--reports=DIR`, `junit=FILE` and `--release=old=DIR`.
         const [prefix = ""] = /^(?:[\w-]+=)*/.exec(word) ?? [];
         const flag = word.startsWith("--") ? word.split("=")[0] : args[at - 1];
         return TEXT_FLAG.test(flag ?? "") ? word : prefix + valueInside(word.slice(prefix.length), cwd);

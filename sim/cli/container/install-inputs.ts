@@ -1,6 +1,6 @@
 /**
- * Which files may decide what an installation puts into `node_modules`. Install scripts are any programs, and generate code or apply
- * patches. Nobody can tell what they read, so all files count that are not known to be irrelevant.
+ * Hashes the files that can affect the contents of `node_modules`. Install scripts are arbitrary programs that may read anything,
+ * so every file is included unless it is known to be irrelevant.
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from "node:fs";
 import { createHash, type Hash } from "node:crypto";
@@ -8,7 +8,7 @@ import { join, sep } from "node:path";
 import { allFiles } from "../ci/project-files.ts";
 import { LOCK_FILES } from "../ci/setup.ts";
 
-/** What npm, pnpm and Yarn run for the packages of a project when they install it. */
+/** The package.json scripts that npm, pnpm or Yarn run when they install a project. */
 const INSTALL_SCRIPTS = [
   "pnpm:devPreinstall",
   "preinstall",
@@ -21,15 +21,15 @@ const INSTALL_SCRIPTS = [
   "dependencies",
 ];
 const MODULE = /\.[cm]?[jt]sx?$/;
-/** Tools find these by themselves, as `prisma.config.ts` and `.pnpmfile.cjs`. */
+/** Configuration files that tools load implicitly, such as `prisma.config.ts` and `.pnpmfile.cjs`. */
 const SETTINGS = /(?:^|\/)\.|\.config\.\w+$/;
-/** A dependency that is copied from a folder. */
+/** Matches the version of a dependency that is installed from a local folder. */
 const COPIED = /^(?:file:|\.{1,2}\/)/;
 
 export interface Installation {
-  /** Of the repository. */
+  /** The repository's root folder. */
   readonly root: string;
-  /** The folders that get packages. */
+  /** The folders that get a `node_modules`. */
   readonly packages: readonly string[];
   /** Absolute paths of the files and folders that only cache-sim reads or writes. */
   readonly own: readonly string[];
@@ -40,14 +40,14 @@ export function installHash({ root, packages, own }: Installation): string {
   const ofRepository = filesIn(root).filter(
     (file) => readsModules || !MODULE.test(file) || SETTINGS.test(file),
   );
-  // Git may ignore these, as it often does an `.npmrc` with a token.
+  // Include settings and lock files even if git ignores them, as it often does for an `.npmrc` with a token.
   const locks = new Set<string>(Object.values(LOCK_FILES).flat());
   const settings = [root, ...packages].flatMap((folder) =>
     readdirSync(folder)
       .filter((name) => name.startsWith(".") || name === "package.json" || locks.has(name))
       .map((name) => join(folder, name)),
   );
-  // `--reports .` names a folder that has more than reports.
+  // Do not exclude an output folder that contains a package, as with `--reports .`.
   const ownOnly = own.filter((path) => !packages.some((folder) => isWithin(folder, path)));
   const isOwn = (path: string): boolean => ownOnly.some((each) => isWithin(path, each));
   const hash = createHash("sha256");
@@ -58,7 +58,7 @@ export function installHash({ root, packages, own }: Installation): string {
 
 const isWithin = (path: string, folder: string): boolean => `${path}${sep}`.startsWith(`${folder}${sep}`);
 
-/** Git lists a submodule as one entry. */
+/** Lists a repository's files, including those inside submodules, which git lists as a single entry. */
 function filesIn(folder: string): string[] {
   return allFiles(folder).flatMap((file) => {
     const isRepository = file !== "" && existsSync(join(folder, file, ".git"));
@@ -66,7 +66,7 @@ function filesIn(folder: string): string[] {
   });
 }
 
-/** Otherwise only the scripts of dependencies run, which know nothing of the project's modules. */
+/** Whether installing the package may run or copy the project's own code. If not, its source files cannot affect the installation. */
 function usesOwnCode(folder: string): boolean {
   try {
     const text = readFileSync(join(folder, "package.json"), "utf8").replace(/^\uFEFF/, "");
@@ -89,7 +89,7 @@ function usesOwnCode(folder: string): boolean {
 
 const CHUNK_BYTES = 2 ** 16;
 
-/** Leaves out what is no file, or cannot be read: the container's user cannot read it either. */
+/** Adds a file to the hash. Skips anything but readable regular files, since the container's user could not read those either. */
 function addFile(hash: Hash, path: string): void {
   let file: number | undefined;
   try {
@@ -100,7 +100,7 @@ function addFile(hash: Hash, path: string): void {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     for (let count; (count = readSync(file, chunk)) > 0;) hash.update(chunk.subarray(0, count));
   } catch {
-    // It is left out.
+    // Skip the unreadable file.
   } finally {
     if (file !== undefined) closeSync(file);
   }

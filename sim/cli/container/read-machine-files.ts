@@ -8,7 +8,7 @@ import { asUsageError, UsageError } from "../usage-error.ts";
 
 export interface MachineFiles {
   readonly backends: Set<BackendName>;
-  /** The folders of the files, and of the programs that they name by a literal path. */
+  /** The folders of the machine files, and of the programs that they reference with a literal path. */
   readonly folders: Set<string>;
 }
 
@@ -24,7 +24,7 @@ interface Node {
   readonly arguments?: readonly Node[];
 }
 
-/** It follows their relative imports. @param files absolute @throws UsageError */
+/** Parses the machine files at these absolute paths, following their relative imports. @throws UsageError if one is unreadable */
 export function readMachineFiles(files: readonly string[]): MachineFiles {
   const found: MachineFiles = { backends: new Set(), folders: new Set() };
   for (const file of files) {
@@ -69,7 +69,7 @@ function nodesIn(value: unknown): Node[] {
 
 const hasText = (nodes: readonly Node[], text: string): boolean => nodes.some(({ value }) => value === text);
 
-/** A function that is imported under another name has its own. */
+/** Lists the function calls among the AST nodes. A function that was imported under an alias is listed by its original name. */
 function callsIn(nodes: readonly Node[]): (readonly [name: string | undefined, args: readonly Node[]])[] {
   const names = new Map(nodes.map(({ local, imported }) => [local?.name, imported?.name]));
   return nodes.flatMap(({ callee, arguments: args = [] }) =>
@@ -79,7 +79,7 @@ function callsIn(nodes: readonly Node[]): (readonly [name: string | undefined, a
   );
 }
 
-/** Settings that are computed may come from anywhere in the files. */
+/** Whether a `postgres()` call selects the installed server. If its settings are computed, all the parsed files are searched. */
 function isInstalled(args: readonly Node[], all: readonly Node[]): boolean {
   const own = nodesIn(args);
   const isComputed =

@@ -1,4 +1,7 @@
-/** `--container`: builds the image, installs the packages, and runs the same command without a network. */
+/**
+ * Implements `--container`: builds the image, installs the packages, and reruns the command in the container without network
+ * access.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +18,7 @@ import { callEngine, type Ended, type Engine, findEngine, mountOf } from "./engi
 import { environmentOf, HOME } from "./environment.ts";
 import { hostPaths } from "./host-paths.ts";
 
-/** Variables are passed by name, so that no value is on a command line. */
+/** Environment variables to pass into the container. Only their names go on the command line, so that their values stay private. */
 const FOR_INSTALL = ["NPM_TOKEN", "NODE_AUTH_TOKEN"];
 const FOR_RUN = [
   "CI",
@@ -27,11 +30,11 @@ const FOR_RUN = [
   ...RUNNER_VARIABLES,
 ];
 
-/** Starts the nearest cache-sim. `npx` would stand between it and its signals. */
+/** A shell script that executes the nearest installed cache-sim directly. Going through `npx` would intercept its signals. */
 const START =
   'd=$PWD; until [ -z "$d" ] || [ -x "$d/node_modules/.bin/cache-sim" ]; do d=${d%/*}; done; exec "$d/node_modules/.bin/cache-sim"';
 
-/** The exit codes with which the engine says that it could not start the command. */
+/** The exit codes that mean that the container engine could not start the command. */
 const NOT_STARTED: ReadonlySet<number> = new Set([125, 126, 127]);
 
 async function runInContainer({ process, takeOver }: CliContext, args: readonly string[]): Promise<ExitCode> {
@@ -44,7 +47,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   const isInit = args[0] === "init";
   const { dockerfile, covered, update } = environmentOf({
     cwd,
-    // That of `init` need not exist yet.
+    // The machine file that `init` names may not exist yet.
     systems: isInit ? [] : valuesOf("--system", args),
     servers: isInit ? "all" : args.includes("--real") ? "real" : "used",
     nodeVersion: process.versions.node,
@@ -67,7 +70,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
     "--pull=never",
     `--user=${uid}:${gid}`,
     `--workdir=${inside(cwd)}`,
-    // SELinux would keep the container out of the repository.
+    // Without this, SELinux would deny the container access to the repository.
     "--security-opt=label=disable",
     ...mounts.map((mount) => `--mount=${mount}`),
     ...flags,
@@ -79,7 +82,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   ];
   const present = (names: readonly string[]): string[] => names.filter((name) => name in process.env);
 
-  // Otherwise the engine would create them, as root.
+  // Create the mount points now, because the container engine would create them as root.
   for (const folder of covered) mkdirSync(folder, { recursive: true });
   takeOver();
   const steps = {
@@ -125,7 +128,7 @@ function outputsIn(args: readonly string[]): string[] {
   return ["reports", "hunt", ...folders, ...files];
 }
 
-/** Its context is a folder with only the Dockerfile, so nothing of the project can get into it. */
+/** Builds the image unless it exists. The build context holds only the Dockerfile, so no project file can end up in the image. */
 async function buildImage(
   process: CliProcess,
   engine: Engine,

@@ -1,4 +1,4 @@
-/** Runs a replay under a debugger. Virtual time needs no care: it only moves when the thread does. */
+/** Runs a replay under a debugger. Pausing does not disturb the run, because virtual time only advances while the thread runs. */
 import inspector from "node:inspector";
 import type { TraceSink } from "../../engine/kernel/trace-sink.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -8,25 +8,28 @@ import { breakAt } from "./break-at.ts";
 import { pause } from "./pause.ts";
 
 export interface Debugging {
-  /** Call it just before the run, which passes its events to the result. */
+  /** Call this just before the run. Returns the sink to which the run must send its events. */
   begin(): TraceSink;
-  /** Node would not exit while a debugger is connected. */
+  /** Disconnects the debugger, because Node.js would not exit while one is connected. */
   end(): void;
 }
 
-/** Whoever connects can run any code, so only this computer may. */
+/** Listen on loopback only, because anyone who connects to the inspector can run arbitrary code. */
 const HOST = "127.0.0.1";
 
-/** Waits for a debugger. Call it before the user's code is loaded, which gets source maps only if the inspector is open. */
+/**
+ * Opens the inspector and waits for a debugger. Call this before loading user code, which only gets source maps if the inspector
+ * is open.
+ */
 export function openInspector({ process, takeOver }: CliContext, flags: ReplayFlags): Debugging {
   const { inspectPort: port = process.debugPort } = flags;
-  // An editor that launches the command has opened it, and has set its breakpoints.
+  // If an editor launched this command, it has already opened the inspector and set its breakpoints.
   const isOurs = inspector.url() === undefined;
   if (isOurs) inspector.open(port, HOST);
   if (inspector.url() === undefined) {
     throw new UsageError(`cannot listen on ${HOST}:${port} for a debugger: choose another --inspect-port`);
   }
-  // A handler of Ctrl-C could not run while the thread waits.
+  // Restore the default Ctrl-C behaviour, because a handler cannot run while the thread waits for a debugger.
   takeOver();
   if (isOurs) {
     printLines(process.stderr, ["waiting for a debugger: open chrome://inspect, or attach your editor"]);
@@ -38,7 +41,7 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
       const progress = showProgress();
       if (isOurs && stop === null)
         pause("start", "The run has not begun. Set breakpoints in your files, then resume.");
-      // `$sim` has the event before a pause at it, and nothing of what comes next.
+      // Order the callbacks so that at a pause, `$sim` holds the event being paused at, and nothing later.
       return {
         step(step) {
           stop?.step?.(step);
@@ -58,7 +61,7 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
   };
 }
 
-/** Keeps the global `$sim` current, and copies what programs print to the debugger's console. */
+/** Keeps the global `$sim` up to date, and copies the simulated programs' output to the debugger's console. */
 function showProgress(): TraceSink {
   const now = { timeMs: 0, activity: "setup", event: null as unknown };
   Object.defineProperty(globalThis, "$sim", { value: now, configurable: true });

@@ -1,6 +1,7 @@
 /**
- * Pauses the debugger at an event. The simulator records events, and its frames interest nobody. So from the event on, every
- * line of the user's files has a breakpoint, until one is hit. If time moves or another machine acts first, the run pauses there.
+ * Pauses the debugger at an event. Events are recorded inside the simulator, whose stack frames are of no use to the user. So
+ * this sets a breakpoint on every line of user code once the event occurs, and removes them at the first hit. If time advances or
+ * another machine acts first, the run pauses at that point.
  */
 import { type Debugger, Session } from "node:inspector";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -8,14 +9,14 @@ import type { TraceEvent, TraceSink } from "../../engine/kernel/trace-sink.ts";
 import type { BreakPlace } from "../routes/replay.ts";
 import { pause } from "./pause.ts";
 
-/** `end` is for a place after which nothing happens. */
+/** A trace sink that pauses the debugger. `end` pauses it if the run finishes before any user code has hit a breakpoint. */
 type Stop = TraceSink & { end(): void };
 
 export function breakAt(place: BreakPlace): Stop {
   return typeof place === "number" ? atEvent(place) : atTime(place.timeUs);
 }
 
-/** Pauses in the first statement of the user's that runs at this time or later. */
+/** Pauses at the first statement of user code that runs at or after this time. */
 function atTime(fromUs: number): Stop {
   const lines = createLineBreakpoints();
   let hasBegun = false;
@@ -56,7 +57,10 @@ function atEvent(index: number): Stop {
   };
 }
 
-/** A session in the same thread answers at once, and its breakpoints pause every debugger. Any pause clears them. */
+/**
+ * Manages breakpoints on every line of user code. An inspector session in this thread responds synchronously, and its breakpoints
+ * also pause external debuggers. Any pause clears them.
+ */
 function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolean } {
   const session = new Session();
   const scripts: Debugger.ScriptParsedEventDataType[] = [];
@@ -66,7 +70,7 @@ function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolea
     for (const breakpointId of ids.splice(0)) session.post("Debugger.removeBreakpoint", { breakpointId });
   }
   function setIn({ scriptId, endLine }: Debugger.ScriptParsedEventDataType): void {
-    // The first and the last line have the loader's wrapper.
+    // Skip the first and last lines, which contain the module loader's wrapper.
     for (let lineNumber = 1; lineNumber < endLine - 1; lineNumber++) {
       const range = { start: { scriptId, lineNumber }, end: { scriptId, lineNumber: lineNumber + 1 } };
       let locations: readonly Debugger.Location[] = [];
@@ -83,7 +87,7 @@ function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolea
   session.connect();
   session.on("Debugger.scriptParsed", ({ params: script }) => {
     const { url } = script;
-    // On Windows, Node makes no URL of the path that a program has on its machine.
+    // Accept plain paths too: on Windows, Node.js does not convert a simulated program's path to a URL.
     if (!/^(?:file:|\/)/.test(url) || url.includes("/node_modules/")) return;
     if (!ours.some((folder) => url.startsWith(folder))) scripts.push(script);
   });

@@ -17,12 +17,12 @@ export function sometimes(condition: unknown, message: string, details?: object)
   sink?.assert("sometimes", condition, message, details, sometimes);
 }
 
-/** A campaign warns unless one of its runs gets here. */
+/** A campaign warns unless at least one of its runs reaches this call. */
 export function reachable(message: string, details?: object): void {
   sink?.assert("reachable", true, message, details, reachable);
 }
 
-/** The run fails if it gets here. */
+/** The run fails if it reaches this call. */
 export function unreachable(message: string, details?: object): void {
   sink?.assert("unreachable", false, message, details, unreachable);
 }
@@ -32,7 +32,10 @@ export function fact(name: string, value?: unknown): void {
   sink?.fact(name, value, fact);
 }
 
-/** Inside Antithesis, writes the first true and the first false evaluation of each assertion, as its fallback SDK asks. */
+/**
+ * When running inside Antithesis, logs the first true and the first false evaluation of each assertion, in its fallback SDK
+ * format.
+ */
 function antithesisSink(): AssertionSink | undefined {
   const folder = globalThis.process?.env["ANTITHESIS_OUTPUT_DIR"];
   if (folder === undefined || folder === "") return undefined;
@@ -53,7 +56,7 @@ function antithesisSink(): AssertionSink | undefined {
       const declaration = declarationOf(kind, message);
       const evaluation = { ...declaration, hit: true, condition: Boolean(condition) };
       append({ antithesis_assert: declaration });
-      // Details that are not JSON must not hide a failure.
+      // If the details cannot be serialized as JSON, log the evaluation without them, so that a failure is not lost.
       if (!append({ antithesis_assert: { ...evaluation, details } }))
         append({ antithesis_assert: evaluation });
     },

@@ -23,19 +23,20 @@ export interface PortableArbitrary<T> {
 }
 
 export interface PlanArbitraryOptions {
-  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
+  /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
   readonly policy?: string | undefined;
-  /** The seeds from which plans are drawn: a number, counted from seed 1, or a range. Default: any. */
+  /** The seeds that generate the plans: a count, starting at seed 1, or a range. Default: any seed. */
   readonly seeds?: number | SeedRange | undefined;
   /** The systems and invariants to choose from. Default: the cache and its invariants. */
   readonly harness?: Harness | undefined;
 }
 
 /**
- * Generates plans of a scenario. They shrink to what a failure needs: see `docs/simulator/test-runners.md`.
+ * Generates plans from a scenario. A failing plan shrinks to the parts that cause the failure: see
+ * `docs/simulator/test-runners.md`.
  *
- * @param scenario the path of a file, the name of one in `scenarios/`, or an object, either loaded or with
- *   the content of a file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
+ * file
  * @throws RangeError if there is no such scenario or policy
  */
 export function planArbitrary(

@@ -1,4 +1,4 @@
-/** The harness as a library: everything that is public, in one list. */
+/** The simulator's library entry point, which lists every public export. */
 export { simulate } from "../library/simulate.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
 export type { SimulationFailure } from "../../campaign/script/run-script.ts";
@@ -72,7 +72,7 @@ export type {
   DescribeEvent,
   SubjectGuarantees,
   SystemEvent,
-  // Their former names.
+  // The former names of these types, kept for compatibility.
   DescribeEvent as Tell,
   SubjectGuarantees as PolicyCard,
   SystemEvent as Told,

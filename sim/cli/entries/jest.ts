@@ -1,6 +1,6 @@
 /**
- * Tests under injected faults, for Jest (`cache-sim/jest`). Jest replaces `process`, the module loader and the globals, which the
- * simulator needs as Node.js has them. So each test runs in a process of its own.
+ * Fault injection tests for Jest (`cache-sim/jest`). Each test runs in a child process, because Jest replaces `process`, the
+ * module loader and the globals, and the simulator needs the originals.
  */
 import { fork } from "node:child_process";
 import { createRequire } from "node:module";
@@ -19,13 +19,14 @@ interface Jest {
 }
 
 const load = createRequire(import.meta.url);
-/** Jest answers for this name itself, also without `injectGlobals`. */
+/** Jest resolves this module name itself, even if `injectGlobals` is off. */
 const JEST = "@jest/globals";
 
 /**
- * A test that runs a scenario with many seeds, and fails with the first that breaks a promise.
+ * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates a guarantee.
  *
- * @param scenario a file, the name of one in `scenarios/`, or a scenario, loaded or written as in a file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
+ * file
  */
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);

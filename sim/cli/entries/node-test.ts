@@ -1,4 +1,4 @@
-/** Tests under injected faults, for the test runner of Node.js (`cache-sim/node-test`). */
+/** Fault injection tests for the Node.js test runner (`cache-sim/node-test`). */
 import { test } from "node:test";
 import { compileFunction } from "node:vm";
 import { registry } from "../library/registry.ts";
@@ -11,15 +11,16 @@ import { failureAtCallerOf } from "../../campaign/testing/test-place.ts";
 export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
 
 /**
- * A test that runs a scenario with many seeds, and fails with the first that breaks a promise.
+ * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates a guarantee.
  *
- * @param scenario a file, the name of one in `scenarios/`, or a scenario, loaded or written as in a file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
+ * file
  */
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);
   const errorOf = failureAtCallerOf(simTest);
   void testAtCaller()(name, { timeout: timeoutMs }, async (context) => {
-    // Since Node 20.16; the types are those of the first 20.
+    // `filePath` exists since Node 20.16, but our type declarations are for an earlier 20.x.
     const { filePath = process.argv[1] ?? "tests" } = context as { readonly filePath?: string };
     const folder = keptFolder(filePath, name);
     const failure = await checkScenario(registry, folder, scenario, options);
@@ -27,7 +28,10 @@ export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOp
   });
 }
 
-/** Node.js places a test at the code that calls `test`, and has no option for that. So this call gets the position of the user's. */
+/**
+ * Wraps `test` so that it appears to be called from the user's file. Node.js reports a test's location as that of the caller, and
+ * has no option to override it.
+ */
 function testAtCaller(): typeof test {
   const caller = callerOfSimTest();
   const filename = caller?.getFileName();
@@ -40,7 +44,7 @@ function testAtCaller(): typeof test {
   return ((...args: unknown[]) => call(test, args)) as typeof test;
 }
 
-/** Before source maps, which the runner applies itself. */
+/** The position that called `simTest`, without source maps applied, because the test runner applies them itself. */
 function callerOfSimTest(): NodeJS.CallSite | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { prepareStackTrace } = Error;

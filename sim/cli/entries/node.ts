@@ -1,4 +1,4 @@
-/** Your own services, as you deploy them, on simulated machines (`cache-sim/node`): see `docs/simulator/services.md`. */
+/** Runs your own services, unchanged, on simulated machines (`cache-sim/node`): see `docs/simulator/services.md`. */
 export {
   defineSystem,
   type Environment,

@@ -1,4 +1,4 @@
-/** What a system of your own is made of (`cache-sim/system`): see `docs/simulator/extending.md`. */
+/** The types and helpers for writing your own system under test (`cache-sim/system`): see `docs/simulator/extending.md`. */
 export { ms } from "@phyxius/clock";
 export type { Call } from "../../engine/check/models/call.ts";
 export { models } from "../../engine/check/models/index.ts";
@@ -38,6 +38,6 @@ export type {
   ProcessIncarnation,
   Programs,
   ProgramStart,
-  // Its former name.
+  // The former name of this type, kept for compatibility.
   ProcessIncarnation as ProcessLife,
 } from "../../engine/contract/programs.ts";

@@ -1,7 +1,4 @@
-/**
- * Tests under injected faults, for Vitest (`cache-sim/vitest`). Importing this module adds the matcher
- * `toSatisfyInvariants`.
- */
+/** Fault injection tests for Vitest (`cache-sim/vitest`). Importing this module adds the matcher `toSatisfyInvariants`. */
 import { expect } from "vitest";
 import { registry, type Harness, registryGiven } from "../library/registry.ts";
 import {
@@ -17,17 +14,17 @@ export { runPlan, simTest };
 export type { SimTesting } from "../../campaign/testing/sim-test.ts";
 export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
 
-/** Creates the helpers for systems or invariants of your own. By default they use those of the cache. */
+/** Creates the test helpers for your own systems or invariants. By default they use the cache and its invariants. */
 export function createSimTesting(own?: Harness): SimTesting {
   return testingOf(registryGiven(own));
 }
 
 declare global {
-  // All versions of Vitest take their assertions from this namespace. The type parameters of its own
-  // `Matchers` changed with Vitest 5.
+  // Extend Chai's namespace, which all Vitest versions use. Vitest's own `Matchers` interface changed its type parameters in
+  // version 5.
   namespace Chai {
     interface Assertion {
-      /** Fails with the certificate of each broken promise, and the command that replays it. */
+      /** Fails with a counterexample for each violated guarantee, and the command that replays the run. */
       toSatisfyInvariants(options?: SatisfyOptions): void;
     }
   }

@@ -1,4 +1,4 @@
-/** The cache's own server as a machine beside a user's services, for every Redis client. */
+/** Runs the cache's own server as a machine next to a user's services, where any Redis client can use it. */
 import type { NamedMachine } from "../../services/machine-file/service-system.ts";
 import { requirePolicy } from "../../cache/adapter/require-policy.ts";
 

@@ -22,16 +22,16 @@ import type { Model } from "../../engine/check/models/model.ts";
 import { expectationNamed, whyNoExpectation } from "../../engine/check/expectation.ts";
 import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
 
-/** Also accepts the names of models and formats. */
+/** Options for `checkBytes`. Models and formats may also be given by name. */
 export interface CheckBytesChoice extends Omit<CheckBytesOptions, "model" | "format"> {
   readonly model?: Model | string | undefined;
   readonly format?: HistoryFormat | string | undefined;
 }
 
 export interface CheckHistoryChoice extends Omit<CheckHistoryOptions, "model" | "dialect"> {
-  /** Default: the first model that knows all operations. */
+  /** Default: the first model that supports all operations in the history. */
   readonly model?: Model | string | undefined;
-  /** Default: that of histories which cache-sim writes. */
+  /** Default: the dialect of the histories that cache-sim writes. */
   readonly dialect?: Partial<Dialect> | undefined;
 }
 
@@ -55,9 +55,9 @@ const BYTES_OPTIONS: Readonly<Record<keyof CheckBytesChoice, true>> = {
 };
 
 /**
- * Reads a history from text or bytes and checks it. Options that are left out are guessed.
+ * Reads a history from text or bytes, and checks it. Omitted options are inferred from the history.
  *
- * @param file the name for messages
+ * @param file the file name to use in messages
  */
 export async function checkBytes(
   bytes: string | Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -67,7 +67,7 @@ export async function checkBytes(
   return checkBytesOf(piecesOf(bytes), file, chosen(optionsGiven("checkBytes", options, BYTES_OPTIONS)));
 }
 
-/** Replaces the names of a model and a format by the objects. */
+/** Resolves a model or format that was given by name. */
 function chosen({ model, format, ...others }: CheckBytesChoice): CheckBytesOptions {
   return {
     ...others,
@@ -78,8 +78,8 @@ function chosen({ model, format, ...others }: CheckBytesChoice): CheckBytesOptio
 
 export interface CheckRecordingChoice extends CheckBytesChoice {
   /**
-   * The isolation level that transactions must keep, by any of its usual names; `eventual` for a set, a counter or a
-   * queue; `totals` for a bank. Default: strict serializability, or what a workload guarantees.
+   * The isolation level that transactions must satisfy, by any of its common names. Use `eventual` for a set, counter or queue,
+   * and `totals` for a bank. Default: strict serializability, or the workload's own guarantee.
    */
   readonly expect?: string | undefined;
   /** Whether the transfers of a bank may overdraw an account. */
@@ -87,9 +87,9 @@ export interface CheckRecordingChoice extends CheckBytesChoice {
 }
 
 /**
- * The same for any history. Transactions are judged by the expected isolation level.
+ * Like `checkBytes`, but also accepts histories of transactions, which are checked against the expected isolation level.
  *
- * @param file the name for messages
+ * @param file the file name to use in messages
  */
 export async function checkRecording(
   bytes: string | Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -111,7 +111,7 @@ export async function checkRecording(
 /**
  * Checks whether a recorded history is linearizable, key by key.
  *
- * @throws HistoryProblem if the history has something that the model does not know
+ * @throws HistoryProblem if the history contains something that the model does not support
  */
 export function checkHistory(history: RecordedHistory, options?: CheckHistoryChoice): HistoryReport {
   const { model, dialect, ...others } = optionsGiven("checkHistory", options, HISTORY_OPTIONS);
@@ -128,7 +128,7 @@ export function checkHistory(history: RecordedHistory, options?: CheckHistoryCho
   });
 }
 
-/** Computes a measure over several runs. Null if no run has a value. */
+/** Computes a measure over several runs. Returns null if no run has a value. */
 export function estimate(measure: Measure | string, figures: readonly Figure[]): number | null {
   const found = named("measures", measure, measures, "figure");
   if (Array.isArray(figures)) return estimateOf(found, figures);

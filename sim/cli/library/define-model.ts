@@ -1,6 +1,6 @@
 import { defineModel as modelOf, type Model, type ModelSpec } from "../../engine/check/models/model.ts";
 
-/** The parts of every model, and their types. */
+/** The required properties of a model, each with its type check and a description for error messages. */
 const PARTS = {
   name: { is: (part) => typeof part === "string", expected: 'a text, such as "stack"' },
   names: {
@@ -22,7 +22,7 @@ interface Part {
   readonly expected: string;
 }
 
-/** @throws RangeError if a part is missing */
+/** Defines a sequential model for the linearizability checker. @throws RangeError if a required property is missing */
 export function defineModel<State>(spec: ModelSpec<State>): Model {
   const given = (spec ?? {}) as unknown as Readonly<Record<string, unknown>>;
   const problems = Object.entries(PARTS).flatMap(([name, { is, expected }]) =>

@@ -19,30 +19,29 @@ import { registry } from "./registry.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 export interface DrawOptions {
-  /** A whole number, zero or more. Default: 1. */
+  /** A non-negative integer. Default: 1. */
   readonly seed?: number | undefined;
-  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
+  /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
   readonly policy?: string | undefined;
   /**
-   * Default: the cache. A system object brings its hook points, its operations and its invariants. A name
-   * alone brings none of them, so pass those that the plan needs.
+   * The system under test. Default: the cache. A system object supplies its own hook points, operations and invariants. If you
+   * give only a name, pass those that the plan needs separately.
    */
   readonly system?: GivenSystem | string | undefined;
   readonly hooks?: GivenSystem["hooks"];
   readonly workload?: GivenSystem["workload"];
-  /** The invariants to check, unless the scenario names some. Default: all those of the system. */
+  /** The invariants to check, unless the scenario names its own. Default: all of the system's invariants. */
   readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
 }
 
 /**
- * Draws an exact plan from a scenario, like a campaign does. The same scenario and options give the same
- * plan.
+ * Generates a plan from a scenario, as a campaign does. The same scenario and options always give the same plan.
  *
- * @param scenario the path of a file, the name of one in `scenarios/`, or an object, either loaded or with
- *   the content of a file
- * @throws RangeError for a scenario that cannot be used, and for unknown names
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
+ * file
+ * @throws RangeError for an invalid scenario or an unknown name
  */
 export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const given = optionsGiven("drawPlan", options, {
@@ -73,7 +72,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
     workload: workloadGiven(given.workload, present.name) ?? present.workload,
     ...(given.hooks !== undefined && { hooks: given.hooks }),
   };
-  // A name alone does not say which invariants the system has.
+  // If the system is given only by name, its invariants are unknown, so trust the caller's list.
   const available = typeof system === "string" ? (names ?? known) : known;
   const isForeign = drawn.isShipped === true && drawn.invariants?.some((name) => !available.includes(name));
   const adapted =
@@ -81,7 +80,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
       ? { ...drawn, invariants: adaptedInvariants(drawn, available) }
       : drawn;
   const checked = names ?? usualNames(invariantsOf(registry, present), drawn.monitors);
-  // A shipped scenario cannot be adapted to a system of which only the name is known.
+  // A built-in scenario cannot be adapted to a system that is given only by name.
   const prepared = typeof system === "string" ? { ...adapted, isShipped: false } : adapted;
   const { systems } = registry;
   return withFormerNames(
@@ -89,7 +88,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   );
 }
 
-/** If only the name of a system is known, its clients perform the operations of the cache. */
+/** A placeholder for a system that is given only by name. Its clients perform the cache's operations. */
 function named(name: string): System {
   const { hooks: _unknown, ...others } = cacheSystem;
   return { ...others, name };
@@ -100,14 +99,14 @@ function usualSubject(system: GivenSystem | string): string {
   return system.policies[0]?.name ?? "abd";
 }
 
-/** The seed may be a text from the command line of a program. */
+/** Accepts a numeric string too, because the seed may come from a program's command line. */
 function seedGiven(given: unknown): number {
   const seed = typeof given === "string" && /^\d+$/.test(given) ? Number(given) : given;
   if (typeof seed === "number" && Number.isSafeInteger(seed) && seed >= 0) return seed;
   throw new RangeError(`seed: expected a whole number, zero or more, got ${shown(given)}`);
 }
 
-/** The policies in a file are only known when the plan runs. */
+/** Validates a policy name. A policy from a user's file is not checked here, because the file is only loaded when the plan runs. */
 function requireSubject(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
   const name = subjectBaseName(policy);

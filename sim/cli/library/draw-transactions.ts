@@ -1,20 +1,20 @@
 import type { Draw } from "../../engine/kernel/draw.ts";
 
-/** A read or a write, as Jepsen writes it. In the output, the value that a read found replaces its null. */
+/** A read or a write in Jepsen's notation. In an operation's output, a read's null is replaced by the value that it found. */
 export type TransactionPart = readonly ["r", string, null] | readonly ["append" | "w", string, string];
 
 export interface TransactionChoice {
   /** The keys to read and write. With few keys, transactions conflict more often. */
   readonly keys: readonly string[];
-  /** The most reads and writes of one transaction. Default: 4. */
+  /** The maximum number of reads and writes in one transaction. Default: 4. */
   readonly lengthMax?: number;
   /** `append` adds to lists, which reveals the most anomalies. `w` replaces values. */
   readonly writes?: "append" | "w";
 }
 
 /**
- * Draws a transaction as the `input` of an operation. Half of its parts are reads. Each written value is
- * unique and shows its writer: the operation `c1#7` writes `c1:7`.
+ * Generates a random transaction as an operation's `input`. On average, half of its parts are reads. Each written value is unique
+ * and identifies its writer: the operation `c1#7` writes `c1:7`.
  */
 export function drawTransactions({
   keys,

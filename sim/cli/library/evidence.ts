@@ -16,7 +16,7 @@ import {
 import { toRegression as regressionOf } from "../../engine/regressions/regressions.ts";
 import { createStateRecording as stateRecordingOf } from "../../engine/trace/state-recording.ts";
 
-/** Converts the history of a run to the operation names that other checkers know. */
+/** Converts a run's history to the operation names that other checkers use. */
 export function recordedRun(
   run: Outcome | Pick<RunRecord, "history" | "plan" | "expiryAllowanceUs">,
 ): RecordedHistory {
@@ -26,7 +26,7 @@ export function recordedRun(
   );
 }
 
-/** Says how much further apart the clocks are than the plan allows. Null if they are not. */
+/** Describes how far the plan's clock skew exceeds the allowed bound. Returns null if it stays within the bound. */
 export function clocksBeyondSkew(plan: Parameters<typeof clocksOf>[0]): string | null {
   return clocksOf(withParts("clocksBeyondSkew: expected a plan", plan, "faults", "cluster"));
 }
@@ -43,7 +43,7 @@ export function createStateRecording(machines: readonly string[]): ReturnType<ty
   return stateRecordingOf(listGiven("createStateRecording: expected the names of all machines", machines));
 }
 
-/** How a run failed, without names and times. */
+/** Describes how a run failed, leaving out names and times so that similar failures compare equal. */
 export function fingerprintOf(policy: string, violation: Violation, history: History): Fingerprint {
   const found = withParts(
     "fingerprintOf: expected a violation of the outcome",
@@ -54,7 +54,7 @@ export function fingerprintOf(policy: string, violation: Violation, history: His
   return fingerprint(policy, found, listGiven("fingerprintOf: expected outcome.record.history", history));
 }
 
-/** For example "linearizable under naive: get ok, a miss + set ok". */
+/** Formats a fingerprint, as in "linearizable under naive: get ok, a miss + set ok". */
 export function fingerprintText(given: Fingerprint): string {
   return textOf(withParts(FINGERPRINT, given, "invariant", "shape"));
 }

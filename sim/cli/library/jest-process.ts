@@ -1,4 +1,4 @@
-/** The process that runs one `simTest` of Jest. */
+/** The child process that runs one `simTest` for Jest. */
 import { checkScenario, type CheckScenarioOptions } from "../../campaign/testing/check-scenario.ts";
 import { keptFolder } from "../../campaign/search/plan-store.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";

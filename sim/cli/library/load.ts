@@ -17,11 +17,11 @@ import {
 import { knownNames } from "./registry.ts";
 
 /**
- * Reads a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
- * with it. It reads no file but the one that `config` names.
+ * Parses a scenario from YAML or JSON text. Returns the scenario, or all its problems. The only file that it reads is the one
+ * named by the scenario's `config`.
  *
- * @param file the name for messages
- * @param known the names that it may use; by default those of the cache
+ * @param file the file name to use in messages
+ * @param known the names that the scenario may use; by default, the cache's
  */
 export function loadScenario(text: string, file = "scenario", known?: Partial<KnownNames>): Loaded<Scenario> {
   const problem = textProblem(text, file, "a scenario", "readScenario");
@@ -34,10 +34,10 @@ export function readScenario(file: string, known?: Partial<KnownNames>): Loaded<
 }
 
 /**
- * Reads a plan from the text of a JSON file. Returns the plan, or everything that is wrong with it. Pure.
+ * Parses a plan from JSON text, without reading any file. Returns the plan, or all its problems.
  *
- * @param file the name for messages
- * @param known the names that it may use; by default those of the cache
+ * @param file the file name to use in messages
+ * @param known the names that the plan may use; by default, the cache's
  */
 export function loadPlan(text: string, file = "plan", known?: Partial<KnownNames>): Loaded<Plan> {
   const problem = textProblem(text, file, "a plan", "readPlan");
@@ -52,7 +52,7 @@ function asBefore(loaded: Loaded<PresentPlan>): Loaded<Plan> {
   return loaded.ok ? { ok: true, value: withFormerNames(loaded.value) } : loaded;
 }
 
-/** Reads a recorded run from the bytes of a trace file. Returns the run, or what is wrong with it. Pure. */
+/** Parses a recorded run from the bytes of a trace file, without reading any file. Returns the run, or its problems. */
 export function loadTrace(
   bytes: Uint8Array,
   file = "trace",
@@ -66,7 +66,7 @@ export function readTrace(file: string, known?: Partial<KnownNames>): Loaded<Loa
   return readTraceOf(fileGiven(file), namesGiven(known));
 }
 
-/** Says what is wrong if a value is not a text. Null if it is one. */
+/** Throws if `text` is not a string. Returns a failure if it looks like a file path rather than file contents, and otherwise null. */
 function textProblem(text: unknown, file: string, what: string, reader: string): Loaded<never> | null {
   const expected = `expected the text of ${what}`;
   if (typeof text !== "string") throw new RangeError(`${expected}, got ${shown(text)}`);
@@ -75,17 +75,14 @@ function textProblem(text: unknown, file: string, what: string, reader: string):
   return failed([{ file, position: null, path: "", message }]);
 }
 
-/** Converts the path or the URL of a file to a path. */
+/** Converts a file path or file URL to a path. */
 export function fileGiven(file: unknown): string {
   if (file instanceof URL) return fileURLToPath(file);
   if (typeof file === "string") return file;
   throw new RangeError(`expected the path of a file, got ${shown(file)}`);
 }
 
-/**
- * Completes the known names of a caller. Kinds of names that it leaves out are not checked, except those that
- * a file needs.
- */
+/** Fills in the required lists that the caller omitted from `known`. Other omitted kinds of names are not validated. */
 function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
   if (known === undefined || known === null) return knownNames;
   const { systems, policies, invariants, planSchema, configure } = knownNames;

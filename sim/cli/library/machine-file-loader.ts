@@ -7,16 +7,16 @@ import { adaptHooks } from "./system-hooks.ts";
 const SERVICES = /["']cache-sim\/node["']/;
 const OWN_SYSTEM = /["']cache-sim\/system["']/;
 
-/** What a file takes from others of their types only: nothing of it is left when it runs. */
+/** Matches type-only imports and exports, which have no effect at run time. */
 const TYPES = /\b(?:import|export)\s+type\b[^"';]*["'][^"']*["']/g;
 const BESIDE = /\b(?:import|export)\b[^"';]*["'](\.{1,2}\/[^"']+)["']/g;
-/** How the file of an import may go on where the import leaves that out. */
+/** The suffixes to try when resolving an import path. */
 const ENDINGS = ["", ".ts", ".js", ".mts", ".mjs", "/index.ts", "/index.js"];
 
 export const machineFileLoader: SystemLoader = {
   accepts: isServiceFile,
   async load(file) {
-    // Loaded late, because only these systems need the code that runs programs.
+    // Imported lazily, because only machine files need the code that runs Node.js programs.
     const { loadServices } = await import("../../services/machine-file/bind-services.ts");
     return loadServices(file);
   },
@@ -24,7 +24,7 @@ export const machineFileLoader: SystemLoader = {
   adapt: adaptHooks,
 };
 
-/** Whether a file says which services there are, or leaves that to files beside it. */
+/** Whether a file is a machine file, that is, whether it imports `cache-sim/node` directly or through relative imports. */
 export function isServiceFile(file: string): boolean {
   const path = resolve(file);
   return SERVICES.test(textOf(path) ?? "") || leadsToServices(path, new Set());
@@ -42,13 +42,13 @@ function leadsToServices(path: string, seen: Set<string>): boolean {
   });
 }
 
-/** An import may also name the file that the compiler will write. */
+/** Resolves an import path to a file. A `.js` path may refer to a TypeScript source. */
 function fileOf(path: string): string | undefined {
   const written = path.replace(/\.([cm]?)js$/, ".$1ts");
   return [written, ...ENDINGS.map((ending) => path + ending)].find(isFile);
 }
 
-/** Undefined for what is no file. */
+/** Returns undefined if the path is not a regular file. */
 function textOf(path: string): string | undefined {
   return isFile(path) ? readFileSync(path, "utf8") : undefined;
 }

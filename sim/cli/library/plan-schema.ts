@@ -6,7 +6,7 @@ import { planSchema } from "../../engine/contract/plan.ts";
 export const fullPlanSchema = planSchema.extend({ trials: trialsSchema.optional() });
 const formerPlanSchema = fullPlanSchema.extend(formerShape);
 
-/** The schema of plans of any version. It converts them to the present one. */
+/** Accepts a plan of any version, and converts it to the current format. */
 export const anyPlanSchema = z.preprocess((given) => {
   const former = formerPlanSchema.safeParse(given);
   return former.success ? presentPlan(former.data) : given;

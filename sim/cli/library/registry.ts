@@ -5,12 +5,12 @@ import { invariants, loaders, systems } from "./systems.ts";
 import { adaptSystem } from "../../engine/registry/given-system.ts";
 import type { HookedSystem } from "./system-hooks.ts";
 
-/** The default registry of programs: the cache and its invariants. */
+/** The library's default registry: the cache and its invariants. */
 export const registry: Registry = { systems, invariants, loaders };
 
 export const knownNames = namesOf(registry);
 
-/** Your own systems and invariants. Each list replaces that of the cache. */
+/** Your own systems and invariants. Each list that you give replaces the cache's. */
 export interface Harness extends Partial<
   Omit<Registry, "systems" | "invariants" | "alwaysChecked" | "exposePlan">
 > {
@@ -19,9 +19,9 @@ export interface Harness extends Partial<
 }
 
 /**
- * Completes the registry that a program passes.
+ * Builds a registry from the caller's `harness` option, filling in defaults.
  *
- * @throws RangeError
+ * @throws RangeError if the option is malformed
  */
 export function registryGiven(given: Harness | undefined): Registry {
   if (given === undefined || given === null) return registry;

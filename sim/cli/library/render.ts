@@ -15,11 +15,11 @@ import { registry } from "./registry.ts";
 type Writer = PageOptions["writer"];
 
 /**
- * Returns an HTML page that shows a run. It works offline.
+ * Returns a self-contained HTML page that shows a run.
  *
- * @param options.command the command that replays the run; by default that for the plan, saved as a file
- * @param options.whyExpected says why a violation is no failure; by default because the policy does not
- *   promise the invariant
+ * @param options.command the command that replays the run; by default, one that replays the plan from a file
+ * @param options.whyExpected returns the reason why a violation is not a failure; by default, that the policy does not guarantee
+ * the invariant
  */
 export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string {
   const given = optionsGiven("htmlPage", options, {
@@ -42,9 +42,9 @@ export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string
 }
 
 /**
- * Converts a run to the format of another tool. Returns consecutive pieces of text.
+ * Converts a run to another tool's format. Returns the text in chunks.
  *
- * @param writer the program to name in the output; by default this version of cache-sim
+ * @param writer the program to name in the output; by default, this version of cache-sim
  * @throws RangeError for an unknown format
  */
 export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): Iterable<string> {

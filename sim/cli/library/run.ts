@@ -15,7 +15,7 @@ import { type RunSubject, readyPlan } from "../../engine/registry/ready-plan.ts"
 import { noteSubject } from "../../engine/registry/outcome-registry.ts";
 import { registry } from "./registry.ts";
 
-/** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
+/** Options for running a plan, all optional. By default, the system and invariants are those that the plan names. */
 export interface RunChoice
   extends
     RunSubject,
@@ -40,20 +40,19 @@ const OPTIONS: Readonly<Record<keyof RunChoice, true>> = {
 };
 
 /**
- * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is
- * active in a thread.
+ * Runs a plan. The outcome depends only on the plan and the system's code. A thread executes one run at a time.
  *
  * @param plan the plan, or the result of loading one
- * @throws RangeError for a plan that cannot be run, and for unknown names
- * @throws NondeterminismError if the system used real time, randomness, input or output
- * @throws RunawayError if the system schedules work without end
+ * @throws RangeError for an invalid plan or an unknown name
+ * @throws NondeterminismError if the system used real time, randomness or I/O
+ * @throws RunawayError if the system never stops scheduling work
  */
 export async function run(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Outcome> {
   const [ready, subject] = await argumentsOf("run", plan, options);
   return noteSubject(await runPlan(ready, subject), subject);
 }
 
-/** Runs a plan again and records everything. Throws as `run` does. */
+/** Runs a plan, and records every event and state. Throws the same errors as `run`. */
 export async function replay(
   plan: Plan | Loaded<Plan>,
   options?: Omit<RunChoice, "trace" | "states">,
@@ -64,7 +63,7 @@ export async function replay(
   return replayed;
 }
 
-/** Runs a plan twice and compares the runs. Throws as `run` does. */
+/** Runs a plan twice, and compares the runs. Throws the same errors as `run`. */
 export async function runTwice(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Twice> {
   const [ready, subject] = await argumentsOf("runTwice", plan, options);
   const twice = await runPlanTwice(ready, subject);

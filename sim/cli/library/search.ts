@@ -18,7 +18,7 @@ import { type Harness, registryGiven } from "./registry.ts";
 import { fileGiven } from "./load.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 
-/** Options without the registry. By default it contains the cache and its invariants. */
+/** The same options with `registry` replaced by an optional `harness`, which defaults to the cache and its invariants. */
 type Usual<Options extends { readonly registry: Registry }> = Omit<Options, "registry"> & {
   readonly harness?: Harness | undefined;
 };
@@ -71,10 +71,10 @@ export function readRegression(file: string, harness?: Harness): Loaded<Regressi
 }
 
 /**
- * Runs a regression. A plan that must pass must not break its invariant in any way. One that must fail must
- * do so in the way for which it was kept.
+ * Runs a regression plan. If it is expected to pass, it must not violate its invariant at all. If it is expected to fail, it must
+ * fail in the same way as when it was saved.
  *
- * @throws RangeError for a plan that is no regression or cannot be run
+ * @throws RangeError if the plan is not a regression plan, or cannot be run
  */
 export async function replayRegression(
   plan: RegressionPlan | Loaded<RegressionPlan>,

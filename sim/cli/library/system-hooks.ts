@@ -1,4 +1,4 @@
-/** Connects the hooks of a hand-written system and its host to service testing, which is loaded on first use. */
+/** Adapts the optional hooks of a hand-written system to the service testing code, which is imported on first use. */
 import type { TrialSearch, TrialCatalog } from "../../services/trials/trial-catalog.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
@@ -65,7 +65,7 @@ function fitHooks(given: System): FitPlan {
 
 function searchOf(system: HookedSystem): TrialSearch {
   const loadJobs = () => takeTurn(() => import("../../services/trials/trial-job.ts"));
-  // Plans need a catalog, so `findPairs` has always loaded this before.
+  // `findPairs` sets this. It is always called before `pairPlan`, which needs the catalog that it returns.
   let plans: typeof TrialPlans;
   return {
     onlyBecause: system.onlyTrials ?? system.trials?.onlyBecause,

@@ -1,20 +1,20 @@
 /**
- * Where a job stands among the jobs of an array, as schedulers say it in the environment. The count is that of `auto/8`,
- * for schedulers that do not say it.
+ * Describes how a job scheduler exposes an array job's index and size in environment variables. The `count` argument of `shardOf`
+ * is the N of `--shard auto/N`, for schedulers that do not expose the size.
  */
 import type { Shard } from "../../engine/registry/job.ts";
 
 interface Scheduler {
-  /** As messages name it. */
+  /** The scheduler's name in error messages. */
   readonly name: string;
-  /** The variable that numbers the job. */
+  /** The environment variable that holds the job's index. */
   readonly indexName: string;
-  /** The variable that counts the jobs, where one always has the whole array. */
+  /** The environment variable that holds the total number of jobs, if the scheduler has a reliable one. */
   readonly countName: string | null;
   readonly shardOf: (read: ReadNumber, count: number | null) => Shard;
 }
 
-/** Null if the variable is not set. */
+/** Reads an environment variable as a number. Returns null if it is not set. */
 type ReadNumber = (name: string) => number | null;
 
 const schedulers: readonly Scheduler[] = [
@@ -32,13 +32,16 @@ const schedulers: readonly Scheduler[] = [
 ];
 
 /**
- * @param count of how many shards, if the user says it
- * @throws Error with one line if no scheduler numbers this job, or if several disagree
+ * Determines this job's shard from the scheduler's environment variables.
+ *
+ * @param count the number of shards, if the user gave one
+ * @throws Error with a one-line message if no scheduler is detected, or if several disagree
  */
 export function shardOfTask(env: NodeJS.ProcessEnv, count: number | null): Shard {
   const read: ReadNumber = (name) => numberIn(env, name);
   const found = schedulers.filter(({ indexName }) => isSet(env, indexName));
-  // Some services call every job the first of one, and an array that such a job submits inherits its variables.
+  // Prefer schedulers with several jobs. Some CI services label every job "1 of 1", and an array job submitted from there
+  // inherits those variables.
   const arrays = found.filter(({ countName }) => countName === null || read(countName) !== 1);
   const asked = arrays.length > 0 ? arrays : found;
   const [shard, ...others] = asked.map(({ shardOf }) => shardOf(read, count));
@@ -50,7 +53,7 @@ export function shardOfTask(env: NodeJS.ProcessEnv, count: number | null): Shard
   return shard;
 }
 
-/** A scheduler that numbers the jobs of every array in the same way. */
+/** Defines a scheduler whose job indexes are consecutive, starting at `first`. */
 function counted(name: string, indexName: string, first: 0 | 1, countName: string | null): Scheduler {
   return {
     name,
@@ -74,8 +77,8 @@ function counted(name: string, indexName: string, first: 0 | 1, countName: strin
 }
 
 /**
- * The user chooses the numbers of an array, and repeats single tasks with an array of only those. So a given count
- * takes the numbers as they are, and without one they must be those of a whole array.
+ * In Slurm the user chooses the task ids, and may rerun just a few of them. So with an explicit count, the task id is the shard
+ * index. Without one, the ids must form a complete array.
  */
 function shardOfSlurm(read: ReadNumber, given: number | null): Shard {
   const id = read("SLURM_ARRAY_TASK_ID") ?? 0;

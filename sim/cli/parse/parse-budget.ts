@@ -1,7 +1,7 @@
 import { parseDuration } from "../../engine/world/quantities/quantity-text.ts";
 import { wholeNumber } from "./whole-number.ts";
 
-/** "10s" in milliseconds. Throws an Error with one line that says what is wrong. */
+/** Parses a duration such as "10s" into milliseconds. Throws an Error with a one-line message if it is invalid. */
 export function parseTimeBudget(input: string): number {
   const parsed = parseDuration(input);
   if ("expected" in parsed) throw new Error(`expected ${parsed.expected}`);
@@ -9,5 +9,5 @@ export function parseTimeBudget(input: string): number {
   return parsed.value;
 }
 
-/** A number of runs: of candidates, or of one candidate. */
+/** Parses a number of runs, as for `--runs` and `--candidates`. */
 export const parseRuns = wholeNumber(1, 10_000_000);

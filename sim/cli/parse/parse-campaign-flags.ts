@@ -1,13 +1,13 @@
 import { type OutputFormat, outputFormats } from "../../campaign/report/campaign/output-formats.ts";
 import { alternatives, didYouMean } from "../../engine/text/suggest.ts";
 
-/** A form of the report, and the file for it; "-" is the standard output. */
+/** A report format and its destination file, where "-" means standard output. */
 export interface ReportOutput {
   readonly format: OutputFormat;
   readonly file: string;
 }
 
-/** "junit=reports/junit.xml" */
+/** Parses the value of `--output`, such as "junit=reports/junit.xml". */
 export function parseOutput(input: string): ReportOutput {
   const at = input.indexOf("=");
   const name = at < 0 ? input : input.slice(0, at);

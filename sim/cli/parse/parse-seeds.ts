@@ -5,16 +5,16 @@ import { countSeeds, type SeedRange, SEEDS_MAX } from "../../engine/registry/job
 const FORM =
   "a seed such as 17, a range such as 1..200, random:200 for 200 new seeds, or TEXT:200 for seeds derived from a " +
   "text, such as a commit";
-/** `random:200` at the end of a word, as in `--seeds=random:200`. */
+/** Matches a command-line argument that requests random seeds, such as `random:200` or `--seeds=random:200`. */
 export const RANDOM_SEEDS = /(^|=)random:\d+$/;
-/** Those of a campaign, if none are given. */
+/** The default seeds of a campaign. */
 export const SEEDS_USUAL: SeedRange = { first: 1, last: 20 };
-/** Ranges of their own begin below this, so that they stay readable. */
+/** Random and text-derived seed ranges start below this value, so that the numbers stay readable. */
 const FIRST_MAX = 1_000_000_000;
 
 /**
- * "17", "1..200", "random:200", or "5f3c2e1:200": the seeds that belong to that text, always the same. Throws an Error
- * with one line that says what is wrong.
+ * Parses "17", "1..200", "random:200", or "5f3c2e1:200", which derives 200 seeds deterministically from the text. Throws an Error
+ * with a one-line message if the input is invalid.
  */
 export function parseSeeds(input: string): SeedRange {
   const text = input.trim();
@@ -30,7 +30,7 @@ export function parseSeeds(input: string): SeedRange {
   return bounded({ first, last });
 }
 
-/** `--seeds 200` is easily taken for a count, as it is one for `explore`. @returns a line for the verdict, if it was given so */
+/** Returns a warning if `--seeds` was a single number. It is easily mistaken for a count, which is its meaning in `explore`. */
 export function oneSeedRemark(argv: readonly string[]): string[] {
   const given = argv.map((word, at) => (argv[at - 1] === "--seeds" ? word : /^--seeds=(.*)/.exec(word)?.[1]));
   const seed = Number(/^\s*(\d+)\s*$/.exec(given.findLast((text) => text !== undefined) ?? "")?.[1]);
@@ -44,7 +44,7 @@ export function parseSeed(input: string): number {
   return wholeSeed(input.trim());
 }
 
-/** The first of seeds that have no end: "5000", or "random". */
+/** Parses the first seed of an open-ended range, such as "5000" or "random". */
 export function parseFirstSeed(input: string): number {
   const text = input.trim();
   if (text === "random") return firstOf(text);

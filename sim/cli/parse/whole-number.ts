@@ -1,4 +1,4 @@
-/** The parser of a flag that takes a whole number. It throws an Error with one line that says what it expects. */
+/** Creates a parser for an integer flag. The parser throws an Error with a one-line message that gives the allowed range. */
 export function wholeNumber(min: number, max: number, unit?: string): (input: string) => number {
   return (input) => {
     const number = /^\d+$/.test(input.trim()) ? Number(input) : Number.NaN;

@@ -1,4 +1,4 @@
-/** Shows each store before it is copied, and asks. A tunnel to production looks like any server on this computer. */
+/** Asks the user's permission before each data store is copied. A tunnel to production looks like any other local server. */
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { STORE_BYTES_MAX, type User } from "../../services/record/session.ts";
@@ -32,7 +32,7 @@ export const storeText = (peer: Peer): string =>
     `${TITLES[peer.protocol]} at ${addressOf(peer)}${peer.database === undefined ? "" : `, database ${peer.database}`}`,
   );
 
-/** @returns its size without the tables that are left out, and the fewest more that it takes to come below the limit */
+/** Returns a store's size without the excluded tables, and the fewest additional tables to exclude to get below the size limit. */
 export function excessOf(
   { bytes, tables }: StoreSize,
   without: readonly string[],
@@ -57,7 +57,7 @@ export function createUser(
   return {
     async allow(peer, size) {
       const { bytes, largest, leftOut } = excessOf(size, without);
-      // A misspelled name must not look as if it had worked. Of Redis, the names of the keys are not known yet.
+      // Show what `--without` matched, so that a misspelled name is noticed. For Redis, the key names are not known yet.
       const omitted =
         without.length === 0 || peer.protocol === "redis"
           ? ""

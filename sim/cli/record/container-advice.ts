@@ -1,4 +1,4 @@
-/** What `record` says when its replay has failed on a computer that cannot run the recorded servers. */
+/** Suggests `--container` when the replay of a recording fails because this computer cannot run the recorded database servers. */
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { containerFlag } from "../../engine/files/container.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -14,9 +14,10 @@ interface Advice {
 }
 
 /**
- * @param path of the machine file, as the user would type it
- * @param next the command to run in the container, with its flags
- * @returns undefined if a container would not help
+ * Returns the advice to use a container, or undefined if a container would not help.
+ *
+ * @param path the machine file's path, as the user would type it
+ * @param next the subcommand and flags to run in the container
  */
 export async function containerAdvice(path: string, next: readonly string[]): Promise<Advice | undefined> {
   if (containerFlag().length > 0) return undefined;
@@ -29,11 +30,11 @@ export async function containerAdvice(path: string, next: readonly string[]): Pr
         `The recording is kept. This computer cannot simulate the real ${names}, so continue in a container:`,
         `  ${commandLine(["npx", "cache-sim", ...next, "--system", path, "--container"])}`,
       ],
-      // Without a fallback nothing was replayed, so nothing has failed.
+      // If a missing server has no fallback, the replay never ran, so it does not count as a failure.
       code: missing.some(({ fallback }) => fallback === undefined) ? EXIT.ok : EXIT.violation,
     };
   } catch (error) {
-    // The replay reports what is wrong with the file.
+    // Ignore errors in the machine file here, because the replay reports them.
     if (error instanceof SystemFileError || error instanceof ProgramError) return undefined;
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Runs the user's command under the recorder, and adds what it has seen to the project's recording. */
+/** Runs the user's command under the recorder, and adds the captured data to the project's recording. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -33,32 +33,35 @@ import { watchCommand, type Watched } from "./watch-command.ts";
 import { testRecordingOf, withEntry } from "../../services/record/tests/test-recording.ts";
 
 export interface Recorded {
-  /** The machine file, from the root. */
+  /** The machine file's path, relative to the project root. */
   readonly file: string;
   readonly recording: Recording;
-  /** With `--send`: the variables that the file of requests has got. */
+  /** With `--send`, the variable values that were substituted into the request file. */
   readonly sent?: Readonly<Variables> | undefined;
 }
 
 interface Task {
   readonly root: string;
-  /** The machine file that is named, or has been recorded before in this way. */
+  /** Returns the machine file given with `--system`, or else that of an earlier recording of the same kind (tests or service). */
   readonly fileFor: (isOfTests: boolean) => string | undefined;
-  /** Of `--entry`, absolute. */
+  /** The absolute path given with `--entry`. */
   readonly entry: string | undefined;
   readonly command: readonly string[];
   readonly flags: RecordFlags;
-  /** Sets who gets Ctrl-C from now on. Without a listener, it ends this process. */
+  /** Replaces the signal listener. Calling it without a listener restores the default, which exits the process. */
   readonly listen: (listener?: (signal: NodeJS.Signals) => void) => void;
-  /** Gets the exit code of a command that has ended by itself. */
+  /** Receives the command's exit code if it exits without being stopped. */
   readonly onEnd: (code: number) => void;
 }
 
 const POLL_MS = 100;
-/** How long a service that listens on another port gets to open the recorded one. */
+/** If the service listens on a different port, wait this long for it to open the recorded port too. */
 const OTHER_PORT_MS = 10_000;
 
-/** Reads the file of requests before anything is started. @returns what sends it, and gives the variables that it has used */
+/**
+ * Reads the request file before the service starts. Returns a function that sends the requests, and resolves to the variables
+ * that it used.
+ */
 async function senderOf(
   { fileFor }: Task,
   project: Project,
@@ -117,7 +120,7 @@ async function senderOf(
   };
 }
 
-/** @param exitCode 0 unless the command failed by itself */
+/** Explains why nothing was recorded. @param exitCode the command's exit code, or 0 if it was stopped */
 function whyEmpty({ processes: { all } }: Session, exitCode: number): string {
   if (exitCode !== 0)
     return `the command failed with exit code ${exitCode}. Its output above should say why. Check that it works without cache-sim`;
@@ -128,7 +131,7 @@ function whyEmpty({ processes: { all } }: Session, exitCode: number): string {
     : "no Node.js process of the command has listened on a port. A script that sets NODE_OPTIONS must append to its existing value";
 }
 
-/** @throws UsageError unless the session has seen all that a machine file needs */
+/** @throws UsageError unless the session recorded everything that a machine file needs */
 function requireWhole(session: Session, chosen: readonly Starts[], exitCode: number): void {
   const { all } = session.processes;
   if (session.isDamaged)
@@ -149,7 +152,7 @@ function requireWhole(session: Session, chosen: readonly Starts[], exitCode: num
     throw new UsageError(["nothing is kept, since the service's state could not be copied:", ...failures]);
 }
 
-/** The one that `init` has written for this program, or else one with the name of its package. */
+/** Picks the machine file for a new recording: the one that `init` wrote for this program, or else one named after its package. */
 function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): string {
   const folder = resolve(root, cwd);
   const [ofProgram = "", ofPackage = "service.sim.ts"] = [resolve(root, entry), join(folder, "any")].map(
@@ -158,7 +161,7 @@ function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): str
   return isFile(hostPath(join(root, ofProgram))) ? ofProgram : ofPackage;
 }
 
-/** They replace the earlier ones, and have a machine file beside that of the running service. */
+/** Saves a recording of tests, replacing any earlier one. Its machine file is separate from that of the running service. */
 function keepTests(session: Session, { root, fileFor, entry }: Task, now: Recording): Recorded {
   const file = fileFor(true) ?? newFileOf(root, now).replace(".sim.", "-tests.sim.");
   if (isRecorded(root, file) && !isOfTests(root, file))
@@ -200,12 +203,12 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
   );
   task.listen((signal) => {
     hasGotSignal ||= signal === "SIGINT" && stdin.isTTY && !stop.signal.aborted;
-    // A second one ends a service that does not stop.
+    // A second signal kills a service that ignored the first.
     if (stop.signal.aborted) command.stop("SIGKILL", session.running);
     stop.abort(signal);
   });
   printLines(stderr, [
-    // Its words may have a password.
+    // Do not echo the command line, which may contain a password.
     "cache-sim: your command runs for real. It writes to its real database, and calls real providers.",
     ...(send === undefined
       ? ["cache-sim: unless it runs tests, use each feature of the service once, and then press Ctrl-C."]
@@ -240,7 +243,7 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
     if (isOfTests(root, file))
       throw new UsageError(`${file} is a recording of tests: name another file with --system`);
     const earlier = readRecording(root, file);
-    // What `--send` has sent is in the file of requests already.
+    // Drop the requests that `--send` made, because the request file already contains them.
     const { recording, carried } = withEarlier(
       sent === undefined ? now : { ...now, requests: [], calls: [] },
       earlier,

@@ -1,4 +1,4 @@
-/** Writes the machine file of recorded tests, replays their requests, and says what the search will take. */
+/** Writes the machine file for recorded tests, replays their requests, and reports which of them the search can use. */
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../../services/init/existing/rewrite.ts";
@@ -16,7 +16,7 @@ import { writeFiles, type Written } from "../../services/record/write-files.ts";
 import { countSearchedWrites } from "../commands/count-searched-writes.ts";
 import { UsageError } from "../usage-error.ts";
 
-/** A stand-in lets a request go on to its next provider. */
+/** The maximum number of replays. Stubbing one external provider can let a request reach another, which needs a further round. */
 const ROUNDS_MAX = 4;
 
 interface Attempt {
@@ -25,7 +25,10 @@ interface Attempt {
   readonly tried: Tried;
 }
 
-/** @param path of the machine file, as the user would type it @throws UsageError if the entry point is not known */
+/**
+ * @param path the machine file's path, as the user would type it
+ * @throws UsageError if the service's entry point is unknown
+ */
 export async function replayTests(
   root: string,
   file: string,
@@ -61,7 +64,7 @@ export async function replayTests(
   }
   updateRecording(root, file, best.recording);
   const text = readUserText(join(root, file), file);
-  // CI records anew, and must not lower what its search demands.
+  // Only ever raise the required write counts. CI records afresh each time, and must not weaken what its search requires.
   if (best.tried.workedCount > (best.tried.expectedCount ?? 0)) {
     const searchedWrites = hasGuard(file, text, "searchedWrites")
       ? 0

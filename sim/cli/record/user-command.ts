@@ -1,4 +1,4 @@
-/** Runs the user's own command, with a status line below its output, and with questions in between. */
+/** Runs the user's command, keeping a status line below its output and pausing the output for prompts. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { constants } from "node:os";
 import { createInterface } from "node:readline/promises";
@@ -7,22 +7,22 @@ import type { CliProcess } from "../context.ts";
 import { createStatusLine } from "../status-line.ts";
 
 export interface UserCommand {
-  /** Its exit code. @throws if it cannot be started */
+  /** Resolves to the command's exit code, or rejects if it cannot be started. */
   readonly ended: Promise<number>;
   readonly showStatus: (text: string) => void;
   readonly say: (lines: readonly string[]) => void;
-  /** Holds back the command's output until it is answered. Only on a terminal. */
+  /** Asks a yes/no question, and buffers the command's output until it is answered. Requires a terminal. */
   readonly confirm: (lines: readonly string[], question: string, signal: AbortSignal) => Promise<boolean>;
-  /** @param pids its processes, which get the signal too: a shell does not pass it on */
+  /** @param pids the command's descendant processes, which are signalled directly because a shell does not forward signals */
   readonly stop: (signal: NodeJS.Signals, pids: readonly number[]) => void;
-  /** Gives the terminal back. */
+  /** Clears the status line, and stops forwarding terminal input. */
   readonly release: () => void;
 }
 
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
 const NEWLINE = 10;
 
-/** Leading words such as `PORT=3000` are variables, and a single word is a line for the shell. */
+/** Spawns the command. Leading arguments such as `PORT=3000` set environment variables, and a lone argument is run by the shell. */
 function start(words: readonly string[], given: NodeJS.ProcessEnv, stdio: "pipe" | "inherit"): ChildProcess {
   if (words.length === 1) return spawn(words[0] as string, { env: given, stdio, shell: true });
   const count = Math.max(
@@ -35,14 +35,14 @@ function start(words: readonly string[], given: NodeJS.ProcessEnv, stdio: "pipe"
   } as NodeJS.ProcessEnv;
   const [command = "", ...args] = words.slice(count);
   if (process.platform !== "win32") return spawn(command, args, { env, stdio });
-  // Only the shell starts npm.cmd.
+  // On Windows, batch files such as npm.cmd can only be started through a shell.
   const quoted = [command, ...args].map((word) =>
     /^[\w@+=:,./\\-]+$/.test(word) ? word : `"${word.replaceAll('"', '""')}"`,
   );
   return spawn(quoted.join(" "), { env, stdio, shell: true });
 }
 
-/** @param isTerminal whether somebody watches. Otherwise the command has our own streams */
+/** @param isTerminal whether the terminal is interactive; if not, the command inherits this process's streams */
 export function startCommand(
   { stdin, stdout, stderr }: CliProcess,
   words: readonly string[],
@@ -58,7 +58,7 @@ export function startCommand(
   function write(stream: NodeJS.WriteStream, chunk: Buffer | string): void {
     if (held !== undefined) return void held.push(() => write(stream, chunk));
     line.clear();
-    // Texts are ours, and bytes are the command's.
+    // Strings are our own messages. Buffers are the command's output, which is passed through unchanged.
     if (typeof chunk === "string") stream.write(chunk);
     else writeUnchanged(stream, chunk);
     isLineOpen = typeof chunk !== "string" && chunk.at(-1) !== NEWLINE;
@@ -87,13 +87,13 @@ export function startCommand(
       line.clear();
       held = [];
       stdin.unpipe();
-      // The terminal edits the line, and Ctrl-C stays a signal for all.
+      // With `terminal: false`, the terminal itself handles line editing, and Ctrl-C still signals every process.
       const reader = createInterface({ input: stdin, output: stderr, terminal: false });
       const closed = new Promise<undefined>((resolve) => reader.once("close", () => resolve(undefined)));
       const answer = await Promise.race([closed, reader.question(`${question} [y/N] `, { signal })]).catch(
         () => undefined,
       );
-      // Ctrl-D leaves the line open. After Ctrl-C, the reader has ended it.
+      // Ctrl-D does not print a newline, so add one. After Ctrl-C, readline has already done so.
       if (answer === undefined && !signal.aborted) stderr.write("\n");
       reader.close();
       passInput();
@@ -113,7 +113,7 @@ export function startCommand(
             spawnSync("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore" });
           process.kill(pid, signal);
         } catch {
-          // It has ended meanwhile.
+          // The process has already exited.
         }
     },
     release() {

@@ -1,4 +1,4 @@
-/** Follows a recorded command until it ends, or until the user ends it. */
+/** Monitors a command that is being recorded, until it exits or the user stops it. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { counted } from "../../campaign/report/text/units.ts";
 import type { Session } from "../../services/record/session.ts";
@@ -7,15 +7,15 @@ import { UsageError } from "../usage-error.ts";
 import type { UserCommand } from "./user-command.ts";
 
 const POLL_MS = 25;
-/** How long its processes get for each signal. */
+/** How long to wait for the command's processes to exit after each signal. */
 const STOP_MS = 10_000;
 
 export interface Watched {
   readonly session: Session;
   readonly command: UserCommand;
-  /** Is aborted when the user has had enough. */
+  /** Aborted when the recording should stop, such as on Ctrl-C. */
   readonly stop: AbortController;
-  /** Whether `--send` makes the requests. */
+  /** Whether the requests come from `--send` rather than from the user. */
   readonly isSending: boolean;
 }
 
@@ -30,10 +30,10 @@ function statusOf({ processes: { all }, failures, runsTests, capture }: Session,
 }
 
 /**
- * Calls the listener for Ctrl-C and for a request to terminate. npx passes on a signal that this process has got already, so one
- * that follows within a second does not count.
+ * Calls the listener on SIGINT, SIGTERM and SIGHUP. A signal within a second of the previous one is ignored, because npx forwards
+ * signals that this process has already received.
  *
- * @returns what ends the listening
+ * @returns a function that removes the listener
  */
 export function onSignals(process: CliProcess, listener: (signal: NodeJS.Signals) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -47,9 +47,11 @@ export function onSignals(process: CliProcess, listener: (signal: NodeJS.Signals
 }
 
 /**
- * @param hasGotSignal whether the terminal has sent Ctrl-C to all processes
- * @param onEnd gets the exit code, if the command has ended by itself
- * @throws UsageError if it cannot be started. If the recorder fails, the command runs to its end first
+ * Records until the command exits or is stopped, then terminates its remaining processes.
+ *
+ * @param hasGotSignal whether the terminal has already sent Ctrl-C to all the processes
+ * @param onEnd receives the exit code if the command exits without being stopped
+ * @throws UsageError if the command cannot be started, or, once it has ended, if the recorder failed
  */
 export async function watchCommand(
   { session, command, stop, isSending }: Watched,
@@ -62,11 +64,11 @@ export async function watchCommand(
     (ended) => void (code = ended),
     (error: unknown) => void (failure = error as Error),
   );
-  // A command such as `pm2 start` ends at once, and leaves its service running.
+  // Wait for the service's processes too, because a command such as `pm2 start` exits immediately and leaves them running.
   const isOver = (): boolean =>
     code !== undefined &&
     !session.processes.all.some(({ pid, launch }) => launch !== undefined && session.running.includes(pid));
-  // A script may leave the server of its tests running.
+  // For tests, the command's own exit is enough, because a test script may leave its server running.
   const areTestsOver = (): boolean => code !== undefined && session.runsTests;
   do {
     await session.pause(POLL_MS);
@@ -83,7 +85,7 @@ export async function watchCommand(
       command.say([`cache-sim: the recording has failed, and the service goes on: ${trouble.message}`]);
     }
   } while (!stop.signal.aborted && !isOver() && !areTestsOver());
-  // Its processes may end of Ctrl-C before this one hears of it.
+  // Wait briefly, because Ctrl-C may kill the command's processes before this process receives the signal.
   await sleep(POLL_MS);
   if (!stop.signal.aborted) onEnd(code as number);
   command.release();

@@ -129,7 +129,7 @@ function parseMillis(text: string): number {
   return ms;
 }
 
-/** Large limits may be written as `1,000,000`, `1_000_000` or `1e6`. */
+/** Creates a parser for a large integer, which may be written as `1,000,000`, `1_000_000` or `1e6`. */
 function limit(max: number, unit: string): (text: string) => number {
   return (text) => wholeNumber(1, max, unit)(String(Number(text.replaceAll(/[_,]/g, ""))));
 }

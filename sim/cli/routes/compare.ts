@@ -3,7 +3,7 @@ import { choice, type FlagsOf, manyArguments, type Route, withDefault } from "..
 import { runLimit, seeds, tag, whichSubjects, workers } from "./campaign-parameters.ts";
 import { strategy } from "./parameters.ts";
 
-/** From what everybody notices to what nobody does. */
+/** The kinds of difference between two builds, from the most visible to the least. */
 const KINDS = ["checks", "answers", "times", "inside"] as const satisfies readonly DifferenceKind[];
 
 export const compare = {

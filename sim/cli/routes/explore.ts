@@ -29,7 +29,7 @@ EXAMPLES
     quick: toggle("Two seeds; skip confirmation and safeLoad"),
     workers,
     out: text("DIR", "Folder for the reports"),
-    // Each takes some hundred kilobytes and a run with everything recorded.
+    // Keep the default low, because each page needs a fully recorded run and several hundred kilobytes.
     pages: withDefault("8", parsed(wholeNumber(0, 1000), "N", "Maximum HTML reports of single runs")),
     measures: toggle("List the measures"),
   },
@@ -38,7 +38,7 @@ EXAMPLES
 
 export type ExploreFlags = FlagsOf<typeof explore>;
 
-/** A share such as 5% or 0.05. */
+/** Parses a fraction such as 5% or 0.05. */
 function parsePrecision(input: string): number {
   const groups = /^\s*(?<number>\d+(?:\.\d+)?)\s*(?<percent>%?)\s*$/.exec(input)?.groups;
   const share = Number(groups?.["number"]) / (groups?.["percent"] === "%" ? 100 : 1);

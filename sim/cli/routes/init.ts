@@ -71,7 +71,7 @@ cache-sim init service.`,
   cache-sim run calm --system ./my-system.ts`,
 } satisfies Route;
 
-/** The ways to answer `init`. */
+/** The flags with which a user supplies information that `init` is missing. */
 export const INIT_WAYS = {
   account: text("USER:PASSWORD", "An account to sign in with"),
   header: repeatable(text("NAME: VALUE", "A header that authorizes requests")),

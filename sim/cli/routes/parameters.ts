@@ -5,13 +5,13 @@ import { parseSeed } from "../parse/parse-seeds.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { parsed, repeatable, text, toggle } from "../route.ts";
 
-/** The user's system, in place of the cache. */
+/** The `--system` flag, which tests a user's system instead of the cache. */
 export const systemFile = text("FILE", "Test this system file, not the cache");
 
-/** Which version of that system. */
+/** The `--variant` flag, which selects a variant of the user's system. */
 export const variant = text("NAME", "Variant of that system");
 
-/** The user's invariant. */
+/** The `--invariant` flag, which adds a user's invariant file. */
 export const invariantFile = text("FILE", "Additional invariant file");
 
 export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPTH, portfolio or guided");
@@ -20,7 +20,7 @@ export const monitors = parsed(parseMonitors, "LEVEL", "basic (default), sampled
 
 export const under = text("CONDITION", "Study condition to run under");
 
-/** Another build of the system, which some machines of a scenario run. */
+/** The `--release` flag, which names another build of the system for some of a scenario's machines to run. */
 export const release = repeatable(
   parsed(parseRelease, "NAME=PATH", "Another build, as NAME=PATH; repeatable"),
 );
@@ -37,7 +37,7 @@ export const programs = text("FILE", "Other programs to run, with --real");
 
 export const times = parsed(wholeNumber(1, 100_000), "N", "Repetitions, with --real (1)");
 
-/** Selects one run of a scenario or a study. A plan needs none of these. */
+/** The flags that select one run of a scenario or study. A plan file needs none of them. */
 export const whichRun = {
   system: systemFile,
   variant,
@@ -51,16 +51,16 @@ export const whichRun = {
 
 export const save = parsed(parseName, "NAME", "Save as a regression with this name");
 
-/** A name of a file without its folder and its extension. */
+/** Parses a regression's name, which becomes a file name without folder or extension. */
 function parseName(input: string): string {
   if (/^[a-z0-9][a-z0-9-]{0,63}$/.test(input)) return input;
   throw new Error("expected a name of lowercase letters, digits and '-', such as lost-update");
 }
 
-/** Selects one failure of a run. */
+/** The `--invariant` flag of commands that work on a single failure of a run. */
 export const whichFailure = text("NAME", "Violated invariant; NAME or FILE");
 
-/** "old=../old-release": a name, and where that release is. */
+/** Parses a release's name and path, as in "old=../old-release". */
 function parseRelease(input: string): readonly [name: string, path: string] {
   const [, name, path] = /^([A-Za-z0-9][A-Za-z0-9._-]{0,63})=(.+)$/s.exec(input.trim()) ?? [];
   if (name === undefined || path === undefined) {
@@ -69,7 +69,7 @@ function parseRelease(input: string): readonly [name: string, path: string] {
   return [name, path];
 }
 
-/** The usage of a command on one run. */
+/** The usage lines shared by commands that operate on a single run. */
 export const RUN_USAGE = [
   "FILE.plan.json [FLAGS]",
   "FILE.yaml --policy NAME --seed N [FLAGS]",
@@ -82,7 +82,7 @@ function parseMonitors(input: string): MonitorLevel {
   throw new Error(`expected basic, sampled or all, got "${input}"`);
 }
 
-/** "pct:3" */
+/** Validates a search strategy, such as "random" or "pct:3". */
 export function parseStrategy(input: string): string {
   const problem = strategyProblem(input);
   if (problem === null) return input;

@@ -109,7 +109,7 @@ function parseEvent(text: string): number {
   return Number(digits);
 }
 
-/** An event, or a virtual time. */
+/** The value of `--break-at`: an event number, or a virtual time. */
 export type BreakPlace = number | { readonly timeUs: number };
 
 function parseBreakPlace(text: string): BreakPlace {

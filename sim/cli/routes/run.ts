@@ -206,6 +206,6 @@ export type GivenRunFlags = FlagsOf<typeof run>;
 
 export type RunFlags = Omit<GivenRunFlags, "seeds"> & {
   readonly seeds: SeedRange;
-  /** The time budget ends the campaign, and `seeds` is only an upper limit. */
+  /** Whether the campaign runs until its time budget ends, so that `seeds` is only an upper limit. */
   readonly fillsBudget?: boolean;
 };

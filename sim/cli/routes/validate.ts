@@ -4,7 +4,7 @@ import { EXIT_CODES, type FlagsOf, manyArguments, parsed, type Route, withDefaul
 import { workers } from "./campaign-parameters.ts";
 import { json } from "./parameters.ts";
 
-/** Enough for the four digits of the published numbers, within a few minutes. */
+/** Enough trials to compare with the four-digit published figures, while finishing in a few minutes. */
 const TRIALS_USUAL = "20000";
 
 export const validate = {
@@ -25,7 +25,7 @@ EXAMPLES
 
 ${EXIT_CODES}`,
   flags: {
-    // Fewer trials cannot measure a share of one in a thousand.
+    // At least 1,000 trials are needed to measure a probability of one in a thousand.
     trials: withDefault(
       TRIALS_USUAL,
       parsed(wholeNumber(1000, 1_000_000), "N", "Writes and reads for each cell of pbs"),
