@@ -25,6 +25,7 @@ export type CacheErrorCode =
   | "store-full"
   | "replication-failed"
   | "conflicting-change"
+  | "deletes-forgotten"
   | "connection-reset"
   | "load-failed"
   | "load-shed"
@@ -214,4 +215,10 @@ export type ProblemCode =
 
 /** What can be wrong with a frame. */
 export type WireErrorKind =
-  "truncated" | "too-large" | "version" | "type" | "checksum" | "malformed" | "clock";
+  | "truncated"
+  | "too-large"
+  | "version"
+  | "type"
+  | "checksum"
+  | "malformed"
+  | "clock";

@@ -109,8 +109,10 @@ export interface PullReply extends Reply {
   readonly missing: readonly string[];
   /** What binds the replica, as a voter on the next configuration, in its present one. */
   readonly votes: Votes;
-  /** The highest counter of a record that the replica has dropped; left out while there is none. */
+  /** If the replica has dropped any record: the highest counter that it has dropped or promised. */
   readonly forgotten?: number | undefined;
+  /** If it has dropped none: the highest counter that it has promised, if any. */
+  readonly promised?: number | undefined;
 }
 
 /** Reports a configuration that was decided; whoever knows a newer one answers with that. */

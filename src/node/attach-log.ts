@@ -8,7 +8,7 @@ import type { CacheEvent } from "../base/observe/events.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import { purposeOf } from "./append-purpose.ts";
 import type { Knowledge } from "./knowledge.ts";
-import { recordsOf } from "../base/state.ts";
+import { type CacheState, recordsOf } from "../base/state.ts";
 
 /**
  * The log is kept for this node, and hears of what changes in what it knows of incarnations.
@@ -33,7 +33,7 @@ export function attachLog(
       known: incarnations.restarted,
       membership: state.deref().membership,
       forgotten: state.deref().forgotten,
-      promised: promises.upTo(),
+      promised: promisedToLog(state.deref(), promises.upTo()),
       policyState: durable.text,
       cluster: clusterStamp?.(),
     }),
@@ -74,4 +74,9 @@ export function attachLog(
     stopWatching();
     votes.stop();
   };
+}
+
+/** The next incarnation must also keep the promises that this one took over from its peers. `forgotten` implies those up to it. */
+function promisedToLog({ forgotten, promisedUpTo }: CacheState, own: number | undefined): number | undefined {
+  return promisedUpTo > Math.max(forgotten, own ?? 0) ? promisedUpTo : own;
 }

@@ -93,8 +93,8 @@ export interface Cache extends KeyedOperations {
   exportTo(file: string): Promise<Exported>;
   /**
    * Stores the values of a file that `exportTo` wrote, each with its remaining time. It skips keys of which
-   * the cluster has a value or remembers a deletion, and all keys if the cluster may have forgotten
-   * deletions.
+   * the cluster has a value or remembers a deletion. If the cluster may have forgotten deletions, the other
+   * values count as `failed`, with the error code `deletes-forgotten`.
    *
    * @throws InvalidArgumentError, DiskError, NotSupportedError: nothing was stored
    */

@@ -44,8 +44,7 @@ export function createReplication(
     evictions,
     clock,
     onFetched: (count) => void (fetched += count),
-    forgotten: () =>
-      Math.max(store.forgotten(), store.promisedUpTo(), cycles.policyNode.get().promised?.() ?? 0),
+    promised: () => Math.max(store.promisedUpTo(), cycles.policyNode.get().promised?.() ?? 0),
     hooks,
   };
   const pulls = parts.createPulls(pullHost);

@@ -1,7 +1,7 @@
 /** `exportTo` and `importFrom`: writes a node's values to a file, and stores a file's values in the cluster. */
 import { COMPUTER_FILES } from "../storage/wal/snapshot-file.ts";
 import { readSnapshot, writeSnapshot } from "../storage/wal/snapshot-format.ts";
-import { type CacheError, InvalidArgumentError } from "../base/errors.ts";
+import { CacheError, InvalidArgumentError } from "../base/errors.ts";
 import { sizeOf } from "../base/hooks.ts";
 import { describe } from "../base/names.ts";
 import { CONCURRENT_IMPORTS, importEntry, requireImports } from "./backup/import-entry.ts";
@@ -24,13 +24,16 @@ export interface Exported {
 export interface Imported {
   /** How many values were stored. */
   readonly stored: number;
-  /** How many were left out, since their time is over, or something newer is known of their keys, or may have been. */
+  /** How many were left out because they have expired, or because this cluster has written or deleted their keys. */
   readonly skipped: number;
-  /** How many could not be stored. */
+  /** How many could not be stored. The import is complete only if this is 0. */
   readonly failed: number;
   /** Why the first of them could not; null for none. */
   readonly error: CacheError | null;
 }
+
+const DELETES_FORGOTTEN =
+  "values were not imported: the cluster no longer remembers all of its deletes, so importing could bring back deleted keys. Import into a new cluster, or write the values with set";
 
 export function createSnapshots(
   node: OperationHost,
@@ -83,7 +86,9 @@ export function createSnapshots(
         for await (const entries of readSnapshot(place, file)) {
           await eachOf(entries, CONCURRENT_IMPORTS, async (entry) => {
             try {
-              counts[(await importEntry(target, entry, "keep-newer")) === "stored" ? "stored" : "skipped"]++;
+              const outcome = await importEntry(target, entry, "keep-newer");
+              if (outcome === "undecidable") throw new CacheError("deletes-forgotten", DELETES_FORGOTTEN);
+              counts[outcome === "stored" ? "stored" : "skipped"]++;
             } catch (thrown) {
               error ??= requireCacheError(thrown);
               counts.failed++;

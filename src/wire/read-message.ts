@@ -5,6 +5,7 @@ import { readKnown } from "./known-incarnations.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { Json, Message } from "../base/messages.ts";
 import { readConfiguration, readMaybeConfiguration, readVotes } from "./membership-codec.ts";
+import { readPullCounter } from "./pull-counter.ts";
 import { readFinite, readMaybeRecord, readRecord } from "./record-codec.ts";
 import { readStoreEnd } from "./store-end.ts";
 import { readBranches, readRanges } from "./tree-codec.ts";
@@ -90,7 +91,7 @@ export function readMessage(reader: FrameReader): Message {
         missing,
         votes,
       } as const;
-      return reader.remaining() > 0 ? Object.assign(reply, { forgotten: reader.varint() }) : reply;
+      return reader.remaining() > 0 ? Object.assign(reply, readPullCounter(reader)) : reply;
     }
     case TYPE_BYTES.settle: {
       const records: CacheRecord[] = [];

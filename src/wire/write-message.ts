@@ -5,6 +5,7 @@ import type { FrameWriter } from "./frame-writer.ts";
 import type { Message, ReplyMessage } from "../base/messages.ts";
 import { writeConfiguration, writeMaybeConfiguration, writeVotes } from "./membership-codec.ts";
 import { writeMaybeRecord, writeRecord } from "./record-codec.ts";
+import { writePullCounter } from "./pull-counter.ts";
 import { writeStoreEnd } from "./store-end.ts";
 import { writeBranches, writeRanges } from "./tree-codec.ts";
 import { TYPE_BYTES } from "./type-bytes.ts";
@@ -68,7 +69,7 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
       writer.varint(message.records.length);
       for (const record of message.records) writeRecord(writer, record);
       writeVotes(writer, message.votes);
-      if (message.forgotten !== undefined) writer.varint(message.forgotten);
+      writePullCounter(writer, message);
       break;
     case "settle":
       writer.varint(message.records.length);

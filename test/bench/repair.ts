@@ -69,7 +69,7 @@ function createPair() {
       onRejected() {},
     });
     const host: PullHost = {
-      forgotten: () => store.forgotten(),
+      promised: () => 0,
       rpc,
       store,
       clock,

@@ -28,7 +28,7 @@ function createHost() {
     hooks: NO_HOOKS,
     epoch: () => epoch,
     shared: { isLarge: () => false, inOrder: () => [] },
-    store: { noteForgotten() {} },
+    store: { notePromised() {}, noteForgotten() {} },
     takeOver: (_: unknown, done: (isWhole: boolean) => void) => (keep = done),
   } as unknown as PullHost;
   const reply = {

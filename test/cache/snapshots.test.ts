@@ -113,7 +113,12 @@ describe("a snapshot", () => {
     await cluster.pass(3000);
     expect(cache.getStateSnapshot().records.has("forgotten")).toBe(false);
     await cluster.await(cache.delete("deleted"));
-    expect(await cluster.node("n2").importFrom(file)).toMatchObject({ stored: 0, skipped: 3 });
+    expect(await cluster.node("n2").importFrom(file)).toMatchObject({
+      stored: 0,
+      skipped: 2,
+      failed: 1,
+      error: { code: "deletes-forgotten" },
+    });
     expect(await cluster.await(cache.get("replaced"))).toBe("new");
     expect(await cluster.await(cache.get("deleted"))).toBeUndefined();
     expect(await cluster.await(cache.get("forgotten"))).toBeUndefined();
@@ -136,7 +141,11 @@ describe("a snapshot", () => {
       const isHeld = (node: string) => cluster.node(node).getStateSnapshot().records.has("k");
       while (replicas.some(isHeld)) await cluster.pass(100);
       expect(outsider.getStateSnapshot().forgotten).toBe(0);
-      expect(await outsider.importFrom(file)).toMatchObject({ stored: 0, skipped: 1 });
+      expect(await outsider.importFrom(file)).toMatchObject({
+        stored: 0,
+        failed: 1,
+        error: { code: "deletes-forgotten" },
+      });
       expect(await cluster.await(cache.get("k"))).toBeUndefined();
     },
   );

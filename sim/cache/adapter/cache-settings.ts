@@ -237,6 +237,12 @@ export function forgetsEarly(
   return endsWithOperations && (thresholds?.["shortPercent"] ?? 0) > 100;
 }
 
+/** Whether a node may find that it is short of capacity at some time. */
+export function mayLackCapacity({ thresholds = {} }: Plan): boolean {
+  const { recordsMax, bytesMax = BYTES_OF_NO_RUN, shortPercent = 0 } = thresholds;
+  return recordsMax !== undefined || bytesMax < BYTES_OF_NO_RUN || shortPercent >= 100;
+}
+
 /** No small world clears away what has ended so often. */
 const SOON_MS = 50;
 

@@ -15,6 +15,7 @@ import type { CacheRequest } from "../workload/cache-input.ts";
 import { isRedisOperation } from "../workload/redis-input.ts";
 import { perform } from "./cache-operations.ts";
 import { evicts, NEAR_STALE_MS, nearCopiesOf, pipelineOrderOf } from "./cache-settings.ts";
+import { tombstonesKeptUntilMs } from "./kept-tombstones.ts";
 import {
   createFlushingPerformer,
   createGroupedPerformer,
@@ -102,6 +103,7 @@ export function createPerformers(
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         mayBeFlushed: plan.protocol === "flushes",
         setBackMs,
+        mayHaveLostTombstones: () => machine.trueUs() / 1000 >= tombstonesKeptUntilMs(plan),
         checksAccounting: checksAccounting(plan),
         policy: policyName,
         files,

@@ -33,8 +33,8 @@ export interface PullHost {
   readonly store: Store;
   /** Only with eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
-  /** The highest counter of what this node has dropped, or promised not to vote for; 0 for none. */
-  readonly forgotten: () => number;
+  /** The highest counter that this node has promised not to vote for; 0 for none. */
+  readonly promised: () => number;
   /** Called with how many records a peer has just fetched. */
   readonly onFetched?: (count: number) => void;
   readonly hooks: Hooks;

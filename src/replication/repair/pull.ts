@@ -91,8 +91,9 @@ export class PullSession implements PendingCall {
   }
 
   private take(reply: PullReply): void {
-    const { incarnation, known, forgotten = 0 } = reply;
+    const { incarnation, known, forgotten = 0, promised = 0 } = reply;
     this.host.store.noteForgotten(forgotten);
+    this.host.store.notePromised(promised);
     const hadNothing =
       (reply.coveredTo ?? this.request.upTo) !== NO_KEY && this.shared.length + reply.records.length === 0;
     this.given ??= { incarnation, missing: reply.missing, known, ...(hadNothing && { hadNothing }) };
@@ -222,7 +223,8 @@ function pageFor(
 export function answerPull(host: PullHost, from: string, request: PullRequest): PullReply {
   const { catchUp, incarnations } = host;
   const { records, coveredTo } = pageFor(host, from, request);
-  const forgotten = host.forgotten();
+  const forgotten = host.store.forgotten();
+  const highest = Math.max(forgotten, host.promised());
   return {
     type: "pull-reply",
     incarnation: host.rpc.incarnation,
@@ -233,6 +235,7 @@ export function answerPull(host: PullHost, from: string, request: PullRequest): 
     coveredTo,
     missing: catchUp.reserves(),
     votes: host.votes(),
-    ...(forgotten > 0 && { forgotten }),
+    // A promise must not pass for a dropped tombstone, or no backup could be imported after an election.
+    ...(highest > 0 && (forgotten > 0 ? { forgotten: highest } : { promised: highest })),
   };
 }

@@ -104,8 +104,9 @@ async function importAfterForgetting({ pick, policy, caches, within }: Scene): P
   await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
   // Under `async-primary`, only a replica knows that it has forgotten a deletion.
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
-  const { stored } = await named(caches, node).importFrom(FILE);
-  mustBeSame(stored, 0, `the owners had time to forget a deletion, and ${node} imported values:`);
+  const { stored, error } = await named(caches, node).importFrom(FILE);
+  const what = `the owners had time to forget a deletion, and an import on ${node} gave the count and error`;
+  mustBeSame([stored, error?.code], [0, "deletes-forgotten"], what);
 }
 
 /** Nodes that export to the same file at the same time leave one whole export. */

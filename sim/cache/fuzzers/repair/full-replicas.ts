@@ -107,7 +107,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       },
       epoch: () => 1,
       votes: () => null,
-      forgotten: () => 0,
+      promised: () => 0,
     } as never;
   }
 

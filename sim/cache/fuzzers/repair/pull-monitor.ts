@@ -75,7 +75,7 @@ export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHos
     },
     epoch: () => membership.epoch,
     votes: () => NO_VOTES,
-    forgotten: () => 0,
+    promised: () => 0,
     others: () => membership.others,
     records: () => kit.state.deref().records,
     shared: {

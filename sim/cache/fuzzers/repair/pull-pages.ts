@@ -79,7 +79,7 @@ function pull(pick: RandomInt, scene: Scene): void {
   );
   const wanted = newer.filter(({ key }) => isBetween(key, page.coveredTo ?? upTo));
   mustGive(scene, page, wanted, `a pull from ${after} to ${upTo}`);
-  const found = [page.missing, page.known, page.forgotten ?? 0];
+  const found = [page.missing, page.known, page.forgotten ?? page.promised ?? 0];
   const standing = [
     catchUp.reserves(),
     incarnations.toldTo(ASKER),

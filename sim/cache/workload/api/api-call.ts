@@ -47,6 +47,8 @@ export interface ApiCall {
   readonly mayBeFlushed?: boolean | undefined;
   /** By how much clocks are set back for good in the whole run. */
   readonly setBackMs: number;
+  /** Whether the plan allows that the cluster has forgotten a delete by now. Default: it does not. */
+  readonly mayHaveLostTombstones?: (() => boolean) | undefined;
   /** Like `must`, for exact counters and timings that follow from the implementation. Does nothing unless the plan checks accounting. */
   readonly internalCheck: typeof must;
   /** The rest of the operation's time. */

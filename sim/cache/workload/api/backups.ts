@@ -22,7 +22,7 @@ import {
 } from "./api-call.ts";
 import { SHORT_MS, waitForEnd } from "./known-key.ts";
 import { isUpTo } from "./ttl-changes.ts";
-import { areSame, askHolders, changeSomewhere, heldIn } from "./peer-programs.ts";
+import { askHolders, changeSomewhere, heldIn } from "./peer-programs.ts";
 
 const IMPORT = "import";
 const NEW = "new";
@@ -70,6 +70,8 @@ interface Answer {
   readonly failed: number;
   /** Why it was refused, or one of its values; null for nothing wrong. */
   readonly refusal: string | null;
+  /** Whether values were left out because the cluster claims to have forgotten deletes. */
+  readonly isUndecidable: boolean;
 }
 
 /** Lets a node import files for the programs on others. */
@@ -88,11 +90,12 @@ async function importHere(cache: Cache, path: string): Promise<Answer> {
   try {
     const { stored, skipped, failed, error } = await cache.importFrom(path);
     const refusal = error === null || isFailure(error) ? null : String(error);
-    return { values: stored + skipped + failed, stored, failed, refusal };
+    const isUndecidable = error?.code === "deletes-forgotten";
+    return { values: stored + skipped + failed, stored, failed, refusal, isUndecidable };
   } catch (error) {
     if (isFailure(error)) throw error;
     const code = error instanceof CacheError ? error.code : "no code";
-    return { values: 0, stored: 0, failed: 0, refusal: `${code}: ${String(error)}` };
+    return { values: 0, stored: 0, failed: 0, refusal: `${code}: ${String(error)}`, isUndecidable: false };
   }
 }
 
@@ -213,7 +216,11 @@ async function importOn(node: string, apiCall: ApiCall, file: string, count: num
     node === cache.self
       ? await inTime(apiCall, importHere(cache, file))
       : ((await repeated(left, (limit) => cache.ask(node, IMPORT, file, limit))) as unknown as Answer);
-  const { values, refusal } = answer;
+  const { values, refusal, isUndecidable } = answer;
+  must(
+    !isUndecidable || apiCall.mayHaveLostTombstones?.() === true,
+    "an import left out values because of forgotten deletes, although the cluster cannot have dropped a tombstone yet",
+  );
   must(refusal === null, `a file that had just been exported was imported, and that ended with ${refusal}`);
   must(values === count, `a file has ${count} values, and ${values} were counted when it was imported`);
   return answer;
@@ -235,9 +242,8 @@ async function restore(
     importOn(nodeOf(apiCall), apiCall, file, count),
     cache.namespace(namespace).set("replaced", NEW, FOREVER_MS, left()),
   ]);
-  const holders = await askHolders(apiCall, namespace);
-  // Whoever has forgotten deleted keys cannot know whether this was one.
-  const isSure = failed === 0 && areSame(cache, holders) && !holders.some(({ hasForgotten }) => hasForgotten);
+  // An import that reports no failure has no excuse for a missing value.
+  const isSure = failed === 0;
   const restored = (key: Key): readonly Found[] => {
     const isSaved = saved.some((entry) => entry.key === key);
     return [...(isSaved ? [valueOf(key, id)] : []), ...(isSaved && isSure ? [] : [undefined])];

@@ -59,9 +59,8 @@ export function answerPeers(cache: Cache, clock: Clock): void {
   cache.onAsk(HELD, (body) => {
     const wasAsked = asked.has(body);
     asked.add(body);
-    const hasForgotten = cache.getStateSnapshot().forgotten > 0;
     const keys = heldIn(cache, body as string).toSorted();
-    return { wasAsked, hasForgotten, keys, outside: heldIn(cache, undefined) };
+    return { wasAsked, keys, outside: heldIn(cache, undefined) };
   });
   cache.onAsk(LOAD, async (body) => {
     const {
@@ -173,8 +172,6 @@ export interface Holder {
   readonly outside: readonly string[];
   /** It was asked about the namespace before, in the same incarnation. */
   readonly wasAsked: boolean;
-  /** Whether it has dropped deleted keys of which it knows nothing any more. */
-  readonly hasForgotten: boolean;
 }
 
 /** The keys of the namespace whose values this node holds, or those that are in none. */

@@ -88,6 +88,7 @@ export type ApiSurroundings = Pick<
   | "nearCopiesMax"
   | "mayBeFlushed"
   | "setBackMs"
+  | "mayHaveLostTombstones"
 > & { readonly checksAccounting?: boolean };
 
 /** @throws Error if an answer was wrong */

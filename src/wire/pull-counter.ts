@@ -1,0 +1,26 @@
+/**
+ * The last field of a pull reply: the highest counter that the replica has dropped or promised.
+ *
+ * A counter that was only promised is padded with one zero byte. Earlier releases read the same number, and treat it as both dropped
+ * and promised, which is safe. They never pad it, so their counters count as dropped.
+ */
+import type { PullReply } from "../base/messages.ts";
+import type { FrameReader } from "./frame-reader.ts";
+import type { FrameWriter } from "./frame-writer.ts";
+
+type PullCounter = Pick<PullReply, "forgotten" | "promised">;
+
+export function writePullCounter(writer: FrameWriter, { forgotten, promised }: PullCounter): void {
+  if (forgotten !== undefined) writer.varint(forgotten);
+  else if (promised !== undefined) {
+    for (let rest = promised; rest > 0; rest = Math.floor(rest / 0x80)) writer.byte((rest % 0x80) | 0x80);
+    writer.byte(0);
+  }
+}
+
+export function readPullCounter(reader: FrameReader): PullCounter {
+  const before = reader.remaining();
+  const counter = reader.varint();
+  const isPadded = counter > 0 && reader.since(before).at(-1) === 0;
+  return isPadded ? { promised: counter } : { forgotten: counter };
+}
