@@ -8,11 +8,11 @@ import type { CacheEvent } from "../base/observe/events.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import { purposeOf } from "./append-purpose.ts";
 import type { Knowledge } from "./knowledge.ts";
-import { type CacheState, recordsOf } from "../base/state.ts";
+import { recordsOf } from "../base/state.ts";
 
 /**
- * The log is kept for this node, and hears of what changes in what it knows of incarnations.
- * @returns a way to end the latter
+ * Makes the running node the source of what the log writes, and the receiver of its disk events.
+ * @returns a function that stops the writes which the node's own changes trigger
  */
 export function attachLog(
   log: RecordLog,
@@ -24,6 +24,15 @@ export function attachLog(
   emit: (event: CacheEvent) => void,
   clusterStamp?: () => ClusterStamp | undefined,
 ): () => void {
+  let promisedUpTo = 0;
+  /** Includes the promises taken over from peers, unless `forgotten` implies them. Never decreases. */
+  function promised(): number | undefined {
+    const current = state.deref();
+    const takenOver = current.promisedUpTo > current.forgotten ? current.promisedUpTo : 0;
+    promisedUpTo = Math.max(promisedUpTo, takenOver, promises.upTo() ?? 0);
+    return promisedUpTo === 0 ? undefined : promisedUpTo;
+  }
+
   log.follow({
     life: () => ({
       node: self,
@@ -33,8 +42,9 @@ export function attachLog(
       known: incarnations.restarted,
       membership: state.deref().membership,
       forgotten: state.deref().forgotten,
-      promised: promisedToLog(state.deref(), promises.upTo()),
+      promised: promised(),
       policyState: durable.text,
+      policyRevision: durable.revision,
       cluster: clusterStamp?.(),
     }),
     live: () => state.deref().records.values(),
@@ -74,9 +84,4 @@ export function attachLog(
     stopWatching();
     votes.stop();
   };
-}
-
-/** The next incarnation must also keep the promises that this one took over from its peers. `forgotten` implies those up to it. */
-function promisedToLog({ forgotten, promisedUpTo }: CacheState, own: number | undefined): number | undefined {
-  return promisedUpTo > Math.max(forgotten, own ?? 0) ? promisedUpTo : own;
 }

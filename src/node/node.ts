@@ -97,6 +97,8 @@ export function createNode(
   // The replication policy, such as multi-paxos. The kit is its interface to the parts above.
   const storage = openPolicyStorage(context, recovered);
   const kit = createKit(context, knowledge, messaging, listeners, replication, operations, storage);
+  // The policy may write inside `create`, so the log must see the node's state by then.
+  if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
   const policyNode = startPolicy(context, kit);
   cycles.policyNode.bind(policyNode);
 
@@ -115,7 +117,6 @@ export function createNode(
   followMembership(context, knowledge, listeners, kit.hints);
   reportMoves(knowledge, context.log, context.audit.emit);
   logStartupEvictions(knowledge, messaging, recoveredValueCount);
-  if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
 
   const running = { operations, kit, policyNode, protocols, dispatcher, background, stop };
   return toCacheNode(context, knowledge, messaging, listeners, replication, running);
@@ -215,12 +216,13 @@ function openPolicyStorage(
   };
 }
 
-function startPolicy({ parts, policy }: NodeContext, kit: NodeKit): PolicyNode {
+function startPolicy({ parts, policy, log }: NodeContext, kit: NodeKit): PolicyNode {
   try {
     return parts.createPolicyNode(policy, kit);
   } catch (error) {
-    // A half-built node must not respond to its peers.
+    // A half-built node must not respond to its peers, or go on writing.
     kit.rpc.stop();
+    log?.close();
     kit.timers.stop();
     throw error;
   }
@@ -300,7 +302,7 @@ function logStartupEvictions(
   for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
 }
 
-/** From now on, rewrites of the write-ahead log take their contents from the running node. */
+/** From now on, the write-ahead log takes the state and the records that it writes from the running node. */
 function connectLog(
   { log, clusterStamp }: RecoveredNode,
   knowledge: Knowledge,

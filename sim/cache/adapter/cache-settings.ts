@@ -108,6 +108,8 @@ const PROGRAM = {
   serializer: "Uses a custom serializer, whose output is short (1), longer (2), or several pages long (3).",
   toldNew:
     "If set to any number, a new node is told that it never stored data, and skips asking its peers about that.",
+  countsStarts:
+    "If set to any number, the policy counts its starts in kit.durable, which it must not use otherwise. A lost count breaks no-contradiction.",
   announces:
     "Any number: nodes announce expired and evicted values, as for keyspace notifications. A false announcement breaks no-contradiction.",
   pipelineOrder: "The server for Redis clients runs with --pipeline-order batched (1) or node (2).",

@@ -3,11 +3,9 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { mayLackCapacity } from "./cache-settings.ts";
+import { spoilsLog } from "./uses.ts";
 
 type FaultKind = Plan["faults"][number]["kind"];
-
-/** A node discards the records of a write-ahead log that is damaged or outdated. */
-const SPOIL_LOGS: ReadonlySet<FaultKind> = new Set(["bit-rot", "torn-write", "older-disk", "foreign-disk"]);
 
 /** These end a node without leaving it cut off from its peers. */
 const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-loop", "rolling-restart"]);
@@ -21,7 +19,7 @@ export function tombstonesKeptUntilMs(plan: Plan): number {
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;
   const harmful = faults.filter(
-    ({ kind }) => kind === "clock-drift" || (hasLog ? SPOIL_LOGS.has(kind) : !RESTARTS.has(kind)),
+    (fault) => fault.kind === "clock-drift" || (hasLog ? spoilsLog(fault) : !RESTARTS.has(fault.kind)),
   );
   // Replicas drop a tombstone half a grace period after all have confirmed it, by their monotonic clocks.
   const collectedMs = (timing?.["graceMs"] ?? DEFAULT_TIMING.graceMs) / 2;

@@ -102,3 +102,12 @@ export function hasFault(
 ): boolean {
   return faults.some(({ kind }) => kinds.includes(kind));
 }
+
+/** Whether a fault may have damaged or exchanged a write-ahead log by this time of the run. */
+export function mayHaveSpoiledLog({ faults }: Pick<Plan, "faults">, nowMs = Infinity): boolean {
+  return faults.some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
+}
+
+export function spoilsLog({ kind }: Plan["faults"][number]): boolean {
+  return kind === "bit-rot" || kind === "older-disk" || kind === "foreign-disk";
+}

@@ -23,6 +23,7 @@ import { watchFailovers } from "./failovers.ts";
 import { watchKeptIncarnations } from "./kept-incarnations.ts";
 import { recountingEvictions } from "./evictions.ts";
 import { countingHolders } from "./acknowledged.ts";
+import { countingStarts } from "./counted-starts.ts";
 import { namingIncarnations } from "./reported-restarts.ts";
 import { reporterOf } from "./watching.ts";
 
@@ -102,12 +103,14 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
   const keeping = keepingOf(plan, policy);
   const checksGrowth =
     !checksAccounting(plan) && isOfPolicyFile(plan) && policy.promises.includes("no-leftovers");
+  const countsStarts = isKept && plan.thresholds?.["countsStarts"] !== undefined;
+  const started = countsStarts ? countingStarts(policy, machine, plan) : policy;
   let startTimerCount = 0;
   return {
     monitor,
     journal: isKept ? { disk: folder?.disk ?? machine.disk, folder } : null,
     changes,
-    policy: checksProtocol ? countingHolders(policy, machine, plan, report) : policy,
+    policy: checksProtocol ? countingHolders(started, machine, plan, report) : started,
     hooks: {
       holds: holdings.add,
       whenCutOff: holdings.whenCutOff,

@@ -18,6 +18,8 @@ export class LoggedState implements DurableState {
   value: Json;
   /** The value as the log has it. */
   text: string | undefined;
+  /** How often `text` has changed. */
+  revision = 0;
   private readonly log: Pick<RecordLog, "keepLife"> | null;
 
   constructor(log: Pick<RecordLog, "keepLife"> | null, text: string | undefined) {
@@ -27,7 +29,9 @@ export class LoggedState implements DurableState {
   }
 
   save(value: Json, done: (end: WriteEnd) => void): void {
-    this.text = value === null ? undefined : jsonOf(value, "give `durable.save` plain data");
+    const text = value === null ? undefined : jsonOf(value, "give `durable.save` plain data");
+    if (text !== this.text) this.revision++;
+    this.text = text;
     this.value = value;
     if (this.log === null) done("kept");
     else this.log.keepLife(done);

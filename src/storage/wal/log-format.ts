@@ -78,6 +78,8 @@ export interface IncarnationState {
   readonly votes?: readonly number[] | undefined;
   /** JSON text: see `durable-state.ts`. */
   readonly policyState?: string | undefined;
+  /** How often `policyState` has changed in this incarnation. It is not written to the log. */
+  readonly policyRevision?: number | undefined;
   /** Absent outside of `joinCluster`, and in logs of earlier releases. */
   readonly cluster?: ClusterStamp | undefined;
 }

@@ -634,7 +634,8 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
   // A change of membership makes a new object.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
-  if (a.cluster !== b.cluster) return false;
+  // A value that the policy saves again must be written again, because the one in between may have reached the disk.
+  if ((a.policyRevision ?? 0) !== (b.policyRevision ?? 0) || a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, index) => {
     const other = b.known[index];

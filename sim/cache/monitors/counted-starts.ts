@@ -1,0 +1,28 @@
+/** None of the built-in policies saves anything while it is created, as a policy that takes a new epoch at each start would. */
+import type { Policy } from "../../../src/policies/policy.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { mayHaveSpoiledLog } from "../adapter/uses.ts";
+import { reporterOf, wrapped } from "./watching.ts";
+
+/** By machine and disk: the last count that was reported as kept. */
+const keptCountsIn = sharedInRun(() => new Map<string, number>());
+
+/** The same policy, which counts its starts in `kit.durable`, and reports a kept count that a restart has lost. */
+export function countingStarts(policy: Policy, machine: MachineEnv, plan: Plan): Policy {
+  const keptCounts = keptCountsIn(plan, machine);
+  const disk = `${machine.id} ${machine.disk.number}`;
+  return wrapped(policy, (kit) => {
+    const found = Number(kit.durable.value ?? 0);
+    const kept = keptCounts.get(disk) ?? 0;
+    if (found < kept && !mayHaveSpoiledLog(plan, machine.trueUs() / 1000))
+      reporterOf(machine)(
+        `${machine.id} was told that its count of ${kept} starts was kept, and found ${found}`,
+      );
+    kit.durable.save(found + 1, (end) => {
+      if (end === "kept") keptCounts.set(disk, found + 1);
+    });
+    return policy.create(kit);
+  });
+}
