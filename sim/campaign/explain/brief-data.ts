@@ -2,7 +2,7 @@ import { counted } from "../../engine/check/wording.ts";
 
 const LENGTH_MAX = 170;
 
-/** JSON data for one line, such as `{view=2 log=[3 items]}`. Deep parts are summarized first, so that the outer fields stay. */
+/** Formats JSON data for a single line, such as `{view=2 log=[3 items]}`. The deepest levels are abbreviated first. */
 export function briefData(data: unknown): string {
   let text = "";
   for (const depth of [4, 3, 2, 1]) {

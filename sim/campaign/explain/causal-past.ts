@@ -6,38 +6,36 @@ import type { ReplicaChange } from "./replica-changes.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
 import type { DecisiveEvent } from "./decisive-events.ts";
 
-/** A step of the explanation. */
+/** One step in the explanation of a failure. */
 export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   /** Index of the event in the trace that the step describes. */
   readonly event: number;
-  /** For the end of an operation: the other machines that had received one of its messages by then. */
+  /** If the step ends an operation: the other machines that had received one of its messages by then. */
   readonly reached: readonly string[] | null;
-  /** Set if the step belongs to the data flow. `DataFlow` describes the roles. */
+  /** The step's role in the violation's data flow, if it has one. `DataFlow` describes the roles. */
   readonly role?: "decisive" | "input" | "cause";
   readonly isAfterTimer?: boolean;
-  /** What the step changed on its machine. A change without an event is a step of the kind `state.change`. */
+  /** The state changes that the step made on its machine. A change without a trace event gets its own step of kind `state.change`. */
   readonly changes?: readonly ReplicaChange[];
-  /** Set for the candidates for the short explanation, which shows the steps with the lowest numbers. */
+  /** The step's rank for the short explanation, which shows the lowest-numbered steps. Unranked steps are not candidates. */
   readonly priority?: number;
   /** Why the step matters, such as "wrong result" or "data lost". */
   readonly label?: string;
-  /** What the node reported at this step, such as its election. */
+  /** The protocol milestone that the node reported at this step, such as becoming leader. */
   readonly claim?: string;
 }
 
 /**
- * The causal past of a violation, in time order: the events of the operations in its certificate until the
- * last of them ended, their causes, the messages that were lost, and the faults that had begun.
+ * Returns the causal past of a violation, in time order: the events of the counterexample's operations until the last one ended,
+ * their causes, the lost messages, and the faults that had started.
  *
- * Every event has one cause, so its past is a chain, which begins at the call of an operation. That the
- * client's earlier operation had to end first explains nothing. Lost messages are in the past of no event,
- * and yet they are the reason for most failures. So the past includes those whose sender is in it. If the
- * violation concerns no operation, as when machines are wrong about each other's health, it includes all of
- * them.
+ * Every event has a single cause, so its past is a chain. The chain stops at the operation's call, because the client's earlier
+ * operations explain nothing. A lost message causes no event, yet lost messages are behind most failures, so they are included if
+ * their send is. If the violation involves no operation, as with a wrong failure detector, all lost messages are included.
  *
- * @param alsoNecessary operations that the failure needs, although the certificate does not contain them
- * @param flow adds the changes of the replicas, and their causes
- * @param decisive adds these events, with priorities in this order
+ * @param alsoNecessary operations that the failure needs, but that are not in the counterexample
+ * @param flow adds the replicas' state changes, and their causes
+ * @param decisive adds these events, ranked in this order
  */
 export function causalPast(
   events: readonly TraceEvent[],
@@ -112,13 +110,16 @@ function withChanges(
   return [...recorded, ...silent].sort((a, b) => a.event - b.event);
 }
 
-/** Events of the world, such as faults, belong to no operation and may have influenced anything. */
+/**
+ * Whether the event comes from the environment, as a fault does. Such events belong to no operation, and may have influenced
+ * anything.
+ */
 function isOfWorld({ kind, timeUs }: TraceEvent): boolean {
   if (kind === "machine.boot") return timeUs > 0;
   return /^(fault\.|machine\.crash|operator\.|process\.|disk\.(loss|rot|full|failure))/.test(kind);
 }
 
-/** If the certificate has no operations but a key, these are the operations that wrote it. */
+/** The ids of the violation's operations. If it names only a key, these are all the operations on that key. */
 function ownActivities(events: readonly TraceEvent[], { operations, key }: Violation): ReadonlySet<string> {
   if (operations.length > 0) return new Set(operations.map(({ id }) => id));
   const calls = events.filter(({ kind, data }) => {
@@ -131,7 +132,7 @@ function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null 
   const event = events[index];
   if (event === undefined) return null;
   const { timeUs, machine, kind, data } = event;
-  // If other work completed the operation, the messages that carried it are not labelled with its id.
+  // If another activity completed the operation, the messages do not carry its id, so the machines that it reached are unknown.
   const reached =
     kind === "client.return" && ownerOf(event) === event.activity ? reachedBy(events, event) : null;
   return { event: index, timeUs, machine, kind, activity: ownerOf(event), data, reached };

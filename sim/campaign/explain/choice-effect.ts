@@ -2,13 +2,13 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import type { TakenChoice } from "./taken-choices.ts";
 
-/** A choice, with the result that the trace shows. */
+/** A random choice, with its observable effect in the trace. */
 export interface ChoiceEffect extends Pick<TakenChoice, "site" | "timeUs" | "quantile"> {
   readonly message?: {
     readonly event: number;
     readonly from: string;
     readonly to: string;
-    /** Counts the messages on this link from 1. */
+    /** The message's position among those sent on this link, starting at 1. */
     readonly number: number;
     /** How long each copy took to arrive. Empty if none arrived. */
     readonly delaysUs: readonly number[];

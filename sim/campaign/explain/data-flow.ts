@@ -1,6 +1,7 @@
 /**
- * Follows the data of a violation. A read is not caused by the write whose value it returns: only the replica's state connects them.
- * So the events of the failing operations alone miss an overwrite by a retry, a repair or a new leader.
+ * Traces the data flow behind a violation. In the trace, a read is not caused by the write whose value it returns: only the
+ * replica's state links them. So the failing operations' events alone would miss an overwrite by a retry, a repair or a new
+ * leader.
  */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
@@ -10,19 +11,19 @@ import { type ReplicaChange, replicaChanges } from "./replica-changes.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
 
 export interface DataFlow {
-  /** The changes while the operations ran, and each replica's last ones before that. */
+  /** The replica changes made while the operations ran, and each replica's last changes before they began. */
   readonly changes: readonly ReplicaChange[];
-  /** The events that made these changes or the responses, with their causes. */
+  /** The indexes of the events that produced those changes or the responses, and of their causes. */
   readonly causes: ReadonlySet<number>;
-  /** The messages that the responses rest on, such as the acknowledgements of a quorum or the votes for a leader. */
+  /** The messages that the responses depended on, such as a quorum's acknowledgements or the votes for a leader. */
   readonly inputs: ReadonlySet<number>;
   /** The events that last changed the key on the nodes that responded, with their nearest causes. */
   readonly decisive: ReadonlySet<number>;
 }
 
-/** Two nodes may exchange messages for a whole run, each caused by the one before. */
+/** Limits how many messages back a causal chain is followed. Two nodes replying to each other can form a chain as long as the run. */
 const HOPS_MAX = 4;
-/** A long counterexample would otherwise make every write decisive. */
+/** Only the last few responses are traced, because a long counterexample would otherwise make every write decisive. */
 const RESPONSES_MAX = 3;
 
 /** @param alsoNecessary operations that the failure needs, although the counterexample does not contain them */
@@ -104,7 +105,10 @@ function stillInEffect(changes: readonly ReplicaChange[]): Set<ReplicaChange> {
   return new Set(last.values());
 }
 
-/** The last protocol message of each kind that a node received from each peer. These are the best evidence if a policy does not expose its data. */
+/**
+ * The last protocol message of each kind that a node received from each peer. This is the best evidence when a policy does not
+ * expose its data.
+ */
 export function lastInputs(events: readonly TraceEvent[], machine: string | null): TraceEvent[] {
   const lastOfKind = new Map<string, TraceEvent>();
   for (const event of events) {
@@ -115,7 +119,7 @@ export function lastInputs(events: readonly TraceEvent[], machine: string | null
   return [...lastOfKind.values()];
 }
 
-/** Replies to a policy's requests have no kind of their own. */
+/** Supplies a kind for replies to a policy's requests, which have no `kind` field. */
 function replyType({ data }: TraceEvent): string | undefined {
   return valueAt(data, ["message", "type"]) === "policy-reply" ? "policy-reply" : undefined;
 }
@@ -125,7 +129,7 @@ function originOf(
   { event, isSilent, machine, activity, timeUs }: ReplicaChange,
 ): TraceEvent[] {
   if (isSilent) {
-    // Deferred work, such as a node's message to itself, continues an event of the same moment.
+    // Deferred work, such as a node's message to itself, continues an earlier event that has the same timestamp.
     for (let index = event; events[index]?.timeUs === timeUs; index--) {
       if (events[index]?.machine === machine && events[index]?.activity === activity)
         return nearestCauses(events, index);
@@ -147,7 +151,7 @@ export function nearestCauses(events: readonly TraceEvent[], index: number): Tra
   return chain;
 }
 
-/** Timers leave no event. They show as a node that acts later than the event that made it act. */
+/** Whether a timer triggered the event. Timers are not traced, so this is inferred from the event being later than its cause. */
 export function isAfterTimer(events: readonly TraceEvent[], { kind, cause, timeUs }: TraceEvent): boolean {
   return (kind === "net.send" || kind === "disk.append") && (events[cause]?.timeUs ?? timeUs) < timeUs;
 }

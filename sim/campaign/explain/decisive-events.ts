@@ -1,7 +1,7 @@
 /**
- * Ranks the events that a reader needs first. Most violations are two outcomes that contradict each other, such as an
- * acknowledged write and a read that misses it. The cause is usually in the messages that either outcome rested on, or in
- * what happened to the data and the leadership between them.
+ * Ranks the events that best explain a violation. Most violations are two contradictory outcomes, such as an acknowledged write
+ * and a read that misses it. The cause is usually in the messages that either outcome depended on, or in what happened to the
+ * data and the leadership between them.
  */
 import type { Operation } from "../../engine/contract/history.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -13,11 +13,11 @@ import type { ReplicaChange } from "./replica-changes.ts";
 
 export interface DecisiveEvent {
   readonly event: number;
-  /** True for a change of state after the event, which has no event of its own. */
+  /** True if this refers to a state change that followed the event and has no trace event itself. */
   readonly isSilent?: boolean;
-  /** Why the event was selected, for the reader. */
+  /** A short label that tells the reader why the event was selected. */
   readonly label?: string;
-  /** What the node reported at this event, such as its election. */
+  /** The protocol milestone that the node reported at this event, such as becoming leader. */
   readonly claim?: string;
 }
 
@@ -35,7 +35,7 @@ export interface FailedRun {
 
 const OUTCOMES_MAX = 4;
 
-/** The most important event comes first. An event may be listed more than once. */
+/** Returns the decisive events, most important first. An event may appear more than once. */
 export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   const { events, changes } = run;
   const outcomes = outcomesOf(run).slice(0, OUTCOMES_MAX);
@@ -87,7 +87,10 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   ];
 }
 
-/** The earlier outcome that `last` contradicts, preferably the acknowledgement of the latest write, and the call that began it. */
+/**
+ * Finds the earlier outcome that `last` contradicts, preferring the acknowledgement of the latest write, and that operation's
+ * call event.
+ */
 function contradicted(
   { events, operations }: FailedRun,
   outcomes: readonly DecisiveEvent[],
@@ -132,7 +135,10 @@ function outcomesOf({ events, claims, operations, wrong, necessary }: FailedRun)
   ];
 }
 
-/** A claim leaves no event in the trace, so it is shown at the input that the node handled at that moment, or else at the node's last event. */
+/**
+ * Finds the event at which to show a node's claim, such as an election. Claims are not traced, so this is the input that the node
+ * handled at that moment, or else its last event.
+ */
 function claimEvent(
   events: readonly TraceEvent[],
   kind: ClaimKind,
@@ -148,7 +154,7 @@ function claimEvent(
   return event === undefined ? [] : [{ event: event.index, label, claim }];
 }
 
-/** The latest election comes first. */
+/** The last two elections up to the given event, latest first. */
 function electionsUntil({ events, claims }: FailedRun, { timeUs }: TraceEvent): DecisiveEvent[] {
   return (claims?.get("leader")?.firstClaims ?? [])
     .filter(({ atUs }) => atUs <= timeUs)
@@ -158,8 +164,8 @@ function electionsUntil({ events, claims }: FailedRun, { timeUs }: TraceEvent): 
 }
 
 /**
- * The messages that an outcome rested on, latest first. If a timer or the disk completed it, they are the last protocol
- * message that the node received, and the messages that caused that one.
+ * The messages that an outcome depended on, latest first. If a timer or the disk completed the outcome, these are the node's last
+ * received protocol message and its causes.
  */
 function exchangeBefore(events: readonly TraceEvent[], outcome: TraceEvent): TraceEvent[] {
   const chain = nearestCauses(events, outcome.index);
@@ -182,7 +188,7 @@ function lastCopyChanges(changes: readonly ReplicaChange[]): DecisiveEvent[] {
     .map(({ event, isSilent }) => ({ event, isSilent }));
 }
 
-/** A variable that rarely changes, such as a view number, says more than one that changes with each write. */
+/** Ranks changes by how rarely their variables change. A new view number says more than a counter that changes with every write. */
 function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): DecisiveEvent[] {
   const nameOf = (variable: string): string => variable.slice(0, variable.indexOf("="));
   const byName = groupBy(

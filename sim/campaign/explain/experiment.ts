@@ -3,19 +3,19 @@ import type { Registry } from "../../engine/registry/registry.ts";
 import { runTrial, type Trial, type TrialLimits, type TrialResult } from "../../engine/shrink/trial.ts";
 import { redrawnAfter } from "./taken-choices.ts";
 
-/** A trial that may draw choices anew. Plain data, so that another thread can do it. */
+/** A trial run that may redraw some random choices. It is plain data, so that it can be sent to a worker thread. */
 export interface Experiment extends Trial {
-  /** So many choices stay, and the seed makes the later ones. */
+  /** Keeps the first `choiceCount` choices, and draws all later ones from `seed`. */
   readonly redraw?: { readonly choiceCount: number; readonly seed: number } | undefined;
 }
 
-/** @throws AbortedError */
+/** Runs one experiment, possibly in another thread. @throws AbortedError if it is stopped */
 export type ExperimentRunner = (experiment: Experiment, limits: TrialLimits) => Promise<TrialResult>;
 
 /**
- * Does an experiment in this thread.
+ * Runs an experiment in the current thread.
  *
- * @throws AbortedError
+ * @throws AbortedError if it is stopped
  */
 export function runExperiment(
   registry: Registry,

@@ -26,8 +26,8 @@ import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../engine/check/wrong-operation.ts";
 
 /**
- * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
- * data.
+ * Explains why a plan fails: the events that led to the failure, when it became inevitable, and which parts of the plan it needs.
+ * Contains only plain data.
  */
 export interface FailureExplanation {
   readonly plan: Plan;
@@ -37,22 +37,23 @@ export interface FailureExplanation {
   readonly story: readonly StoryStep[];
   /** How the violation's key and the policy's variables changed on each replica. */
   readonly replicaChanges?: readonly ReplicaChange[];
-  /** The key of `replicaChanges`. If the violation names none, it is the key that all necessary operations share. */
+  /** The key that `replicaChanges` follows. If the violation names none, this is the key that all the necessary operations share. */
   readonly followedKey?: string | null;
-  /** Short names such as `n4@2`, by incarnation number. */
+  /** Maps incarnation numbers to short display names, such as `n4@2`. */
   readonly incarnations?: Readonly<Record<string, string>>;
-  /** For Node.js programs: the calls that match the violation. Reports show them in place of `story`. */
+  /** For Node.js programs: the calls that explain the violation. Reports show these instead of `story`. */
   readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
   /**
-   * The event for which the decisive choice was made, or the first event at the moment at which the failure
-   * was decided. Null if there is none.
+   * The event at which the failure became inevitable: the one affected by the decisive choice, or else the first at that time.
+   * Null if there is none.
    */
   readonly jumpEvent: StoryStep | null;
-  /** The result of the decisive choice, if one choice decides the failure. */
+  /** The effect of the decisive random choice, if a single choice determines the failure. */
   readonly jumpEffect?: ChoiceEffect;
   /**
-   * Every fault of the plan, then every change, detour and choice that is set by hand, then every operation.
+   * Each part of the plan, and whether the failure needs it: faults, then membership changes, detours, fixed choices and
+   * operations.
    */
   readonly parts: readonly PlanPart[];
 }
@@ -61,7 +62,10 @@ export interface ExplainOptions {
   readonly registry: Registry;
   /** Which violations to consider. Default: all. The first of them is explained. */
   readonly isMeant?: (violation: Violation) => boolean;
-  /** How many runs to make for each moment. Default: 50. For Node programs 8 at the decisive moment, and 3 at a few others. */
+  /**
+   * The number of reruns for each moment that is probed. Default: 50. Node.js programs get 8 at the decisive moment, and 3 at a
+   * few others.
+   */
   readonly runs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called before each run with the number of runs so far. */
@@ -69,7 +73,7 @@ export interface ExplainOptions {
 }
 
 const RUNS = 50;
-/** A run of programs takes a hundred times as long. Moments are compared under the same seeds, so fewer tell enough. */
+/** A run of real programs takes about 100 times as long. Fewer runs suffice, because every moment is probed with the same seeds. */
 const RUNS_OF_PROGRAMS = 8;
 const PROBES_OF_PROGRAMS = 3;
 const EVENTS_FACTOR = 4;
@@ -78,7 +82,7 @@ const EVENTS_MIN = 10_000;
 /**
  * Explains why a plan fails. Returns null if it does not fail.
  *
- * @param runner does the changed runs. Default: in this thread, without a limit of real time
+ * @param runner runs the modified plans; by default in this thread, with no wall-clock limit
  * @throws AbortedError if it is stopped
  */
 export async function explain(
@@ -202,7 +206,7 @@ function storyOf(
   };
 }
 
-/** The event of a choice is recorded either just before the choice is made or right after. */
+/** Finds the event of the decisive choice, which the trace records either just before or just after the choice is made. */
 function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StoryStep | null {
   if (jump === null) return null;
   const { atUs, decisive } = jump;
@@ -214,8 +218,9 @@ function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StorySt
 }
 
 /**
- * The events of a client name the machine that the plan offers it, but a program may call any other. This replaces it
- * with the one that was called first, or that answered last, and takes from the calls who had heard of the operation.
+ * Corrects a client event from the recorded calls. The event names the machine that the plan assigned, but a program may call any
+ * machine. This substitutes the machine that was called first or responded last, and lists the others that received the
+ * operation.
  */
 export function asServed(step: StoryStep, calls: readonly Call[]): StoryStep {
   if (!step.kind.startsWith("client.")) return step;

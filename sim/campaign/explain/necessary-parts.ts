@@ -5,17 +5,17 @@ import type { ChoiceEffect } from "./choice-effect.ts";
 /** A part of the plan that can be removed alone, and whether the failure needs it. */
 export interface PlanPart {
   readonly part: "operation" | "fault" | "change" | "detour" | "choice";
-  /** The index in the plan's list. For a detour or a choice, the index among the names. */
+  /** The part's index in the plan's list. For a detour or a choice, this is the index of its key. */
   readonly index: number;
   /** True if the plan passes without this part. */
   readonly isNecessary: boolean;
-  /** For a necessary choice: what it did in the failing run. */
+  /** For a necessary choice: its effect in the failing run. */
   readonly effect?: ChoiceEffect;
 }
 
 /**
- * Removes each fault, change, detour, choice that is set by hand, and operation, one at a time. A removed
- * choice is drawn again, or becomes the mildest if the plan says so.
+ * Finds the parts that a failure needs by removing each fault, membership change, detour, fixed choice and operation in turn. A
+ * removed choice is drawn at random, or takes its mildest value if the plan says so.
  */
 export async function necessaryParts(
   plan: Plan,

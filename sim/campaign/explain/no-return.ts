@@ -1,57 +1,59 @@
 import type { TakenChoice } from "./taken-choices.ts";
 
-/** How often the plan fails if all choices after some moment are drawn again. */
+/** How often the plan still fails when all random choices after a given moment are redrawn. */
 export interface FailureOdds {
-  /** Earlier choices stay. `Infinity` for the unchanged run. */
+  /** The time from which choices are redrawn, or `Infinity` for the unchanged run. */
   readonly fromUs: number;
   readonly failures: number;
   readonly runs: number;
 }
 
-/** The moment at which the share of failures changes most. */
+/** The moment at which the failure rate changes the most. */
 export interface Jump {
   readonly atUs: number;
-  /** The shares of failures if the choices of that moment are drawn again, and if only later ones are. */
+  /** The failure rate when this moment's choices are redrawn (`before`), and when only later choices are (`after`). */
   readonly before: FailureOdds;
   readonly after: FailureOdds;
-  /** The choices of that moment, in order. */
+  /** The random choices made at this moment, in order. */
   readonly choices: readonly TakenChoice[];
-  /** The choice that causes most of the difference. Null if several are needed. */
+  /** The single choice that accounts for most of the change in the failure rate, or null if several are needed. */
   readonly decisive: TakenChoice | null;
 }
 
 export interface NoReturn {
-  /** In time order: some moments over the whole run, and more of them near the jump. */
+  /** Failure rates in time order, sampled across the whole run and more densely near the largest change. */
   readonly odds: readonly FailureOdds[];
-  /** Null if no moment changes the share of failures by more than chance. */
+  /** Null if no moment changes the failure rate by more than random noise would. */
   readonly jump: Jump | null;
 }
 
-/** Returns whether the run fails if its first choices stay and another seed makes the others. */
+/** Reruns the plan with its first `choiceCount` choices kept and the rest drawn from `seed`. Returns whether it fails. */
 export type Redraw = (choiceCount: number, seed: number) => Promise<boolean>;
 
-/** For expensive runs: no curve over the whole run, and all runs only on both sides of the jump. */
+/**
+ * A cheaper search for expensive runs. It skips the curve over the whole run, and uses the full run count only on either side of
+ * the largest change.
+ */
 export interface Probing {
-  /** For each index on the way there. */
+  /** The number of runs at each intermediate position of the binary search. */
   readonly runs: number;
-  /** Where to look first. */
+  /** Selects the choices to probe first. */
   readonly isSuspect: (choice: TakenChoice) => boolean;
 }
 
 const POINTS = 12;
-/** Smaller changes of the share may be chance. */
+/** A smaller change in the failure rate may be random noise. */
 const JUMP_MIN = 0.2;
 
-/** By index in the list of choices: the share of failures if all choices from there on are drawn again. */
+/** Maps an index in the list of choices to the failure rate when all choices from that index on are redrawn. */
 type Known = Map<number, FailureOdds>;
 
 /**
- * Finds the point of no return: first the moment, then the choice. Nothing changes between two choices. With
- * the same seed, a choice that is drawn again has the same value wherever the drawing began, so neighbours
- * differ only by the choices between them.
+ * Finds the point of no return by binary search: first the moment, then the choice within it. Under one seed, a redrawn choice
+ * gets the same value wherever the redrawing starts, so neighbouring positions differ only by the choices between them.
  *
- * @param taken the choices of the run, in order
- * @param runs for each index; at least 50, for an accuracy of about 15%
+ * @param taken the run's choices, in order
+ * @param runs the number of runs per position; 50 gives an accuracy of about 15%
  */
 export async function noReturn(
   taken: readonly TakenChoice[],
@@ -60,7 +62,7 @@ export async function noReturn(
   probing?: Probing,
 ): Promise<NoReturn> {
   const known: Known = new Map();
-  /** The index of the first choice of each moment, and the end of the run, where nothing is left to draw. */
+  /** The index of the first choice at each distinct time, followed by the end of the list. */
   const moments = taken.flatMap(({ timeUs }, place) => (taken[place - 1]?.timeUs === timeUs ? [] : [place]));
   moments.push(taken.length);
 
@@ -72,7 +74,7 @@ export async function noReturn(
     known.set(place, { fromUs: taken[place]?.timeUs ?? Number.POSITIVE_INFINITY, failures, runs: done });
   }
 
-  /** Divides the interval with the largest jump, until its ends are neighbours. */
+  /** Bisects the interval with the largest change in failure rate, until its ends are adjacent. */
   async function narrow(
     places: readonly number[],
     changeMin: number,
@@ -92,7 +94,7 @@ export async function noReturn(
     for (let point = 0; point <= POINTS; point++)
       await oddsAt(moments[Math.round((last * point) / POINTS)] ?? 0);
   } else {
-    // With nothing left to draw, every seed repeats the run that failed.
+    // At the end of the list no choice is redrawn, so every seed would repeat the failing run.
     known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
     await oddsAt(0, probing.runs);
     if (shareOf(known.get(0)) > 0) await oddsAt(0);
@@ -116,7 +118,7 @@ export async function noReturn(
   };
 }
 
-/** An inner place right before or after a suspect, or else the middle one. */
+/** Picks the next position to probe: an inner one next to a suspect choice, or else the middle one. */
 function pivotOf(places: readonly number[], suspects: readonly number[]): number {
   const beside = places
     .slice(1, -1)
@@ -126,7 +128,7 @@ function pivotOf(places: readonly number[], suspects: readonly number[]): number
   return beside[beside.length >> 1] ?? (places[(places.length - 1) >> 1] as number);
 }
 
-/** The two neighbours with the largest change between them, if it is larger than chance. */
+/** The two adjacent measured positions with the largest change in failure rate, or null if no change exceeds `changeMin`. */
 function largestJump(
   places: readonly number[],
   known: Known,

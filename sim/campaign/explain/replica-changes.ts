@@ -10,25 +10,28 @@ export interface ReplicaChange {
   readonly activity: string;
   /** The event that made the change. For a silent change, the last event before it. */
   readonly event: number;
-  /** True if the trace has no event for it, as when a timer only changes memory. */
+  /** True if the trace has no event for this change, as when a timer only modifies memory. */
   readonly isSilent: boolean;
   readonly isDown: boolean;
-  /** True for the state in which the replica first starts. */
+  /** True if this is the replica's state at its first start. */
   readonly isInitial: boolean;
-  /** The new value and version, or null if the replica has no copy now. Missing if the copy is unchanged. */
+  /** The new value and version, or null if the replica no longer has the key. Absent if its copy is unchanged. */
   readonly copy?: string | null;
   /** The variables that changed, such as `view=2`. */
   readonly variables: readonly string[];
 }
 
-/** Compares the recorded states, so it needs no knowledge of a policy's messages. Without a key, it follows only variables. */
+/**
+ * Finds changes by comparing recorded state snapshots, so it works for any policy. If `key` is null, it follows only protocol
+ * variables.
+ */
 export function replicaChanges(
   events: readonly TraceEvent[],
   { transitions = [] }: States,
   key: string | null,
 ): ReplicaChange[] {
   const known = new Map<string, { readonly snapshot: Snapshot | null; readonly copy: string | null }>();
-  // "No copy" after a restart would be misleading for a policy that does not expose its data.
+  // Report a missing copy after a restart only if the policy exposes its data, because otherwise every copy looks missing.
   const isKeyVisible =
     key !== null && transitions.some(({ snapshot }) => typeof snapshot?.copyOf?.(key) === "string");
   const changes: ReplicaChange[] = [];

@@ -5,26 +5,26 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 
 export interface Pattern {
   readonly kind: "repeat" | "race";
-  /** The attempts of a repeat. Of a race: the read, the write in between, and the reader's own write. */
+  /** For a repeat: its attempts. For a race: the read, the intervening write, and the reader's own write. */
   readonly calls: readonly Call[];
-  /** Further calls that a reader needs. */
+  /** Other calls that are needed to understand the pattern. */
   readonly context: readonly Call[];
-  /** How suspicious it is whatever the violation says, from 0 to 1. */
+  /** How suspicious the pattern is by itself, regardless of the violation, from 0 to 1. */
   readonly weight: number;
 }
 
-/** Plain data. */
+/** The calls and events that explain one violation. */
 export interface CallStory {
-  /** What `calls` show. Null if they are merely those nearest to the violation. */
+  /** The pattern that `calls` show, or null if they are simply the calls closest to the violation. */
   readonly pattern: Pattern | null;
-  /** Patterns at other lines that fit the violation almost as well. */
+  /** Patterns at other source lines that fit the violation almost as well. */
   readonly alternatives: readonly Pattern[];
   readonly calls: readonly Call[];
-  /** Faults, crashes and output meanwhile. */
+  /** The faults, crashes and program output that occurred during these calls. */
   readonly events: readonly TraceEvent[];
-  /** The unsynced change of a file that fits the violation. There is no pattern then. */
+  /** A lost unsynced file write that explains the violation. If this is set, `pattern` is null. */
   readonly loss?: LostWrite;
-  /** The error that the violation is about. */
+  /** The uncaught error that the violation reports. */
   readonly error?: UncaughtError;
 }
 

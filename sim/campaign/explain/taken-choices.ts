@@ -1,16 +1,16 @@
 import { choiceIdentity, type Chooser } from "../../engine/kernel/choices.ts";
 
-/** A choice that a run made. */
+/** A random choice that a run made. */
 export interface TakenChoice {
-  /** The name with which a plan sets it by hand. */
+  /** The key under which a plan's `choices` can fix this choice's value. */
   readonly identity: string;
   /** The kind of the choice, such as `net/n1>n2/delay`. */
   readonly site: string;
-  /** The operation or background work that it belongs to. */
+  /** The operation or background task that made the choice. */
   readonly activity: string;
   readonly quantile: number;
   readonly timeUs: number;
-  /** How many events had been recorded before. The choice was usually made for the last of them. */
+  /** The number of events recorded before the choice. It usually belongs to the last of them. */
   readonly eventCount: number;
 }
 
@@ -34,7 +34,7 @@ export function notingChoices(taken: TakenChoice[], eventCount: () => number): W
   });
 }
 
-/** Keeps the first choices of a run, and makes all later ones with another chooser. */
+/** Keeps a run's first `choiceCount` choices, and takes all later ones from another chooser. */
 export function redrawnAfter(choiceCount: number, others: Chooser): WrapChooser {
   let taken = 0;
   return (usual) => ({

@@ -8,7 +8,7 @@ import { hanging, INDENT, indented, paragraph, wrap } from "./text/wrap.ts";
 
 export interface ListedScenario {
   readonly name: string;
-  /** One sentence. */
+  /** A one-sentence description. */
   readonly summary: string;
 }
 
@@ -29,7 +29,7 @@ export interface Overview {
     readonly scenarioCount: number;
     readonly cpuSeconds: number;
   }[];
-  /** The flags of the command whose time `cpuSeconds` is. */
+  /** The command-line flags with which `cpuSeconds` was measured. */
   readonly timedFlags: string;
   readonly trials: readonly ListedScenario[];
   /** The user's scenarios. */
@@ -39,7 +39,7 @@ export interface Overview {
 
 const NAME_WIDTH_MAX = 28;
 
-/** What there is to run, on one screen. */
+/** Renders a one-screen overview of the scenario sets, scenarios and policies. */
 export function renderOverview({ sets, timedFlags, trials, own, policies }: Overview, page: Page): string[] {
   const { style } = page;
   const table = alignedLines(
@@ -65,7 +65,7 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
             page,
           ),
         ];
-  // A folder of the user's takes the place of the shipped scenarios, unless a pattern names them.
+  // The user's scenarios replace the built-in ones, so the command needs "*" to select both.
   const command = `cache-sim run ${own.length > 0 ? '"*" ' : ""}--tag SET ${timedFlags}`;
   return [
     style.strong(`Sets of scenarios (${command})`),
@@ -81,7 +81,7 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
   ];
 }
 
-/** What there is to choose from, each with the sentence that explains it. */
+/** Renders the full list of scenarios, policies, faults, invariants and hooks, each with its description. */
 export function renderListing(
   { scenarios, policies, faults, invariants, hooks, messages = [], states = [] }: Listing,
   page: Page,
@@ -128,7 +128,7 @@ function promisesText(
   return isAll ? "(promises every invariant)" : `(promises ${promises.join(", ")})`;
 }
 
-/** How to set the parameters, and what each means. */
+/** Describes a policy's parameters, with an example of how to set them. */
 function parametersText(policy: string, parameters: readonly SubjectParameter[]): string {
   if (parameters.length === 0) return "";
   const example = parameters.map(({ name, min }) => `${name}=${min}`).join(",");
@@ -149,7 +149,7 @@ function section(title: string, entries: readonly (readonly [string, string])[],
   return [style.strong(title), ...indented(entries.length === 0 ? ["none"] : lines, INDENT)];
 }
 
-/** The first sentence of a story, on one line. */
+/** The first sentence of a scenario's description, on one line. */
 export function firstSentence(story: string): string {
   const text = story.replaceAll(/\s+/g, " ").trim();
   return /^.*?[.!?](?=\s|$)/.exec(text)?.[0] ?? text;

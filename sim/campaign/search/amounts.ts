@@ -2,14 +2,15 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { barOf, lowerEndOf } from "./histogram.ts";
 
 /**
- * How much there was of something in many runs: the sum of all runs' bars, and that of their squares. A bar is about the
- * logarithm of an amount, so a few extreme runs do not decide. All numbers are whole, so merging is exact.
+ * The total of one quantity, such as bytes sent, over many runs: the sum of the runs' histogram bucket indices, and the sum of
+ * their squares. The buckets are logarithmic, so a few extreme runs do not dominate. All values are integers, so merging is
+ * exact.
  */
 export type AmountTally = readonly [name: string, sum: number, squares: number];
 
 const BARS_PER_OCTAVE = 8;
 
-/** The amounts of one run. What did not occur has no entry, and counts as zero. */
+/** Tallies the quantities of one run. A quantity that is zero gets no entry. */
 export function tallyAmounts({ behaviour, record, statistics }: Outcome): readonly AmountTally[] {
   const { network, operations, eventCount, disk } = statistics;
   const answered = record.history.filter(({ result }) => result === "ok");
@@ -44,7 +45,7 @@ export function mergeAmounts(a: readonly AmountTally[], b: readonly AmountTally[
   return [...merged.values()].sort(([x], [y]) => (x < y ? -1 : 1));
 }
 
-/** The amount of a typical run, from the mean of all bars. */
+/** Converts a mean bucket index back to the quantity of a typical run. */
 export function typicalAmount(meanBar: number): number {
   const bar = Math.floor(meanBar);
   const from = lowerEndOf(bar, BARS_PER_OCTAVE);

@@ -1,7 +1,7 @@
 /**
- * Which assertions of programs have happened. They are features of a run, such as `watch/sometimes "a retry": happened`, so workers,
- * shards and resumed campaigns merge them with all others. A tally that is full drops the features that sort last. These sort
- * late, so they displace no coverage.
+ * Encodes a program's assertion as a coverage feature, such as `watch/sometimes "a retry": happened`, so that it is merged across
+ * workers, shards and resumed campaigns like any other. A full tally drops the features that sort last, and these sort late, so
+ * they never displace real coverage.
  */
 import type { Assertion } from "../../engine/contract/program-reports.ts";
 import { WATCH, watchFeature } from "../../engine/contract/program-steps.ts";
@@ -12,7 +12,7 @@ export function assertionFeature({ kind, message, status }: Assertion): string {
 
 export const isAssertionFeature = (feature: string): boolean => feature.startsWith(WATCH.prefix);
 
-/** Each as `sometimes "a retry"`, sorted. */
+/** The assertions that were declared but never satisfied, sorted and formatted like `sometimes "a retry"`. */
 export function neverHappened(features: ReadonlySet<string>): string[] {
   return [...features]
     .filter((feature) => isAssertionFeature(feature) && feature.endsWith(WATCH.wanted))

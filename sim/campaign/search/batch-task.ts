@@ -4,33 +4,36 @@ import { isInPlaces } from "./failure-places.ts";
 import { type IsExpected, rowFindings } from "./findings.ts";
 import type { JobTally } from "./tally.ts";
 
-/** Some seeds of a job, which run in one go. */
+/** The task of running a range of one job's seeds in a single worker. */
 export interface BatchTask {
   readonly job: Job;
   readonly seeds: SeedRange;
-  /** If the job is guided: what its seeds learn from. */
+  /** For a job with the guided strategy: the generations that these seeds belong to. */
   readonly generations?: readonly Generation[] | undefined;
-  /** All seeds of the campaign. */
+  /** The seed range of the whole campaign. */
   readonly campaign: SeedRange;
-  /** Whether an earlier job of the campaign has the same subject. */
+  /** Whether an earlier job in the campaign tests the same policy or system. */
   readonly isLaterJob?: boolean | undefined;
-  /** The number of the slot in which the batch runs, from 0. */
+  /** The zero-based index of the worker slot that runs the batch. */
   readonly slot: number;
-  /** Any violation is a failure, whatever the subject promises. */
+  /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict: boolean;
-  /** The places where a baseline fails. Failures there do not stop a campaign, since only their final rate can be judged. */
+  /**
+   * The baseline's failure locations. Failures there do not stop the campaign, because they can only be judged by their final
+   * rate.
+   */
   readonly known?: ReadonlySet<string> | undefined;
-  /** The first failure ends the campaign. */
+  /** Whether the first failure ends the campaign. */
   readonly failsFast?: boolean | undefined;
-  /** The campaign has a time budget, or a limit of failures. */
+  /** Whether the campaign may stop early, because it has a time budget or a failure limit. */
   readonly mayEndEarly?: boolean | undefined;
-  /** After this much real time the batch ends with the present seed. */
+  /** After this much wall-clock time, the batch finishes its current seed and stops. */
   readonly budgetMs: number;
 }
 
 export interface BatchResult {
   readonly tally: JobTally;
-  /** The time for drawing, running and checking, without repeated runs. */
+  /** The time spent generating, running and checking plans, excluding determinism reruns. */
   readonly busyMs: number;
   /** False if the batch ended before its last seed, because it was stopped or its time was over. */
   readonly isComplete: boolean;
@@ -38,7 +41,7 @@ export interface BatchResult {
   readonly failedSeeds: readonly number[];
 }
 
-/** Whether the tally of a seed has a problem that is neither expected nor known. */
+/** Whether a seed's tally contains a problem that is neither expected nor in the baseline. */
 export function hasFailed(
   { job, known = new Set() }: Pick<BatchTask, "job" | "known">,
   tally: JobTally,

@@ -1,17 +1,14 @@
 import { countSeeds, type Job, type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
 
-/** Some seeds of one job, which a worker runs in one go. */
+/** A range of one job's seeds, which a worker runs as a single task. */
 export interface Batch {
   readonly jobIndex: number;
   readonly seeds: SeedRange;
 }
 
-/** A message to a worker takes about a tenth of the time of a run. With 100 runs it is negligible. */
+/** Sending a task to a worker costs about a tenth of one run, which is negligible for a batch of 100. */
 const BATCH_SEEDS_MAX = 100;
-/**
- * Into how many batches to divide a worker's share of a job. With more batches, workers wait less for each
- * other at the end.
- */
+/** Each worker's share of a job is split into this many batches, so that workers finish at about the same time. */
 const BATCHES_PER_SHARE = 4;
 
 /** Generates every batch of a campaign in order. Batches get smaller towards the end of a job. */
@@ -30,7 +27,7 @@ export function* batchesOf(jobs: readonly Job[], usual: SeedRange, workerCount: 
   }
 }
 
-/** The rest of a batch without one seed. */
+/** Splits a batch into the seeds before and after the given one. */
 export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
   return [
     { first: seeds.first, last: seed - 1 },
@@ -38,12 +35,15 @@ export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
   ].flatMap((part) => (countSeeds(part) > 0 ? [{ jobIndex, seeds: part }] : []));
 }
 
-/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
+/**
+ * The number of request pairs that one run searches. These blocks are fixed, so results do not depend on the number of workers or
+ * shards.
+ */
 export const PAIRS_PER_RUN = 16;
 
 type Pairs = NonNullable<Job["trials"]>;
 
-/** How many seeds a batch has: whole blocks, in which about one block of pairs is left to search. */
+/** The batch size for trials: a whole number of blocks that contains about one block's worth of pairs not skipped by `--changed`. */
 export function seedsPerSearch({ pairs }: Pairs): number {
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
   return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));

@@ -6,9 +6,9 @@ import { assertionFeature } from "./assertion-tally.ts";
 import { consensusFeatures } from "./consensus-gaps.ts";
 import { countWhile } from "../../engine/kernel/collections.ts";
 
-/** What occurred in many runs. Tallies can be merged in any order, and their size is bounded. */
+/** The behaviours observed in many runs. Tallies can be merged in any order, and their size is bounded. */
 export interface BehaviourTally {
-  /** What happened, as `kind/name`, and in how many runs. Sorted. */
+  /** Each observed feature, as `kind/name`, with the number of runs that showed it. Sorted by name. */
   readonly features: readonly (readonly [feature: string, runs: number])[];
   /**
    * Hashes of transitions in ascending order, each with the lowest seed that shows it. If there are more than
@@ -19,7 +19,7 @@ export interface BehaviourTally {
 }
 
 export const TRANSITIONS_KEPT = 4096;
-/** A system may have any number of names for its states. */
+/** The number of features is capped, because a system may report any number of distinct state names. */
 export const FEATURES_KEPT = 2000;
 
 export const noBehaviour: BehaviourTally = { features: [], transitions: [] };
@@ -31,7 +31,10 @@ export function tallyBehaviour(seed: number, { features, transitions }: Behaviou
   };
 }
 
-/** Which operations of a system of the user's own were asked for, which of them succeeded, what was unreachable, and its assertions. */
+/**
+ * Adds features for a user's system: which operations were requested and which succeeded, the unreachable hosts, and its
+ * assertions.
+ */
 export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "record">): Behaviour {
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
@@ -63,7 +66,7 @@ function isNothing({ features, transitions }: BehaviourTally): boolean {
 
 type Entries<Key> = readonly (readonly [key: Key, value: number])[];
 
-/** Usually nothing is new, and then this creates no list. */
+/** Merges two transition lists, without allocating in the usual case that nothing is new. */
 function mergeTransitions(a: Entries<number>, b: Entries<number>): Entries<number> {
   const [large, small] = a.length >= b.length ? [a, b] : [b, a];
   const isKnown = small.every(([transition, seed]) => {

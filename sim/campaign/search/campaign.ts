@@ -27,46 +27,45 @@ import { partlyDone } from "../../engine/threads/control.ts";
 export interface CampaignOptions {
   readonly jobs: readonly Job[];
   readonly seeds: SeedRange;
-  /** The seeds to run here, if several machines share the campaign. Default: all. */
+  /** The seeds of this shard, if the campaign is split across machines. Default: all seeds. */
   readonly slice?: SeedRange | undefined;
   /** Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget. */
   readonly schedule?: Schedule | undefined;
-  /** What these jobs have found before, with other seeds. The report and the progress include it. */
+  /** The results of these jobs from earlier seeds, which are included in the report and the progress. */
   readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
-  /** Any violation is a failure, whatever the subject promises. */
+  /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict?: boolean | undefined;
   /**
-   * Ends the campaign with this many failed seeds, counted job by job and seed by seed. If the jobs share the time, they
-   * count as they come.
+   * Ends the campaign after this many failed seeds. They are counted in job and seed order, or in order of arrival if the jobs
+   * share the time.
    */
   readonly failuresMax?: number | undefined;
-  /** The identities of the failures of a baseline. They do not count for `failuresMax`. */
+  /** The baseline's failure locations. Failures there do not count towards `failuresMax`. */
   readonly known?: ReadonlySet<string> | undefined;
-  /** Ends the campaign after this much real time, which the jobs share, but not before one run has ended. */
+  /** Ends the campaign after this much wall-clock time, shared by all jobs, but only once at least one run has finished. */
   readonly timeBudgetMs?: number | undefined;
-  /** Asked a few times a second. True ends the campaign as its time budget does, but also before any run has ended. */
+  /** Polled a few times a second. Returning true ends the campaign like the time budget does, even if no run has finished. */
   readonly mustEnd?: (() => boolean) | undefined;
   /** Ends a run after this much CPU time, or ten times as much real time, and counts it as an error. Default: 60 s. */
   readonly runLimitMs?: number | undefined;
-  /** How often a worker hands over its results, in real time. Default: 2 s. */
+  /** How often each worker reports its results, in wall-clock time. Default: 2 s. */
   readonly batchMs?: number | undefined;
   /**
-   * The number of worker threads. With 0, everything runs in this thread. Nothing else should run in it then:
-   * other code would get few turns, and what it does between two events would count as an action of the
-   * system under test. Default: one for each core.
+   * The number of worker threads. Default: one per core. With 0, everything runs in this thread, and no other code should: it
+   * would be starved, and whatever it did between two events would be attributed to the system under test.
    */
   readonly workers?: number | undefined;
-  /** A module that exports `systems`, the systems under test. Default: the shipped ones. */
+  /** A module that exports `systems`, the systems under test. Default: the built-in ones. */
   readonly systemsModule?: URL | undefined;
-  /** Workers that have been started already. The campaign ends them. By default it starts its own. */
+  /** Workers that are already running, which the campaign closes when it ends. By default it starts its own. */
   readonly executor?: Executor | undefined;
-  /** Leaves the given workers running if they end idle, so that later runs find their code loaded and optimized. */
+  /** Leaves the given workers running if they are idle at the end, so that later tasks reuse their loaded and optimized code. */
   readonly keepsWorkers?: boolean | undefined;
   /** Ends the campaign early, with the results so far. */
   readonly signal?: AbortSignal | undefined;
   /** Called a few times a second with the progress of the campaign. */
   readonly onProgress?: ((progress: CampaignProgress) => void) | undefined;
-  /** Called at most once for each batch, with a run that will exceed its time limit. */
+  /** Called when a run is predicted to exceed its time limit, at most once per batch. */
   readonly onSlowRun?: ((run: SlowRun) => void) | undefined;
   /** The real time until the next checkpoint. Default: 10 s. */
   readonly checkpointMs?: (() => number) | undefined;
@@ -81,7 +80,7 @@ export interface CampaignOptions {
 export interface CampaignProgress {
   readonly seedsDone: number;
   readonly seedsTotal: number;
-  /** The shares of their virtual time that the unfinished runs have done, added up. */
+  /** The progress of unfinished runs, as the sum of the fractions of their virtual time that they have completed. */
   readonly seedsPartlyDone?: number;
   readonly violatingSeeds: number;
   readonly elapsedMs: number;
@@ -100,11 +99,11 @@ export function defaultRunLimitMs(operationCount: number): number {
 }
 
 /**
- * If the process is killed, results that workers have not handed over are lost. This is short compared with
- * the time between checkpoints.
+ * How often workers report results. Unreported results are lost if the process is killed, so this is short compared with the
+ * checkpoint interval.
  */
 const BATCH_MS = 2000;
-/** A longer timer fires at once. */
+/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;
 /**
  * How long a stopped campaign waits for its workers. They check for a stop between runs, and about every 10
@@ -156,7 +155,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   const seedsBefore = ledger.seedsDone;
   const seedsDone = (): number =>
     control.allProgress().reduce((total, { doneCount }) => total + doneCount, ledger.seedsDone);
-  // A campaign without a single run would pass, and have tested nothing.
+  // Wait for at least one run, because a campaign without any would pass without having tested anything.
   const stopIfTimeUp = (): void => {
     if (isTimeUp && seedsDone() > seedsBefore) stopper.stop("time");
   };
@@ -200,7 +199,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   const checkpointLater = (): NodeJS.Timeout =>
     setTimeout(() => {
       checkpointTimer = checkpointLater();
-      // If the process is killed, this is the last report. It then says that a signal stopped the campaign.
+      // A checkpoint only becomes the final report if the process is killed, so mark it as stopped by a signal.
       options.onCheckpoint?.(reportSoFar("signal"));
     }, options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
   let checkpointTimer = checkpointLater();
@@ -254,10 +253,10 @@ interface CampaignContext {
   readonly queue: Queue;
   readonly executor: Executor;
   readonly ledger: Ledger;
-  /** Adds to the ledger, and reports the progress. */
+  /** Records results in the ledger, and notifies the schedule and the listeners. */
   readonly add: (jobIndex: number, results: SeedResults) => void;
   readonly watchdog: Watchdog;
-  /** What runs find while a disk is full says nothing about their system. */
+  /** Throws if the disk has filled up, because results from that period say nothing about the system under test. */
   readonly requireRoom: () => void;
   readonly stopper: Stopper;
   readonly isStrict: boolean;
@@ -327,8 +326,8 @@ async function runOne(slot: number, batch: Batch, context: CampaignContext): Pro
 }
 
 /**
- * Some batches went beyond the last seed of the campaign. This runs the missing seeds before it, and drops
- * the results after it.
+ * Trims the results to end exactly at the seed that reached the failure limit. Discards the batches that ran past it, and reruns
+ * the discarded seeds up to it.
  */
 async function finishAtCut(context: CampaignContext): Promise<void> {
   const { ledger, executor, queue } = context;
@@ -345,7 +344,7 @@ async function finishAtCut(context: CampaignContext): Promise<void> {
 }
 
 interface Stopper {
-  /** The first reason counts. */
+  /** Stops the campaign. Only the first call's reason is recorded. */
   stop(reason: StoppedBy): void;
   readonly reason: StoppedBy | null;
   /** Resolves some time after the campaign was stopped, because a worker may be too busy to notice. */

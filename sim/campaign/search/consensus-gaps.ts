@@ -2,7 +2,7 @@
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 
-/** The features of one run, as `consensus/NAME`. */
+/** The consensus-related coverage features of one run, named `consensus/NAME`. */
 export function consensusFeatures({ plan, claims, leadership }: RunRecord): string[] {
   if (!isSubjectFile(plan.policy) || isSubjectFile(plan.system)) return [];
   const commits = claims?.get("commit");
@@ -14,7 +14,7 @@ export function consensusFeatures({ plan, claims, leadership }: RunRecord): stri
   ];
 }
 
-/** @param names the names of those features, from all runs of the policy */
+/** @param names the NAME parts of the `consensus/NAME` features from all of the policy's runs */
 export function consensusWarnings(policy: string, names: ReadonlySet<string>): string[] {
   const warnings: string[] = [];
   if (names.has("leader-ambiguous"))

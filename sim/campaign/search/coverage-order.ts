@@ -1,7 +1,7 @@
 interface Candidate {
   readonly name: string;
   readonly features: readonly string[];
-  /** Greater than 0, in any unit. */
+  /** A positive cost, in any unit. */
   readonly cost: number;
 }
 

@@ -1,4 +1,7 @@
-/** What `run` finds out about a finding of services after the search. It depends on the time that there was, so it is no part of a row. */
+/**
+ * The diagnosis that `run` adds to a finding in services after the search. It depends on the time available, so it is stored
+ * separately from the deterministic rows.
+ */
 import { z } from "zod";
 import type { Violation } from "../../engine/contract/invariant.ts";
 
@@ -64,7 +67,7 @@ export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example):
   );
 }
 
-/** A trial and a built-in check know their own story. */
+/** Builds an explanation from the violation itself. Trials and built-in checks record their own steps and source line. */
 export function ownStoryOf({ source, code, rule, steps, notes }: Violation): FindingStory {
   return {
     source: source ?? null,

@@ -4,19 +4,16 @@ import { withFilesOf } from "../../engine/registry/with-files.ts";
 import { type BatchRunner, runBatch } from "./run-batch.ts";
 import type { BatchResult, BatchTask } from "./batch-task.ts";
 
-/** Where batches run. */
+/** Runs batches, either on worker threads or in this thread. */
 export interface Executor {
   /** How many batches can run at the same time. */
   readonly slotCount: number;
   /** The number of worker threads, or 0 if there are none. */
   readonly workerCount: number;
   readonly control: Control;
-  /**
-   * @param signal ends the thread that runs the batch, because code that never yields cannot be stopped in
-   *   any other way
-   */
+  /** @param signal terminates the thread that runs the batch, which is the only way to stop code that never yields */
   execute(task: BatchTask, signal?: AbortSignal): Promise<BatchResult>;
-  /** Ends the threads together with their batches. */
+  /** Terminates the threads, including any batches that they are running. */
   close(): Promise<void>;
 }
 

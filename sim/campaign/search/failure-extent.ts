@@ -1,21 +1,21 @@
-/** Where a failure occurs and how large it is. A tally keeps only one example of a failure, which shows neither. */
+/** Records where a failure occurs and how large it is. A tally keeps only one example of each failure, which shows neither. */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { compareTexts, groupBy } from "../../engine/kernel/collections.ts";
 
-/** A route on which trials found a failure. `seed` and `suspect` give the plan that shows it there. */
+/** A route on which trials found a failure. `seed` and `suspect` identify the plan that reproduces it there. */
 export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "impact"> {
   /** A request, a pair such as `POST /fees + POST /withdrawals`, or a job. */
   readonly route: string;
   readonly seed: number;
 }
 
-/** Reports of earlier versions have none of these fields. */
+/** The extent of a failure. Reports from earlier versions have none of these fields. */
 export interface FailureExtent {
   /** For trials: one entry for each route and kind of damage, sorted. */
   readonly routes?: readonly AffectedRoute[] | undefined;
-  /** For other runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
+  /** For seeded runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
   readonly sizeCounts?: readonly number[] | undefined;
-  /** For those runs too: the lowest failing seeds, in order. */
+  /** For seeded runs: the lowest failing seeds, in ascending order. */
   readonly seeds?: readonly number[] | undefined;
 }
 

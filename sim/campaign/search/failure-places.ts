@@ -1,15 +1,15 @@
-/** The place of a failure is its subject, scenario and invariant, plus its cause and route if it has them. */
+/** Matches failures by place. A place is a policy, scenario and invariant, plus the failure's cause and route if it has them. */
 import { IDENTIFIED_BY_MESSAGE, trialCauseOf } from "./finding-causes.ts";
 import { routeNames } from "./failure-extent.ts";
 import { damageIdentities, isKnownIn } from "./finding-groups.ts";
 import type { Finding } from "./findings.ts";
 
-/** Stands for the route of a failure that lists none, and so matches every route. */
+/** The wildcard route of a failure that lists no routes. It matches every route. */
 const ANY_ROUTE = "*";
 /** A placeholder route that every failure gets, so that a failure without routes can be matched by its scenario. */
 const SOME_ROUTE = "";
 
-/** Otherwise the fingerprint describes a counterexample, which changes with the seed. */
+/** Whether a finding's fingerprint identifies its cause. If not, it describes a counterexample, which changes with the seed. */
 export function namesCause(finding: Finding): boolean {
   const { name, violation } = finding;
   return (

@@ -5,13 +5,12 @@ import { isCoveredBy, splitCause } from "../trials/trial-cause.ts";
 import { isTrialCheck } from "../trials/trials.ts";
 
 /**
- * Groups findings that probably have the same cause. One defect shows in many ways: in each scenario, with
- * other operations for every seed, and as several broken promises at once. So the cause does not contain the
- * operations of the certificate, which depend on the seed. Fingerprints contain them, for comparing
- * campaigns.
+ * Groups findings that probably have the same cause. One bug appears in many ways: in several scenarios, with different
+ * operations for each seed, and as several violated guarantees at once. A cause therefore ignores the counterexample's
+ * operations. Fingerprints include them, and are used to compare campaigns.
  */
 
-/** Each of these invariants implies the ones behind it: the operations that break it also break those. */
+/** Maps an invariant to the stronger invariants that are necessarily violated along with it. */
 const IMPLIED: Readonly<Record<string, readonly string[]>> = {
   regular: ["linearizable"],
   "read-your-writes": ["linearizable", "regular"],
@@ -26,7 +25,7 @@ const IMPLIED: Readonly<Record<string, readonly string[]>> = {
 /** Errors and assertions describe themselves, so different messages have different causes. */
 export const IDENTIFIED_BY_MESSAGE: readonly string[] = ["no-unhandled-rejection", "assertions-hold"];
 
-/** Invariants that no subject may break. An invariant in the user's own file may be one too. */
+/** Invariants that every policy must satisfy. Invariants from a user's file are treated the same way. */
 export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   ...IDENTIFIED_BY_MESSAGE,
   "health-follows-history",
@@ -51,7 +50,7 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "no-outdated-hit",
 ]);
 
-/** The strongest promise that was broken under the same subject and explains a weaker one. */
+/** Returns the strongest invariant that was violated under the same policy, and that accounts for this finding. */
 export type Principal = (finding: Finding) => string;
 
 export function principalsAmong(findings: readonly Finding[]): Principal {
@@ -69,8 +68,8 @@ export function trialCauseOf({ name, shape }: Pick<Finding, "name" | "shape">): 
 }
 
 /**
- * The finding that has all the damage of this one under the same rule, and the most besides. A missing transaction loses fewer tables
- * the later the fault comes, but is one cause.
+ * Among findings under the same rule, returns the one whose damage includes this one's and is largest. A missing transaction
+ * damages fewer tables the later the fault comes, but it is still a single cause.
  */
 export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
   const cause = trialCauseOf(finding);
@@ -83,7 +82,7 @@ export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
   return widest === undefined ? finding : widestOf(widest.other, among);
 }
 
-/** Equal for findings with the same cause. */
+/** A key that is equal for findings with the same cause. */
 export function causeOf(finding: Finding, principalOf: Principal): string {
   const { kind, name, shape, scenario } = finding;
   const subject = subjectIdentity(finding.policy);
@@ -94,19 +93,19 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
       return JSON.stringify([kind, holdsForEverySubject(promise) ? null : subject, promise, message]);
     }
     case "error":
-      // The same message comes from the same code, whatever subject was running.
+      // The same error message comes from the same code, whichever policy was running.
       return JSON.stringify([kind, null, name, shape]);
     case "nondeterminism":
       return JSON.stringify([kind, subject]);
     case "untested":
       return JSON.stringify([kind, subject, name]);
     case "bound":
-      // Each scenario has expectations of its own.
+      // Include the scenario, because each scenario defines its own bounds.
       return JSON.stringify([kind, subject, name, shape, scenario]);
   }
 }
 
-/** Whether the invariant must hold whatever the subject promises. */
+/** Whether the invariant must hold regardless of what the policy guarantees. */
 function holdsForEverySubject(invariant: string): boolean {
   return isInvariantFile(invariant) || OWED_BY_ALL.has(invariant);
 }

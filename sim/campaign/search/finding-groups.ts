@@ -10,11 +10,11 @@ import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts
 import { splitCause } from "../trials/trial-cause.ts";
 import { isTrialScenario } from "../trials/trials.ts";
 
-/** All findings with the same cause, in whatever scenarios and ways it shows. */
+/** All the findings that share one cause, across scenarios and symptoms. */
 export interface FindingGroup {
   /** Eight hexadecimal digits of the cause's hash, short enough for the title of an issue. */
   readonly id: string;
-  /** The example to look at: the first one with the fewest operations in its certificate. */
+  /** The example to show: a diagnosed finding if there is one, or else the first with the smallest counterexample. */
   readonly finding: Finding;
   readonly findings: readonly Finding[];
   /**
@@ -52,7 +52,10 @@ export function groupFindings(
   return hasDamage ? joined.sort((a, b) => severityOf(a).rank - severityOf(b).rank) : joined;
 }
 
-/** Trials know their cause, so two of them are never joined, and they lead. What fits two of them stays apart. */
+/**
+ * Merges groups that point to the same bug. Two trial findings are never merged, because each knows its own cause. Another group
+ * joins a trial's only if it matches exactly one.
+ */
 function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
   const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
   const marks = new Map(groups.map((group) => [group, marksOf(group.finding)]));
@@ -74,7 +77,7 @@ function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
 /** The fields that identify a fingerprint. */
 type Fingerprinted = Pick<Finding, "kind" | "policy" | "name" | "shape" | "scenario">;
 
-/** Groups findings by fingerprint: the ways in which a defect shows. */
+/** Groups findings by fingerprint, that is, by the symptoms of a bug. */
 export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] {
   return [...groupBy(findings, fingerprintIdentity)].map(([identity, group]) => ({
     id: shortHash(identity),
@@ -84,30 +87,35 @@ export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] 
   }));
 }
 
-/** Equal for findings with the same fingerprint. Nondeterminism and missed bounds have none. */
+/**
+ * A key that is equal for findings with the same fingerprint. Nondeterminism and missed bounds have no fingerprint, so they use
+ * their scenario.
+ */
 function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
   const isOfScenario = kind === "nondeterminism" || kind === "bound";
   return JSON.stringify([kind, subjectIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);
 }
 
 /**
- * Identifies a finding across campaigns. This is the fingerprint, so that a known way to break a promise does
- * not hide a new one. For an invariant of the user it is the invariant alone, because its author decides
- * which operations to show, and these change with the seed.
+ * Identifies a finding across campaigns by its fingerprint, so that a known way to violate a guarantee does not hide a new one. A
+ * user's invariant is identified by name alone, because the operations that it reports change with the seed.
  */
 export function findingIdentity(finding: Fingerprinted): string {
   const isOwn = finding.kind === "violation" && isInvariantFile(finding.name);
   return fingerprintIdentity({ ...finding, shape: isOwn ? null : comparableShape(finding.shape) });
 }
 
-/** The finding of a trial has one identity for each place that it damages. Any other finding has one. */
+/** A trial's finding has one identity for each piece of data that it damages. Any other finding has a single identity. */
 export function damageIdentities(finding: Fingerprinted): string[] {
   const cause = trialCauseOf(finding);
   if (cause === undefined) return [findingIdentity(finding)];
   return splitCause(cause).map((part) => findingIdentity({ ...finding, shape: [part] }));
 }
 
-/** The identities of a finding in each kind of report: today's, those that identify trials by route, and those without fingerprints. */
+/**
+ * A finding's identities in each report format: the current one, the older one that identifies trials by route, and the oldest
+ * one without fingerprints.
+ */
 export function identitiesOf(finding: Finding): string[][] {
   const shapes = new Set([finding.shape, finding.violation && formerShapeOf(finding.violation), null]);
   return [...shapes].map((shape) => damageIdentities({ ...finding, shape }));
@@ -115,7 +123,7 @@ export function identitiesOf(finding: Finding): string[][] {
 
 /** @param known the identities of the findings of an earlier report */
 export function isKnownIn(known: Pick<ReadonlySet<string>, "has">, finding: Finding): boolean {
-  // No baseline makes a campaign pass that has tested nothing.
+  // An "untested" finding is never known, so that no baseline can make a campaign pass that tested nothing.
   return (
     finding.kind !== "untested" &&
     identitiesOf(finding).some((all) => all.every((identity) => known.has(identity)))

@@ -36,30 +36,30 @@ export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "
 /** A problem that a campaign has found, with the lowest seed that shows it. */
 export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "isComplete">, FailureExtent {
   readonly kind: (typeof FINDING_KINDS)[number];
-  /** The invariant, the bound, or the kind of the error. */
+  /** The name of the invariant, the bound, or the kind of error. */
   readonly name: string;
-  /** The rest of the fingerprint. Null if there is none, as for expected violations. */
+  /** The part of the fingerprint other than the name and policy. Null if there is none, as for expected violations. */
   readonly shape: readonly string[] | null;
   /** How many seeds show the problem, and how many ran. */
   readonly seedCount: number;
   readonly seedsRun: number;
   readonly seed: number;
-  /** One sentence. */
+  /** A one-sentence description of the problem. */
   readonly summary: string;
   readonly violation: Violation | null;
-  /** Of services: its story and its line, if it is the example of its cause. */
+  /** For services: the explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
   /** Why the failure is new or known, if it was compared with a base. */
   readonly comparison?: string | undefined;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
-  /** True for a measurement: the subject does not promise the invariant, or not in these runs. */
+  /** True if the policy does not guarantee the invariant, either at all or in these runs. The violation is then only counted. */
   readonly isExpected: boolean;
 }
 
 export type Verdict = "clean" | "expected" | "failed";
 
-/** Returns whether a subject may break an invariant without failing the campaign. */
+/** Returns whether a policy may violate an invariant without failing the campaign. */
 export type IsExpected = (
   subject: string,
   invariant: string,
@@ -82,9 +82,8 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
 }
 
 /**
- * Says why a violation of this plan is expected, as a phrase that follows "expected: ". Null if it is a
- * failure. In a plan that was edited by hand, clocks may be further apart than it says; promises that depend
- * on clocks then do not hold.
+ * Returns a function that says why a violation of this plan is expected, as a phrase to follow "expected: ", or null if it is a
+ * failure. A hand-edited plan may skew clocks beyond its declared bound, which waives the guarantees that depend on clocks.
  */
 export function reasonOf(
   registry: Registry,
@@ -113,12 +112,12 @@ function lossText({ systems }: Registry, plan: Plan): string {
   return `the policy guarantees this only if at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
 }
 
-/** The findings of a campaign: what tested nothing, then row by row errors, violations by invariant, and missed bounds. */
+/** A campaign's findings: first the "untested" ones, then each row's errors, violations and missed bounds. */
 export function findingsOf(report: Pick<CampaignReport, "rows">, isExpected: IsExpected): Finding[] {
   return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
 }
 
-/** Why a row has not tested its subject. Empty if it has. */
+/** The reasons why a row did not test its policy. Empty if it did. */
 export function untestedReasons(tally: JobTally): readonly ProblemKind<string>[] {
   const idle = idleReasons(tally);
   return idle.length > 0 ? idle : missingEvidence(tally.evidence).map((each) => problemOf(each, tally));
@@ -133,7 +132,7 @@ function problemOf({ reason, invariant, summary }: MissingEvidence, tally: JobTa
   };
 }
 
-/** Why no run of a row did any work, the most frequent reason first. Empty if one did. */
+/** The reasons why none of a row's runs did any work, most frequent first. Empty if some run did. */
 export function idleReasons({
   untested = [],
   errors,
@@ -141,7 +140,7 @@ export function idleReasons({
   tested,
 }: JobTally): readonly ProblemKind<string>[] {
   const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
-  // A long campaign decodes the requests of only some runs, and these speak for all.
+  // A long campaign decodes the requests of only some runs, so a blocking problem seen in those is assumed to apply to all.
   const reasons = count < seedCount ? untested.filter(({ name }) => isBlocked(name, tested)) : untested;
   return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
@@ -155,7 +154,7 @@ export function evidenceBySubject(rows: readonly CampaignRow[]): Map<string, Run
   return sums;
 }
 
-/** Fails each subject that did no work, or for which all scenarios together lack evidence. */
+/** Returns a failure for each policy that did no work, or that lacks evidence across all scenarios together. */
 export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
   const idle = idleFindings(rows);
   const sums = evidenceBySubject(rows);
@@ -172,15 +171,15 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
 }
 
 /**
- * Fails a subject of which no run did any work. A scenario may skip all operations under some subjects: that fails only
- * if the whole campaign is skipped.
+ * Returns a failure for each policy whose runs all did no work. A scenario may skip all its operations under some policies, which
+ * only fails if the whole campaign was skipped.
  */
 function idleFindings(rows: readonly CampaignRow[]): Finding[] {
   const ran = rows.filter(({ tally }) => tally.seedCount > 0);
   const tested = new Set(
     ran.filter(({ tally }) => idleReasons(tally).length === 0).map(({ policy }) => policy),
   );
-  // A scenario in which no write happened to be drawn does not make up for those in which all failed.
+  // A scenario that happened to generate no writes must not hide that all writes failed in the other scenarios.
   for (const subject of tested) {
     const own = ran.filter((row) => row.policy === subject).map(({ tally }) => tally);
     const all = own.map((tally) => tally.tested).reduce(mergeTested);
@@ -226,8 +225,9 @@ function findingIn(
 }
 
 /**
- * @param scope whether the row has all seeds of the campaign, which expectations for all runs together
- *   require
+ * Lists the findings of one row.
+ *
+ * @param scope "whole" if the row has all of the campaign's seeds, which bounds over all runs require
  */
 export function rowFindings(
   row: CampaignRow,
@@ -254,7 +254,7 @@ export function rowFindings(
   ];
 }
 
-/** The first run is among those that were the first to show something. */
+/** The tally's run count and first seed. The first seed is the lowest one that discovered a transition. */
 function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>, "seedCount" | "seed"> {
   const seeds = behaviour.transitions.map(([, seed]) => seed);
   return { seedCount, seed: seeds.length === 0 ? 0 : Math.min(...seeds) };
@@ -265,7 +265,7 @@ export function verdictOf(findings: readonly Finding[]): Verdict {
   return findings.every(({ isExpected }) => isExpected) ? "expected" : "failed";
 }
 
-/** The verdict of a row, which claims nothing of seeds that did not run, or of runs that tested nothing. */
+/** A row's verdict. It is "partial" if some seeds did not run, and "untested" if the runs tested nothing. */
 export function rowVerdict(
   { tally, isComplete }: CampaignRow,
   findings: readonly Finding[],

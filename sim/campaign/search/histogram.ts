@@ -1,15 +1,15 @@
 /**
- * A histogram of whole numbers with bars that get wider for larger numbers. So its size is bounded, and
- * merging is exact. With n bars for each octave, the error of a quantile is at most one nth.
+ * A histogram of integers whose buckets ("bars") widen logarithmically, so its size is bounded and merging is exact. With n
+ * buckets per doubling, a quantile's relative error is at most 1/n.
  */
 import { countEach } from "../../engine/kernel/collections.ts";
 
-/** The number of each bar and the count in it, in ascending order. */
+/** Each bucket's index and count, in ascending order of index. */
 export type Bars = readonly (readonly [bar: number, count: number])[];
 
 /**
- * Numbers up to `perOctave`, which must be a power of two, have bars of their own. For larger ones, the
- * leading bits decide.
+ * A value's bucket index. Values below `perOctave`, which must be a power of two, each get their own bucket. Larger values are
+ * bucketed by their leading bits.
  */
 export function barOf(value: number, perOctave: number): number {
   if (value < perOctave) return value;
@@ -22,12 +22,12 @@ export function barOf(value: number, perOctave: number): number {
   return octave * perOctave + rest;
 }
 
-/** The largest number in a bar. */
+/** The largest value in a bucket. */
 export function upperEndOf(bar: number, perOctave: number): number {
   return lowerEndOf(bar + 1, perOctave) - 1;
 }
 
-/** The smallest number in a bar. */
+/** The smallest value in a bucket. */
 export function lowerEndOf(bar: number, perOctave: number): number {
   if (bar < perOctave) return bar;
   const octave = Math.floor(bar / perOctave) - 1;
@@ -48,7 +48,7 @@ export function mergeBars(a: Bars, b: Bars): Bars {
   return sorted(counts);
 }
 
-/** The bar with the value at a rank, counted from 1. Null if there are fewer values. */
+/** The bucket that holds the value at a 1-based rank. Null if there are fewer values than that. */
 export function barAtRank(bars: Bars, rank: number): number | null {
   let seen = 0;
   for (const [bar, count] of bars) {

@@ -11,19 +11,19 @@ export interface HuntOptions {
   readonly jobs: readonly Job[];
   readonly isStrict: boolean;
   readonly isExpected: IsExpected;
-  /** Which of several machines this is. */
+  /** This machine's shard of the hunt. */
   readonly shard: Shard;
-  /** Of a new hunt. Default: 1. */
+  /** The first seed, if the hunt is new. Default: 1. */
   readonly firstSeed?: number | undefined;
-  /** The report of the hunt when it was last stopped. */
+  /** The report from when the hunt was last stopped, or null for a new hunt. */
   readonly earlier: CampaignDocument | null;
 }
 
-/** A campaign without a last seed. It runs in rounds, between which others can use this thread. */
+/** A campaign without a last seed. It runs in rounds, so that the caller can do other work between them. */
 export interface Hunt {
-  /** Runs until its time is up, the signal comes, or a subject breaks something for the first time. */
+  /** Runs seeds until the time is up, the signal aborts, or a policy has a new kind of failure. */
   round(options: Omit<CampaignOptions, "jobs" | "seeds">): Promise<void>;
-  /** Everything up to the latest checkpoint, or to the end of the latest round. */
+  /** The results up to the latest checkpoint, or to the end of the latest round. */
   report(): CampaignReport;
   readonly seedCount: number;
 }
@@ -77,7 +77,7 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     report() {
       const { rows, timings } = soFar;
       const hasRun = (_: unknown, index: number): boolean => rows[index]?.tally.seedCount !== 0;
-      // Whatever a hunt has run, it has run completely: it has no other seeds.
+      // A hunt has no planned seed range, so whatever it has run counts as complete.
       return {
         seeds: { first, last: Math.max(first, seeds.last) },
         isComplete: true,
@@ -92,17 +92,17 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
   };
 }
 
-/** What was broken by whom, in whatever way. Nothing for what is expected. */
+/** A key for a failure's policy and invariant, ignoring its fingerprint. Empty for an expected violation. */
 function failureName({ policy, kind, name, isExpected }: Finding): string[] {
   return isExpected ? [] : [JSON.stringify([policy, kind, name])];
 }
 
 /**
- * The seeds of a hunt, which has no last one. Each run takes the next seeds, whatever its job is, so a larger seed ran
- * later. Several machines take turns in blocks, so their seeds are never the same, and are in the order of time too.
+ * Allocates a hunt's seeds. Every batch takes the next seeds whatever its job, so a larger seed always ran later. Shards take
+ * alternating blocks, so their seeds never overlap and stay roughly in time order.
  */
 interface HuntSeeds {
-  /** @param count how many at most */
+  /** Takes the next seeds, at most `count` of them. */
   take(count: number): SeedRange;
   /** The last seed that was taken. */
   readonly last: number;

@@ -11,14 +11,14 @@ import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 export interface KeptRunOptions {
   readonly workers: WorkerPool;
-  /** The time limit of each run, in CPU time. */
+  /** The CPU time limit of each run. */
   readonly limitMs?: number | undefined;
   readonly signal: AbortSignal;
-  /** Called at once, and then a few times a second. */
+  /** Called immediately, and then a few times a second. */
   readonly onProgress: (doneCount: number) => void;
 }
 
-/** @returns for each plan its run, or the error that ended it, or undefined if the signal came first */
+/** Returns, for each plan, its result, the error that ended it, or undefined if the signal aborted it. */
 export async function runKeptPlans(
   plans: readonly Plan[],
   { workers, limitMs, signal, onProgress }: KeptRunOptions,

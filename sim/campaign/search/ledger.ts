@@ -14,7 +14,7 @@ export interface CampaignRow extends ScenarioOverrides {
   readonly policy: string;
   /** The path of the system, if it is the user's own. */
   readonly system?: string | undefined;
-  /** The number of owners of each key. Promises may depend on it. */
+  /** The number of replicas of each key. A policy's guarantees may depend on it. */
   readonly replication: number;
   /** The paths of other releases, by name. */
   readonly releases?: ReleasePaths | undefined;
@@ -23,7 +23,7 @@ export interface CampaignRow extends ScenarioOverrides {
   readonly isComplete: boolean;
 }
 
-/** Separate from the row, because everything else in a campaign is independent of the machine. */
+/** Timings are kept apart from the row, because the row itself does not depend on the computer. */
 export interface RowTiming {
   /** The time of the row's runs, summed over the workers. */
   readonly busyMs: number;
@@ -40,17 +40,17 @@ export interface CampaignReport {
   readonly isComplete: boolean;
   /** Why the report is not complete. Null if it is. */
   readonly stoppedBy: StoppedBy | null;
-  /** In the order of the jobs. If the campaign was stopped, only jobs that had begun. */
+  /** The rows, in job order. If the campaign was stopped, only the jobs that had started have a row. */
   readonly rows: readonly CampaignRow[];
   readonly timings: {
     readonly workers: number;
     readonly elapsedMs: number;
-    /** One for each row. */
+    /** The timing of each row, in the same order as the report's rows. */
     readonly rows: readonly RowTiming[];
   };
 }
 
-/** A signal, the time budget, or the allowed number of failures. */
+/** The reason why a campaign stopped early: a signal, the time budget, or the failure limit. */
 export type StoppedBy = "signal" | "time" | "failures";
 
 /** The results of some seeds of one job. */
@@ -75,12 +75,9 @@ export interface Ledger {
   tallyOf(jobIndex: number): JobTally;
   /** The rows of all jobs that have begun, in the order of the jobs. */
   rows(): readonly TimedRow[];
-  /**
-   * The seed with the last allowed failure, counted job by job and seed by seed. Null until everything before
-   * it is known.
-   */
+  /** The seed at which the failure limit is reached, counting in job and seed order. Null until all earlier seeds have results. */
   readonly cut: CampaignEnd | null;
-  /** Drops all results after the cut. @returns the seeds before it that must run again, if there are any */
+  /** Discards all results after the cut. Returns the seeds up to the cut that were discarded too, and must run again. */
   cutOff(cut: CampaignEnd): SeedRange | null;
   readonly seedsDone: number;
   readonly violatingSeeds: number;
@@ -88,7 +85,7 @@ export interface Ledger {
 }
 
 interface Entry {
-  /** In any order. They are merged unless `cutOff` may have to separate them again. */
+  /** The results of individual batches, in any order. They are only kept if there is a failure limit, for `cutOff`. */
   parts: SeedResults[];
   tally: JobTally;
   busyMs: number;
@@ -99,9 +96,9 @@ export interface LedgerOptions {
   readonly jobs: readonly Job[];
   /** The seeds of each job. */
   readonly seeds: SeedRange;
-  /** What these jobs have found before, with other seeds. */
+  /** The results of these jobs from earlier seeds. */
   readonly earlier: readonly TimedRow[];
-  /** The campaign ends after this many failed seeds. Null for never. */
+  /** The campaign ends after this many failed seeds. Null means no limit. */
   readonly failuresMax: number | null;
   /** Called with each row once it and all rows before it are complete. */
   readonly onRow: (row: CampaignRow, timing: RowTiming) => void;
@@ -151,7 +148,10 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
     entry.busyMs += busyMs;
   }
 
-  /** Goes through jobs and seeds in order, up to the first gap. */
+  /**
+   * Finds the seed at which the failure limit is reached, scanning jobs and seeds in order. Returns null at the first seed
+   * without a result.
+   */
   function findCut(failuresAllowed: number): CampaignEnd | null {
     let failures = 0;
     for (const [jobIndex, { parts }] of entries.entries()) {

@@ -4,13 +4,13 @@ import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 
 /** Whether more seeds still find new behaviour. */
 export interface Novelty {
-  /** The number of transitions of the cluster's abstract state. */
+  /** The number of distinct transitions of the cluster's abstract state. */
   readonly total: number;
-  /** How many of them only the last tenth of the seeds has shown. */
+  /** The number of transitions that only the last tenth of the seeds reached. */
   readonly newInLastTenth: number;
   /** The number of transitions after each tenth of the seeds. */
   readonly curve: readonly number[];
-  /** True if there were too many to keep. The numbers are then those of a sample. */
+  /** True if there were too many transitions to keep, in which case the counts come from a sample. */
   readonly isSample: boolean;
 }
 

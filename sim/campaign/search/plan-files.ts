@@ -1,10 +1,10 @@
-/** The names of the files of a run: its plan, its page and its shrunk plans. */
+/** File names for a run's plan, HTML page and shrunk plans. */
 import { createHash } from "node:crypto";
 import type { Plan } from "../../engine/contract/plan.ts";
 
 type Run = Pick<Plan, "scenario" | "policy" | "seed">;
 
-/** File systems take 255, and what is made of a plan adds to its name. */
+/** File systems allow 255 characters, and this leaves space for suffixes such as ".shrunk.plan.json". */
 const NAME_MAX = 200;
 
 export function planFileName(run: Run): string {
@@ -26,7 +26,7 @@ function nameOf({ scenario, policy, seed }: Run): string {
   return fitted(`${scenario}-${policy}-${seed}`.replaceAll(/[^A-Za-z0-9._-]+/g, "-"), seed);
 }
 
-/** A name that leaves room for an extension. One that is too long ends with its digest and the seed instead. */
+/** Shortens a name so that an extension still fits. The end of a name that is too long is replaced by its hash and the seed. */
 function fitted(name: string, seed: number): string {
   if (name.length <= NAME_MAX) return name;
   const end = `-${createHash("sha256").update(name).digest("hex").slice(0, 8)}-${seed}`;

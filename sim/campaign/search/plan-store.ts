@@ -1,4 +1,7 @@
-/** Failing plans on disk. They have four locations: reports, regressions, a corpus, and `failing-plans/` beside a test. */
+/**
+ * Stores failing plans on disk, in one of four places: the reports folder, the regressions, a corpus, or `failing-plans/` next to
+ * a test.
+ */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,20 +9,20 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { writeFileWholeSync } from "../../engine/files/write-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 
-/** A folder of plans. Each file is written whole or not at all, and an error of the disk is thrown. */
+/** A folder of plans. Files are written atomically, and disk errors are thrown. */
 export interface PlanStore {
   readonly folder: string;
   /** The paths of its plans, sorted by name. Empty if the folder does not exist. */
   files(): string[];
   has(name: string): boolean;
-  /** @returns the path of the file */
+  /** Saves a plan, and returns the path of its file. */
   keep(name: string, plan: Plan): string;
   remove(file: string): void;
 }
 
 const PLAN = /\.plan\.json$/i;
 
-/** The folder of `--reports`, or that of a hunt. A plan replaces an earlier one of its name. */
+/** The store for `--reports`, or for a hunt's folder. A new plan overwrites an existing one with the same name. */
 export function reportStore(folder: string): PlanStore {
   return {
     folder,
@@ -33,18 +36,24 @@ export function reportStore(folder: string): PlanStore {
   };
 }
 
-/** The plan of each finding of services, as `ID.plan.json`. It says which invariant it breaks, so it can be copied to the regressions. */
+/**
+ * The store for findings in services, named `ID.plan.json`. Each plan records its violated invariant, so it can be copied to the
+ * regressions.
+ */
 export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
 
-/** Plans with an expected result, each in `NAME.json`. */
+/** The store for regression plans, named `NAME.json`. Each records its expected result. */
 export function regressionStore(folder: string): PlanStore {
   return { ...reportStore(folder), files: () => filesIn(folder, /\.json$/i) };
 }
 
-/** The name of a plan that a campaign with `--strict` has added to a corpus. */
+/** Matches the file name of a plan that a `--strict` campaign added to a corpus. */
 export const STRICT_NAME = /\.strict(\.\d+)?\.plan\.json$/;
 
-/** The folder of `--corpus`. No plan replaces another: after a change of its scenario, a seed stands for another plan. */
+/**
+ * The store for `--corpus`. It never overwrites a plan, because the same seed generates a different plan once its scenario
+ * changes.
+ */
 export function corpusStore(folder: string, isStrict: boolean): PlanStore {
   const store = reportStore(folder);
   return {
@@ -60,10 +69,10 @@ export function corpusStore(folder: string, isStrict: boolean): PlanStore {
 
 const TEST_NAME_MAX = 80;
 const DIGEST_LENGTH = 8;
-/** No name of a test leaves a full stop in that of its folder, so this ending is always a digest. */
+/** Matches the hash suffix of a test's folder. Dots are removed from test names, so this cannot match part of a name. */
 const DIGEST = new RegExp(`\\.[0-9a-f]{${DIGEST_LENGTH}}$`);
 
-/** The folder for the plans of a test. It ends with a digest of the name, unless that is short and in ASCII. */
+/** The folder for a test's failing plans. A hash of the test's name is appended if the name is long or not ASCII. */
 export function keptFolder(testFile: string, testName: string): string {
   const words = testName.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
   const name = words.slice(0, TEST_NAME_MAX).replaceAll(/^-+|-+$/g, "");
@@ -72,12 +81,12 @@ export function keptFolder(testFile: string, testName: string): string {
   return `${folder}.${createHash("sha256").update(testName).digest("hex").slice(0, DIGEST_LENGTH)}`;
 }
 
-/** The plans that made a test fail. If the folder is committed, other developers run them too. */
+/** The store for plans that made a test fail. If its folder is committed, other developers run those plans too. */
 export function testStore(folder: string): PlanStore {
   const store = reportStore(folder);
   return {
     ...store,
-    // Earlier versions kept them in the folder without the digest.
+    // Also look in the folder without the hash suffix, which earlier versions used.
     files: () => [...new Set([folder, folder.replace(DIGEST, "")])].flatMap((each) => filesIn(each, PLAN)),
     keep(name, plan) {
       writeFileWholeSync(join(dirname(folder), ".gitignore"), "# Pages of runs. Commit the plans.\n*.html\n");
@@ -92,10 +101,9 @@ export function testStore(folder: string): PlanStore {
 }
 
 /**
- * Writes the page of a run beside its plan.
+ * Writes a run's HTML page next to its plan, and returns the page's path.
  *
- * @param page null if the run has none: an earlier page would show another run, and is removed
- * @returns the path of the page
+ * @param page the HTML, or null to delete any existing page, which would show a different run
  */
 export function keepPage(planFile: string, page: string | null): string {
   const file = `${planFile.replace(PLAN, "")}.html`;

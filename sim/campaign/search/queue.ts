@@ -6,15 +6,15 @@ import type { Ledger } from "./ledger.ts";
 
 /** The batches that no worker has taken yet. */
 export interface Queue {
-  /** Waits while the next batch has to learn from runs that other workers have not finished. */
+  /** Takes the next batch. For a guided job, waits until the generation that it learns from has finished. */
   take(): Promise<Batch | undefined>;
-  /** Returns batches that must run again. */
+  /** Puts batches back into the queue, so that they run again. */
   putBack(batches: readonly Batch[]): void;
   /** Call this when results have reached the ledger. */
   noteResults(): void;
-  /** What the seeds of a guided job have to learn from. Undefined for other jobs. */
+  /** The generations that a guided batch's seeds belong to. Undefined for other jobs. */
   generationsOf(batch: Batch): readonly Generation[] | undefined;
-  /** Makes the queue empty from now on. */
+  /** Closes the queue, so that `take` returns undefined from now on. */
   close(): void;
   readonly isClosed: boolean;
   readonly latestJobIndex: number;
@@ -44,7 +44,7 @@ export function createQueue({ batches, jobs, seeds, ledger }: QueueOptions): Que
     news = new Promise<void>((resolve) => (wake = resolve));
   }
 
-  /** Takes the part of the next batch that may run now. Null if there is none. */
+  /** Takes the part of a batch that lies in the current generation. Returns null if that generation cannot start yet. */
   function takeOpen(batch: Batch): Batch | null {
     const guide = guides[batch.jobIndex];
     if (guide === null || guide === undefined) {

@@ -3,8 +3,8 @@ import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
 /**
- * Everything that can occur in the runs of a job, as the features of `Behaviour`, sorted: the faults of the
- * scenario, and the system's hook points and messages that can occur under the subject and in this scenario.
+ * The sorted coverage features that a job's runs could reach: the scenario's faults, and the system's hook points and messages
+ * that are possible under this policy and scenario.
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,

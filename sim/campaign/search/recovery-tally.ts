@@ -2,9 +2,8 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { barAtRank, type Bars, barsOf, mergeBars, upperEndOf } from "./histogram.ts";
 
 /**
- * A histogram of recovery times in many runs, by the kinds of faults in the plan. Its size does not depend on
- * the number of runs, and merging is exact. Each octave has eight bars, so a percentile is accurate to about
- * 9%.
+ * A histogram of recovery times over many runs, for one kind of fault. Its size is bounded, and merging is exact. With eight
+ * buckets per doubling, a percentile is accurate to about 9%.
  */
 export interface RecoveryTally {
   /** The kind of fault. A run with several kinds counts for each. */
@@ -53,9 +52,7 @@ function mergeSame(a: RecoveryTally, b: RecoveryTally): RecoveryTally {
   };
 }
 
-/**
- * @returns microseconds that at least this share of the runs did not exceed; null if too many never recovered
- */
+/** A quantile of the recovery time, in microseconds. Null if it falls among the runs that never recovered. */
 export function recoveryQuantileUs({ bars, count, maxUs }: RecoveryTally, share: number): number | null {
   const bar = barAtRank(bars, Math.ceil(share * count));
   return bar === null ? null : Math.min(upperEndOf(bar, BARS_PER_OCTAVE), maxUs);

@@ -15,15 +15,14 @@ import { type KeptTask, startWorkers } from "./worker-pool.ts";
 import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 export interface RequireEndOptions {
-  /** The time limit of the run, in CPU time. Default: one minute. */
+  /** The run's CPU time limit. Default: one minute, or more for a very long plan. */
   readonly limitMs?: number | undefined;
   readonly signal: AbortSignal;
 }
 
 /**
- * Checks that a plan ends, before this thread runs it. The user's own code may loop without ever waiting, and
- * nothing in the same thread can interrupt that, not even Ctrl-C. So this runs the plan in another thread
- * first.
+ * Checks that a plan terminates by first running it in another thread. User code may loop without yielding, and nothing in the
+ * same thread could interrupt that, not even Ctrl-C.
  *
  * @throws RunawayError, AbortedError
  */
@@ -31,7 +30,7 @@ export async function requireEnd(plan: Plan, options: RequireEndOptions): Promis
   if (hasOwnCode(plan)) await withTrialThread((thread) => requireEndIn(thread, plan, options));
 }
 
-/** `load` only loads the files of a plan, so that later tasks find them. */
+/** A task for the trial thread. `load` only loads a plan's files, in preparation for later tasks. */
 export type TrialTask =
   | KeptTask
   | { readonly kind: "load"; readonly plan: Plan }
@@ -58,7 +57,7 @@ export async function requireEndIn(
 ): Promise<void> {
   let limit: RunLimit | undefined;
   try {
-    // The limit is for the run, not for loading its code.
+    // Load the code first, so that loading does not count towards the time limit.
     await thread.perform({ kind: "load", plan }, AbortSignal.any([signal]));
     limit = startRunLimit(limitMs);
     await thread.perform({ kind: "kept", plan, slot: 0 }, AbortSignal.any([signal, limit.signal]));
@@ -67,13 +66,13 @@ export async function requireEndIn(
     const overrun = limit?.overrun();
     if (overrun) throw new RunawayError(`${overrunSummary(overrun)}: ${overrunAdvice(overrun)}`);
     if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
-    // Other errors occur again in the thread of the caller, with more details.
+    // Ignore other errors. They recur when the caller runs the plan, with more detail.
   } finally {
     limit?.clear();
   }
 }
 
-/** Whether a run of the plan calls code of the user's own. */
+/** Whether running the plan executes any user code. */
 export function hasOwnCode({ policy, invariants }: Plan): boolean {
   return isSubjectFile(policy) || invariants.some(isInvariantFile);
 }

@@ -1,11 +1,17 @@
-/** One bug of a service may break several invariants, in trials and in random scenarios. */
+/**
+ * Recognizes findings that come from the same bug in a service. One bug may violate several invariants, in both trials and random
+ * scenarios.
+ */
 import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 
 const PLACE = / at \S+:\d+:\d+$/;
 const KINDS: Readonly<Record<string, string>> = { [NO_RACES]: "race", [NO_DUPLICATE_EFFECTS]: "repeat" };
 
-/** Findings that share a mark have the same bug. A line alone is none: a race and a missing transaction may meet in one. */
+/**
+ * Returns keys that identify a finding's bug: findings that share one are the same bug. A source line alone is not enough,
+ * because a race and a missing transaction may share a line.
+ */
 export function marksOf({ scenario, policy, name, violation, diagnosis }: Finding): string[] {
   const error = violation?.error;
   const isTrial = isTrialScenario(scenario);
@@ -13,7 +19,7 @@ export function marksOf({ scenario, policy, name, violation, diagnosis }: Findin
   const source = isTrial ? violation?.source : diagnosis?.source;
   const marks = [
     ...(kind !== undefined && source ? [[kind, source.file, source.line]] : []),
-    // Addresses and ids differ from run to run.
+    // Mask the numbers in the message, because addresses and ids differ between runs.
     ...(error === undefined
       ? []
       : [[error.replace(PLACE, "").replaceAll(/\d+/g, "#"), PLACE.exec(error)?.[0]]]),

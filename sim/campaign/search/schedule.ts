@@ -1,10 +1,9 @@
 /**
- * Shares time among jobs, for a hunt or a campaign with a time budget. A job gets the more, the greater the weight of its
- * scenario is and the more behaviour its latest runs were the first to show. A job whose runs test nothing waits until
- * no other is left.
+ * Divides time among jobs, for a hunt or a campaign with a time budget. A job gets more time if its scenario has a higher weight,
+ * or if its recent runs found new behaviour. A job whose runs test nothing waits until no other job is left.
  *
- * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a clock that runs slower the greater its weight
- * is, and the job whose clock is furthest behind comes next.
+ * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a virtual clock that advances more slowly the higher its
+ * weight is, and the job whose clock is furthest behind runs next.
  */
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
@@ -16,30 +15,30 @@ import { countTransitions } from "./novelty.ts";
 
 export interface Schedule extends Iterator<Batch, undefined> {
   add(jobIndex: number, results: SeedResults): void;
-  /** The seeds that were handed out and have no results will get none. */
+  /** Forgets the seeds that were handed out but have no results, because they will never get any. */
   abandonOpen(): void;
 }
 
-/** What a job gets its time for. */
+/** The scheduling parameters of one job. */
 export interface Claim {
-  /** Of its scenario. */
+  /** The weight of the job's scenario. */
   readonly weight: number;
-  /** The number of seeds in each batch. Default: as many as take about two seconds. */
+  /** The number of seeds per batch. Default: as many as run in about two seconds. */
   readonly batchSize?: number | undefined;
-  /** When its first run is due, whatever its weight. At 1, a job of weight 1 has earned the time of an average run. */
+  /** When the job's first run is due, regardless of weight. The unit is the time in which a job of weight 1 earns one average run. */
   readonly firstTurn?: number | undefined;
-  /** What it has shown before. Default: nothing. */
+  /** The behaviour that the job's earlier runs have already covered. Default: none. */
   readonly behaviour?: BehaviourTally | undefined;
   /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the system. */
   readonly needsPolicy?: boolean | undefined;
-  /** Whether it runs before all others now, when so many seeds were handed out and each takes so long. Default: never. */
+  /** Whether the job should run before all others, given its seeds so far and the time per seed. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;
 }
 
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
 export type TakeSeeds = (count: number, jobIndex: number) => SeedRange | null;
 
-/** Each job takes the same seeds, in their order, unless it has its own. */
+/** Gives every job the same seeds in ascending order, unless the job has its own range. */
 export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeeds {
   const nextOf = new Map<number, number>();
   return (count, jobIndex) => {
@@ -55,38 +54,38 @@ interface Share extends Pick<Claim, "goesFirst" | "batchSize" | "needsPolicy" | 
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
-  /** The time of the runs that have ended, divided by the weight that the job had then. */
+  /** The job's virtual clock: the sum of its finished runs' times, each divided by the job's weight at that time. */
   clock: number;
   takenCount: number;
-  /** The seeds that were handed out and have no results yet. */
+  /** The number of seeds that were handed out and have no results yet. */
   openCount: number;
   spentMs: number;
   behaviour: BehaviourTally;
-  /** New transitions a second, in the latest batches. Null while almost all are new. */
+  /** The recent rate of new transitions per second. Null at first, while almost every transition is new. */
   newPerSecond: number | null;
-  /** Null before its first results. */
+  /** The average time per seed, or null before the job's first results. */
   msPerSeed: number | null;
 }
 
 /** How long a batch should take. */
 const BATCH_MS = 2000;
-/** It takes at most this share of the time that its job has had, so that the shares are right whenever the time is over. */
+/** A batch takes at most this fraction of its job's time so far, so that the split is fair whenever the campaign ends. */
 const BATCH_SHARE = 0.25;
 const BATCH_SEEDS_MAX = 100;
 const MS_PER_SEED_FIRST = 100;
-/** Its multiples spread evenly. So the first runs are of all scenarios, and not of the first few under each subject. */
+/** Multiples of the golden ratio spread evenly modulo 1. Used as start offsets, they spread the first runs over all scenarios. */
 const GOLDEN_RATIO = 1.618_034;
-/** In so much time, each job shows much for the first time, which says nothing about it. */
+/** Novelty is ignored until a job has run this long, because every job finds many new transitions at first. */
 const FAMILIAR_AFTER_MS = 4000;
-/** The weight of the latest batch in averages. */
+/** The weight of the latest batch in the moving averages. */
 const LATEST = 0.2;
-/** What counts at most, and at least, for a job that shows more than the mean, or nothing new. */
+/** The limits of the factor by which novelty, relative to the mean of all jobs, scales a job's weight. */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
-/** One run may skip all its operations by chance. */
+/** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
-/** @param isEndless no time limit will keep a job from running, so light jobs can wait until their weight has earned them a whole run */
+/** @param isEndless whether there is no time limit, so that low-weight jobs can wait until they have earned a whole run */
 export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
     ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): Share => ({
@@ -108,23 +107,27 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   /** The jobs that may have seeds left. */
   let waiting = shares;
   let meanNewPerSecond = 0;
-  /** How long the latest first runs of jobs took. */
+  /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
-  /** The mean of all first runs paces the early ones. With a moving average, heavy jobs would take over after each slow run. */
+  /**
+   * Early first runs are paced by the plain mean of all first runs. With a moving average, high-weight jobs would take over after
+   * each slow run.
+   */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: Share): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
-    // Whoever gave a scenario more weight may know of something that transitions do not show.
+    // Never reduce a weight that was raised on purpose. Its author may know something that transitions do not show.
     const least = weight > 1 ? 1 : NOVELTY_MIN;
     return weight * Math.min(NOVELTY_MAX, Math.max(least, newPerSecond / meanNewPerSecond));
   }
 
-  /** Where its clock will be after one more run. So jobs of greater weight begin. */
+  /** The job's virtual clock after one more run. Scheduling by this value lets higher-weight jobs start first. */
   function dueOf(share: Share): number {
     if (share.firstTurn !== undefined && share.takenCount === 0)
       return (share.firstTurn * firstRuns.totalMs) / firstRuns.count;
-    // A hundred light jobs would all begin at once, and use up a policy's minute. Their first clocks spread them over the time of a run.
+    // Spread out the first runs of a user's policy. A hundred low-weight jobs would otherwise all start at once, and use up a
+    // one-minute budget.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
     const guessedMs = Math.max(MS_PER_SEED_FIRST, isEndless ? (firstRunMs ?? 0) : 0);
@@ -155,7 +158,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
     },
     add(jobIndex, { tally, busyMs }) {
       const share = shares[jobIndex] as Share;
-      // A run that died took no time of its own.
+      // A run whose worker died reports no time, so charge at least 1 ms.
       const ms = Math.max(1, busyMs);
       share.clock += ms / weightOf(share);
       share.openCount -= tally.seedCount;
@@ -183,13 +186,13 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   };
 }
 
-/** The first run of a job that may have to go first tells how long its runs take. */
+/** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
 function isUrgent({ goesFirst, takenCount, msPerSeed }: Share): boolean {
   if (goesFirst === undefined) return false;
   return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed);
 }
 
-/** How many seeds its next batch has. */
+/** The number of seeds for a job's next batch. */
 function sizeOf({ spentMs, msPerSeed }: Share): number {
   const batchMs = Math.min(BATCH_MS, spentMs * BATCH_SHARE);
   return Math.min(BATCH_SEEDS_MAX, Math.max(1, Math.round(batchMs / (msPerSeed ?? MS_PER_SEED_FIRST))));
@@ -200,12 +203,12 @@ function average(before: number | null, latest: number): number {
 }
 
 /**
- * Shares a time budget among the jobs of a campaign. One after the other, the later jobs would get nothing of it.
+ * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time.
  *
- * A bound on all runs together is judged only when its job has had all seeds. So such a job goes first, if the time is enough for that.
- * Trials are the cheapest way to a finding, so they may have the first three quarters, in equal parts.
+ * A bound over all runs can only be judged once its job has run every seed, so such a job goes first if there is time to finish
+ * it. Trials are the cheapest way to find bugs, so they may use the first three quarters of the budget, in equal parts.
  *
- * @param leftMs the rest of the budget, summed over the workers
+ * @param leftMs the remaining budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {
   const canEnd = (takenCount: number, msPerSeed: number): boolean =>

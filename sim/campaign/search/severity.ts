@@ -1,11 +1,14 @@
-/** Ranks the findings of services by the harm that was seen. How often one shows says little about how often it would in production. */
+/**
+ * Ranks findings in services by the damage observed. Their frequency in simulation says little about their frequency in
+ * production.
+ */
 import { isolationLevels } from "../../engine/check/transactions/isolation-levels.ts";
 import type { Damage, Impact } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 
 type Kind = Damage | Impact | "own invariant" | "failed run";
 
-/** The worst first. */
+/** The severity levels, from worst to mildest. */
 export const SEVERITIES = [
   {
     name: "critical",
@@ -34,7 +37,7 @@ export const SEVERITIES = [
   },
 ] as const satisfies readonly { name: string; meaning: string; kinds: readonly Kind[] }[];
 
-/** A trial knows its damage. This is that of other checks, and of the trials in earlier reports. */
+/** The damage implied by each check. Used when a finding does not record its own, as trials do in current reports. */
 const BY_CHECK: ReadonlyMap<string, Kind> = new Map([
   ["created-stays-readable", "lost data"],
   ["deleted-stays-deleted", "inconsistent data"],
@@ -59,7 +62,7 @@ const KINDS: readonly Kind[] = SEVERITIES.flatMap(({ kinds }) => kinds);
 export interface Severity {
   readonly name: (typeof SEVERITIES)[number]["name"];
   readonly damage: Kind;
-  /** Lower is worse. */
+  /** The position in the overall ranking of damage. Lower is worse. */
   readonly rank: number;
 }
 

@@ -33,9 +33,8 @@ import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-
 import { compareTexts } from "../../engine/kernel/collections.ts";
 
 /**
- * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
- * of seeds. Merging is associative and commutative, and all numbers are whole. So the result is the same to
- * the last byte, however the seeds were distributed over batches, workers and machines.
+ * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all numbers are integers, so
+ * the result is byte-identical however the seeds were split among batches, workers and machines.
  */
 export interface JobTally {
   /** The number of seeds that ran, including those with errors. */
@@ -47,23 +46,23 @@ export interface JobTally {
   readonly virtualUs: number;
   /** The names of the probes that fired in any run, sorted. */
   readonly probes: readonly string[];
-  /** What occurred in the runs, and the first seed that showed it. */
+  /** The features and state transitions that the runs covered. */
   readonly behaviour: BehaviourTally;
-  /** How much of it occurred, and what it cost. */
+  /** Per-run quantities, such as message counts and bytes written. */
   readonly amounts: readonly AmountTally[];
-  /** By kind of fault. */
+  /** Recovery times, by kind of fault. */
   readonly recoveries: readonly RecoveryTally[];
   /**
-   * The expectations of the scenario for the subject, in its order. The field keeps the name that it has had
-   * in all reports.
+   * The results for the scenario's expected bounds, in the scenario's order. The field's name is kept for compatibility with
+   * saved reports.
    */
   readonly gates: readonly ExpectationTally[];
   /**
-   * By invariant, and for failures also by fingerprint. Only the first violation of an invariant in a run
-   * counts. The example is that of the lowest seed.
+   * Violations grouped by invariant, and failures also by fingerprint. Each run counts once per invariant, and the example comes
+   * from the lowest seed.
    */
   readonly violations: readonly ProblemKind<Violation>[];
-  /** The same for runs in which the subject's promise had ended: see `endedPromises`. */
+  /** Like `violations`, for runs in which the policy's guarantee had been waived: see `endedPromises`. */
   readonly excused: readonly ProblemKind<Violation>[];
   /** Runs that could not be finished, by the kind of the error and its message without names and numbers. */
   readonly errors: readonly ProblemKind<string>[];
@@ -73,25 +72,26 @@ export interface JobTally {
   readonly mismatches: readonly ProblemKind<Mismatch>[];
   /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
-  /** What each guarantee was checked on. Left out for services, and in reports of earlier versions. */
+  /** How often each guarantee was checked or waived. Absent for services, and in reports from earlier versions. */
   readonly evidence?: RunEvidence | undefined;
-  /** Runs whose plan lacks a fault of the scenario, by the reason, with the kind of such a fault. Left out if there are none. */
+  /** Runs whose plan left out a requested fault, grouped by reason, with the fault's kind as the example. Absent if there are none. */
   readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
-  /** What the built-in checks of programs warn of. Left out if there is nothing. */
+  /** Warnings from the built-in checks on programs. Absent if there are none. */
   readonly warnings?:
-    readonly (ProblemKind<string> & { readonly story?: ToldStory | undefined })[] | undefined;
-  /** Of services, from the runs with the built-in checks. */
+    | readonly (ProblemKind<string> & { readonly story?: ToldStory | undefined })[]
+    | undefined;
+  /** For services: the operations and kinds of bug that were tested, in the runs that had the built-in checks. */
   readonly tested?: Tested | undefined;
   readonly routes?: readonly Route[] | undefined;
-  /** For each of the `bugKinds` and `invariants` of `tested`: the number of runs that judged it. Sorted. */
+  /** The number of runs that checked each of the `bugKinds` and `invariants` in `tested`. Sorted by name. */
   readonly judged?: readonly Judged[] | undefined;
-  /** Of the search for races, whose seeds are pairs of requests. */
+  /** The counts of the race search, in which each seed is a pair of requests. */
   readonly races?: RaceCounts | undefined;
-  /** Of scale-out: a pair is a sequence of requests, and has one order. */
+  /** The counts of the scale-out search, in which each "pair" is a sequence of requests with a single order. */
   readonly scaleOut?: RaceCounts | undefined;
-  /** Of the search for partial failures. */
+  /** The counts of the partial-failure search. */
   readonly faults?: FaultCounts | undefined;
-  /** Only if the job asks for it. */
+  /** The code coverage of the programs, if the job requested it. */
   readonly code?: readonly FileCoverage[] | undefined;
 }
 
@@ -102,20 +102,20 @@ export interface OperationCounts {
   readonly ok: number;
   readonly fail: number;
   readonly indeterminate: number;
-  /** See the field of the same name in the statistics of a run. */
+  /** The number of planned operations that were never issued, because the run ended first. */
   readonly unasked?: number | undefined;
   /** The number of runs in which clients did nothing before the final reads. Left out if there are none. */
   readonly quietRuns?: number | undefined;
-  /** Added up over the runs that checked only a sample of their keys: the keys in it, and the others. */
+  /** For runs that checked only a sample of their keys: the total numbers of checked and unchecked keys. */
   readonly sampledKeys?: number | undefined;
   readonly uncheckedKeys?: number | undefined;
   /** The sampling factors of all runs that simulated only a sample of the keys, added up. */
   readonly samplingFactors?: number | undefined;
-  /** The number of long measurements that had only the basic monitors. Left out if there are none. */
+  /** The number of very long runs, which get only the basic monitors. Absent if there are none. */
   readonly longRuns?: number | undefined;
   /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
   readonly progressRuns?: number | undefined;
-  /** Those of them in which a fault lasted meanwhile, outside the quorum. */
+  /** The number of those runs in which a fault stayed active on machines outside the quorum. */
   readonly keptFaultRuns?: number | undefined;
 }
 
@@ -123,8 +123,8 @@ export interface OperationCounts {
 export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
   /**
-   * The rest of the fingerprint of a failure. Shrinking keeps it, so it distinguishes failures before they
-   * are shrunk.
+   * The part of a failure's fingerprint other than its name. Shrinking preserves it, so it distinguishes failures even before
+   * they are shrunk.
    */
   readonly shape?: readonly string[];
   readonly seedCount: number;
@@ -132,10 +132,10 @@ export interface ProblemKind<Example> extends FailureExtent {
   readonly example: Example;
 }
 
-/** How many kinds of problems to keep of each sort. A system may throw any number of different errors. */
+/** The maximum number of entries in each list of problems. A system may throw any number of different errors. */
 const PROBLEMS_MAX = 100;
 
-/** The most characters to keep of an error, because build servers refuse reports with very long texts. */
+/** Error messages are truncated to this length, because CI services reject reports with very long texts. */
 const MESSAGE_MAX = 10_000;
 
 export const emptyTally: JobTally = {
@@ -157,9 +157,11 @@ export const emptyTally: JobTally = {
 };
 
 /**
- * @param isFailure returns whether a violation breaks a promise; only those get a fingerprint
- * @param expectations the bounds that the scenario has for the subject
- * @param requested what the scenario and the command line ask to test
+ * Tallies the outcome of one run.
+ *
+ * @param isFailure whether a violation is of a guarantee; only those get a fingerprint
+ * @param expectations the scenario's bounds for this policy
+ * @param requested the invariants that the scenario and the command line explicitly ask to test
  */
 export function tallyOutcome(
   seed: number,
@@ -240,7 +242,7 @@ function problemsOf(
 ): ProblemKind<Violation>[] {
   const firsts = new Map<string, Violation>();
   for (const violation of violations) {
-    // A trial tells its bugs apart.
+    // A trial's violations are also distinguished by cause, because one run can reveal several bugs.
     const identity = `${violation.invariant} ${violation.rule === undefined ? "" : violation.cause}`;
     if (!firsts.has(identity)) firsts.set(identity, violation);
   }
@@ -254,14 +256,14 @@ function problemsOf(
     .sort(byIdentity);
 }
 
-/** @param summary the part of the message that all errors of the same kind share, if that is not all of it */
+/** @param summary the part of the message that is the same for all errors of this kind; by default, the whole message */
 export function tallyError(seed: number, name: string, message: string, summary = message): JobTally {
   const shape = [namelessText(summary)];
   const example = message.length > MESSAGE_MAX ? `${message.slice(0, MESSAGE_MAX)}…` : message;
   return { ...emptyTally, seedCount: 1, errors: [{ name, shape, seedCount: 1, seed, example }] };
 }
 
-/** @param kinds by reason, the kind of a fault that was left out of the seed's plan */
+/** @param kinds maps each reason for dropping a fault from the seed's plan to the kind of one such fault */
 export function withDroppedFaults(
   tally: JobTally,
   seed: number,
@@ -277,13 +279,10 @@ export function countErrors({ errors }: Pick<JobTally, "errors">): number {
   return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
 }
 
-/** The warning for runs that differ because of an installed server, which the user cannot repair. */
+/** The name of the warning for runs that differ because of an installed database server, which the user cannot fix. */
 export const SERVER_NONDETERMINISM = "server-nondeterminism";
 
-/**
- * The result of repeating a seed that has been counted already. `mismatch` is the difference, if there was
- * one.
- */
+/** Tallies the determinism rerun of a seed that has already been counted. `mismatch` is null if both runs were identical. */
 export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
   if (mismatch?.isOutside === true) {
     const { summary } = mismatch;
@@ -335,7 +334,7 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   };
 }
 
-/** Usually nothing is new, and then this creates no list. */
+/** Merges two sorted lists of names, without allocating a new result in the usual case that nothing is new. */
 function mergeNames(a: readonly string[], b: readonly string[]): readonly string[] {
   const news = b.filter((name) => !a.includes(name));
   return news.length === 0 ? a : [...a, ...news].sort();
@@ -357,8 +356,9 @@ function mergeProblems<Example>(
 }
 
 /**
- * Keeps the first shape of each name, then the second, and so on. So an invariant that is broken in very many ways hides no
- * other one. What is left does not depend on the order of merging, because a smaller part never puts a kind further back.
+ * Caps the list by keeping the first shape of each name, then the second, and so on, so that an invariant with many fingerprints
+ * cannot push out another. The result is independent of merge order, because an entry never ranks worse in a partial tally than
+ * in the whole.
  */
 function withinLimit<Example>(sorted: readonly ProblemKind<Example>[]): readonly ProblemKind<Example>[] {
   if (sorted.length <= PROBLEMS_MAX) return sorted;

@@ -12,35 +12,28 @@ import {
 } from "../../engine/threads/run-limit.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
-/**
- * Ends runs that take far too long. A subject that loops without waiting would otherwise block its thread
- * forever.
- */
+/** Terminates runs that exceed their time limit. Code that loops without yielding would otherwise block its thread forever. */
 export interface Watchdog<Work = Job> {
-  /**
-   * Watches a batch that begins in the slot. @returns a signal that is aborted if one of its runs takes too
-   * long
-   */
+  /** Starts watching a batch in this worker slot. Returns a signal that aborts if one of its runs takes too long. */
   watch(slot: number, job: Work): AbortSignal;
   /**
-   * Call this from time to time.
-   *
-   * @returns runs that will take too long, at most one for each batch
+   * Checks the running batches, and must be called periodically. Returns the runs predicted to exceed their limit, at most once
+   * per batch.
    */
   look(): SlowRun<Work>[];
-  /** Why the latest batch of the slot was ended. Null if it was not. */
+  /** The reason why the slot's latest batch was terminated, or null if it was not. */
   reasonOf(slot: number): TooLong | null;
 }
 
 export interface SlowRun<Work = Job> {
   readonly job: Work;
-  /** The CPU time that the run will take, roughly, and its limit. */
+  /** The run's estimated total CPU time, and its limit. */
   readonly neededMs: number;
   readonly limitMs: number;
 }
 
 export interface TooLong {
-  /** The same text for all such runs. */
+  /** A description without run-specific details, so that all such runs are grouped together. */
   readonly summary: string;
   readonly advice: string;
 }
@@ -48,17 +41,17 @@ export interface TooLong {
 interface Watched<Work> {
   readonly job: Work;
   readonly controller: AbortController;
-  /** The seed that was last seen running, and what it has spent since it was first seen. */
+  /** The seed that was last seen running. `spent` is the time that it has used since it was first seen. */
   seed: number | null;
   spent: Times;
   isReportedSlow: boolean;
   reason: TooLong | null;
 }
 
-/** After this part of the limit, the watchdog can predict whether a run will exceed it. */
+/** Once a run has used this fraction of its limit, the watchdog predicts whether it will exceed the limit. */
 const EARLY = 1 / 3;
 
-/** @param limit the CPU time of a run at most, in milliseconds */
+/** @param limit the maximum CPU time of a run, in milliseconds */
 export function createWatchdog<Work = Job>(
   control: Control,
   slotCount: number,

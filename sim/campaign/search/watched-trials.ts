@@ -15,7 +15,11 @@ import {
 
 const LOOK_EVERY_MS = 100;
 
-/** @param ending unless the plan is known to end: how to check that first, with the errors of `requireEnd` */
+/**
+ * Shrinks a plan, running any user code in another thread.
+ *
+ * @param ending if given, first checks that the plan terminates, and throws the errors of `requireEnd`
+ */
 export function shrinkWatched(
   plan: Plan,
   options: ShrinkOptions,
@@ -24,20 +28,20 @@ export function shrinkWatched(
   return watched(plan, ending, (runner) => shrink(plan, options, runner));
 }
 
-/** @param ending as for {@link shrinkWatched} */
+/** Explains a plan's failure, running any user code in another thread. @param ending as for {@link shrinkWatched} */
 export async function explainWatched(
   plan: Plan,
   options: ExplainOptions,
   ending?: RequireEndOptions,
 ): Promise<FailureExplanation | null> {
-  // A campaign only shrinks.
+  // Imported lazily, because campaigns use this file only for shrinking.
   const { explain } = await import("../explain/explain.ts");
   return watched(plan, ending, (runner) => explain(plan, options, runner));
 }
 
 /**
- * The user's own code may loop without ever waiting on a changed plan, and nothing in the same thread can
- * interrupt that. So the work gets a runner that does the trials of such code in another thread.
+ * Gives `work` a runner that executes user code in another thread. That code may loop forever on a modified plan, and could not
+ * be interrupted in this thread.
  */
 async function watched<Result>(
   plan: Plan,
@@ -62,7 +66,7 @@ async function runIn(
   }, LOOK_EVERY_MS);
   let limit: NodeJS.Timeout | undefined;
   try {
-    // The limit is for the run, not for loading its code.
+    // Load the code first, so that loading does not count towards the time limit.
     await thread.perform({ kind: "load", plan: experiment.candidate }, stop.signal);
     limit = setTimeout(() => stop.abort(), limitMs);
     return (await thread.perform({ kind: "trial", experiment }, stop.signal)) as TrialResult;

@@ -13,14 +13,14 @@ export interface WorkerSetup {
   readonly control: SharedArrayBuffer;
 }
 
-/** A plan to run as it is, and the slot in which it runs. */
+/** The task of running a saved plan in a given worker slot. */
 export interface KeptTask {
   readonly kind: "kept";
   readonly plan: Plan;
   readonly slot: number;
 }
 
-/** Runs batches, and tasks of another kind that `sim/cli/worker.ts` knows. */
+/** A pool that runs batches, and any other kind of task that `sim/cli/worker.ts` handles. */
 export type WorkerPool<Task = KeptTask, Result = KeptRun> = Executor & WorkerThreads<Task, Result>;
 
 /**

@@ -10,11 +10,11 @@ import type { Registry } from "../../engine/registry/registry.ts";
 
 export interface AddedInvariants {
   readonly registry: Registry;
-  /** The names and paths to add to each plan. */
+  /** The invariant names and file paths to add to each plan. */
   readonly names: readonly string[];
 }
 
-/** @throws RangeError */
+/** Registers the invariant objects among `given`. @throws RangeError if the option is malformed */
 export function addInvariants(among: Registry, given: readonly GivenInvariant[] = []): AddedInvariants {
   requireInvariantList(given);
   const registry = withInvariants(

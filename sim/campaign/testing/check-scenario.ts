@@ -67,30 +67,32 @@ import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {
-  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
+  /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
   readonly policy?: string | undefined;
   /** The path of your own system, and the name of its variant. */
   readonly system?: string | undefined;
   readonly variant?: string | undefined;
-  /** The number of seeds, from seed 1 on, or a range. Default: 20. */
+  /** The seeds to run: a count, starting at seed 1, or a range. Default: 20. */
   readonly seeds?: number | SeedRange | undefined;
-  /** Invariants to check in addition to the scenario's: objects, built-in names, or paths of files. Jest takes no objects. */
+  /**
+   * Invariants to check in addition to the scenario's: objects, built-in names, or file paths. Objects are not supported under
+   * Jest.
+   */
   readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
   /** Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false. */
   readonly isStrict?: boolean | undefined;
   /**
-   * What to do with failing plans. `keep` (the default) writes them to `failing-plans/` beside the test, and
-   * runs them first from then on. `until-passed` also removes a plan that passes. `never` writes and reads
-   * none.
+   * What to do with failing plans. `keep` (the default) saves them in `failing-plans/` next to the test, and runs them first from
+   * then on. `until-passed` also deletes a plan once it passes. `never` neither saves nor reads plans.
    */
   readonly failingPlans?: "keep" | "until-passed" | "never" | undefined;
 }
 
 const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
 
-/** Where the plans of warnings go. A test that passes leaves nothing to commit. */
+/** The folder for plans that only caused a warning. It is outside version control, so that a passing test leaves nothing to commit. */
 const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 
 function subjectOf({ policy, system, variant }: CheckScenarioOptions): string | undefined {
@@ -109,9 +111,9 @@ function subjectOf({ policy, system, variant }: CheckScenarioOptions): string | 
 /**
  * Runs a scenario with many seeds until one fails. Plans that failed earlier run first.
  *
- * @param folder where to keep failing plans
- * @returns the message of the failing test, or null if every plan keeps the promises of the policy and one tests something
- * @throws RangeError for a scenario, a policy or a kept plan that cannot be used
+ * @param folder the folder in which to save failing plans
+ * @returns the test's failure message, or null if no plan violates a guarantee and at least one tests something
+ * @throws RangeError for an invalid scenario, policy or saved plan
  */
 export async function checkScenario(
   among: Registry,
@@ -197,7 +199,7 @@ export async function checkScenario(
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
-    // A run may be too large to record.
+    // Ignore a failed replay, because the run may be too large to record.
     const replayed =
       file === null && !isOfServices ? null : await replay(judged, runOptions).catch(() => null);
     const stories = replayed !== null && isOfServices ? storiesOf(replayed) : undefined;
@@ -239,7 +241,10 @@ export async function checkScenario(
   return null;
 }
 
-/** A regression that tests nothing fails. The plan of a seed only warns, since its failure may not have needed its faults. */
+/**
+ * Fails a regression plan that no longer tests anything. An ordinary saved plan only warns, because its failure may not have
+ * depended on its faults.
+ */
 function gapFailure(outcome: Outcome, file: string): string | null {
   const gaps = gapsIn(outcome);
   if (gaps.isUntested && outcome.plan.regression !== undefined)
@@ -249,7 +254,7 @@ function gapFailure(outcome: Outcome, file: string): string | null {
   return null;
 }
 
-/** The story of the first violation of each invariant, as `run` has it. */
+/** Explains the first violation of each invariant, as `cache-sim run` does. */
 function storiesOf(replayed: Replay): Map<string, FindingStory> {
   const shown = withoutSecrets(replayed);
   const groups = groupBy(shown.outcome.violations, ({ invariant }) => invariant);
@@ -261,7 +266,7 @@ function storiesOf(replayed: Replay): Map<string, FindingStory> {
   );
 }
 
-/** Writes the page of a run beside its plan. @returns null if there is none, as when the run is too large */
+/** Writes a run's HTML page next to its plan, and returns its URL. Returns null if there is no page, as when the run is too large. */
 function pageAddress(
   file: string,
   replayed: Replay | null,
@@ -284,7 +289,7 @@ function pageAddress(
   }
 }
 
-/** Prints what the built-in checks of programs warn of during a test, each once. */
+/** Creates a function that prints each distinct warning from the built-in checks once per test. */
 function createWarner(store: PlanStore | null): (outcome: Outcome) => void {
   const printed = new Set<string>();
   return ({ plan, record, digest }) => {

@@ -5,11 +5,10 @@ export interface Cut {
 }
 
 /**
- * Generates the parts to remove from a list, large ones first, and each size from the end of the list. This
- * is delta debugging like `minimize`, but the caller decides from which part to continue.
+ * Generates the slices to remove from a list: large ones first, and for each size from the end of the list. This is delta
+ * debugging like `minimize`, except that the caller chooses where to resume.
  *
- * @param from the part with which an earlier search through a longer list succeeded; the search continues
- *   there
+ * @param from the slice whose removal last succeeded, after which the search resumes
  */
 export function* cuts(count: number, from: Cut | null): Iterable<Cut> {
   let size = Math.min(from?.size ?? count, count);
@@ -22,7 +21,7 @@ export function* cuts(count: number, from: Cut | null): Iterable<Cut> {
   }
 }
 
-/** The list without a part of it. */
+/** Returns the list with the slice removed. */
 export function without<T>(items: readonly T[], { size, end }: Cut): T[] {
   return [...items.slice(0, end - size), ...items.slice(end)];
 }

@@ -11,24 +11,23 @@ import { type SearchPlace, smallerPlans } from "./smaller-plans.ts";
 export interface ArbitraryPlanOptions {
   readonly registry: Registry;
   readonly scenario: Scenario;
-  /** As for `cache-sim run --policy`, also with parameters. */
+  /** The policy to test, optionally with parameters, as for `cache-sim run --policy`. */
   readonly policy: string;
-  /** The seeds from which plans are drawn. Default: any. */
+  /** The seeds that generate the plans. Default: any seed. */
   readonly seeds?: SeedRange | undefined;
 }
 
 const ANY_SEED: SeedRange = { first: 1, last: 2_147_483_647 };
 
 /**
- * Generates whole plans, as a campaign draws them from a scenario. When a property fails, the plan shrinks:
- * first operations, then faults, machines, choices, numbers and times. Every plan that it generates or
- * shrinks to can be saved and replayed.
+ * Generates whole plans from a scenario, as a campaign does. When a property fails, the plan shrinks: first its operations, then
+ * faults, machines, choices, numbers and times. Every generated or shrunk plan can be saved and replayed.
  *
- * @throws RangeError if the harness has no policy of that name
+ * @throws RangeError if there is no policy with that name
  */
 export function arbitraryPlan({ registry, scenario, policy, seeds }: ArbitraryPlanOptions): Arbitrary<Plan> {
   const job = { scenario, policy };
-  // This reports problems now, and not in the middle of a property.
+  // Generate one plan now, so that a bad option is reported here rather than in the middle of a property.
   planOf(registry, job, seeds?.first ?? ANY_SEED.first);
   return new PlanArbitrary(namesOf(registry), (seed) => planOf(registry, job, seed), seeds ?? ANY_SEED);
 }
@@ -49,7 +48,7 @@ class PlanArbitrary extends Arbitrary<Plan> {
     return new Value(printable(this.draw(random.nextInt(this.seeds.first, this.seeds.last))), null);
   }
 
-  /** Plans that are given as examples shrink too. */
+  /** Lets fast-check also shrink plans that the user supplied as `examples`. */
   canShrinkWithoutContext(value: unknown): value is Plan {
     return typeof value === "object" && value !== null && "format" in value && "operations" in value;
   }
@@ -73,7 +72,7 @@ function isPlace(context: object): context is SearchPlace {
   return "step" in context && "cut" in context && "edit" in context;
 }
 
-/** fast-check prints a counterexample as a plan that can be saved, with a line for each operation. */
+/** Makes fast-check print a counterexample as the text of a plan file, with one line per operation. */
 function printable(plan: Plan): Plan {
   return Object.defineProperty(plan, toStringMethod, {
     value: () => outputText(planText(plan)),

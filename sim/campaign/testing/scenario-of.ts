@@ -18,14 +18,16 @@ import type { ShippedScenarioName } from "./shipped-scenario-name.ts";
 import { warnOnce } from "./warn-once.ts";
 
 /**
- * A scenario as programs pass it: the path of a file, the name of a scenario in the folder `scenarios` or in
- * this package, or an object, either loaded or with the content of a file.
+ * A scenario argument: a file path, the name of a scenario in `scenarios/` or of a built-in one, a loaded scenario, or an object
+ * with the contents of a file.
  */
 export type ScenarioGiven = ShippedScenarioName | (string & {}) | Scenario | ScenarioInput | Loaded<Scenario>;
 
 /**
- * @param subject if it is one of a user's system, the user's scenario may name the invariants of that system
- * @throws RangeError with everything that is wrong with the scenario
+ * Loads a scenario argument.
+ *
+ * @param subject the tested policy or system; a user's scenario may name the invariants of that system
+ * @throws RangeError that lists all of the scenario's problems
  */
 export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: string): Scenario {
   const known = subject === undefined ? namesOf(registry) : namesFor(registry, subject);
@@ -41,7 +43,10 @@ export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: s
   return valueOf(loadScenario(JSON.stringify(withoutCode(scenario, registry), null, 2), "scenario", known));
 }
 
-/** JSON would silently drop the functions among the options of `cache`. An empty mapping keeps the name of such an option. */
+/**
+ * Makes the `cache` options serializable. JSON would silently drop functions, so they become empty objects, which keeps their
+ * option names.
+ */
 function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioInput {
   if (!isMapping(scenario[OPTIONS_FIELD])) return scenario;
   function dataOf(value: unknown): unknown {
@@ -51,7 +56,7 @@ function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioIn
       const text = JSON.stringify(value);
       return text === undefined && value !== undefined ? {} : value;
     } catch {
-      // A transport or a clock may refer to itself.
+      // A transport or clock may contain circular references, which JSON cannot serialize.
       return {};
     }
   }
@@ -59,27 +64,27 @@ function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioIn
   return { ...scenario, [OPTIONS_FIELD]: Object.fromEntries(options) };
 }
 
-/** As `scenarioOf`, for a caller that draws plans. It warns of the configured options that those plans ignore. */
+/** Like `scenarioOf`, but also warns about configured options that the generated plans will ignore. */
 export function scenarioToDraw(given: ScenarioGiven, registry: Registry, subject?: string): Scenario {
   const scenario = scenarioOf(given, registry, subject);
   for (const remark of configurationRemarks(scenario)) warnOnce(remark);
   return scenario;
 }
 
-/** The policy of a library function that was given none: `abd`, unless the user's scenario is meant only for others. */
+/** The default policy for library functions: `abd`, unless the user's scenario lists only other policies. */
 export function defaultPolicyOf({ isShipped, policies = [] }: Partial<Scenario> = {}): string {
   return isShipped === true || policies.includes("abd") ? "abd" : (policies[0] ?? "abd");
 }
 
-/** A loaded scenario has all defaults, and its times are numbers. */
+/** Whether the scenario is already loaded, in which case its defaults are filled in and its times are numbers. */
 function isRead(scenario: Scenario | ScenarioInput): scenario is Scenario {
   return typeof (scenario as Partial<Scenario>).phases?.safetyMs === "number";
 }
 
 /**
- * Also reads the rows of the recorded trace, if the scenario names one.
+ * Like `scenarioToDraw`, but also reads the recorded trace that the scenario names, if any.
  *
- * @throws RangeError with everything that is wrong with it
+ * @throws RangeError that lists all the problems found
  */
 export async function completeScenarioOf(
   scenario: ScenarioGiven,
@@ -99,17 +104,14 @@ export async function withNamedFiles(scenario: Scenario, file: string): Promise<
   }
 }
 
-/**
- * The path for a word: the word itself if it is a path, or else a scenario in the folder `scenarios` or in
- * this package.
- */
+/** Resolves a file path or a scenario name to a path. A name refers to `scenarios/`, or else to a built-in scenario. */
 export function scenarioFileOf(word: string): string {
   if (statSync(word, { throwIfNoEntry: false })?.isFile() === true) return word;
   const isPath = /\.(ya?ml|json)$/.test(word) || /[/\\]/.test(word);
   const cwd = process.cwd();
   const file = isPath ? word : join("scenarios", `${word}.yaml`);
   const found = shippedFile(file, cwd) ?? file;
-  // If no file exists, the loader suggests the nearest name, for which it needs a folder that exists.
+  // For an unknown name, return a path in an existing folder, so that the loader can suggest the closest name there.
   const isHopeless = !isPath && found === file && !existsSync("scenarios");
   return isHopeless ? join(shippedFolder("scenarios", cwd), `${word}.yaml`) : found;
 }

@@ -2,9 +2,9 @@ import { shown } from "../../engine/plan/load/load-problem.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 
 /**
- * Converts the seeds of a test to a range. They are given as a number, counted from seed 1, or as a range.
+ * Converts a test's `seeds` option, either a count starting at seed 1 or a range, to a range.
  *
- * @throws RangeError
+ * @throws RangeError if it is neither
  */
 export function seedsOf(seeds: number | SeedRange): SeedRange {
   const range = typeof seeds === "number" ? { first: 1, last: seeds } : seeds;

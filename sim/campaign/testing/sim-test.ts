@@ -18,11 +18,11 @@ import { failureText, missingEvidenceText, missingInOneRun, replayLineOf, unexpe
 
 export interface SimTesting {
   /**
-   * Defines a test that runs a scenario with many seeds. It fails with the first one that breaks a promise of
-   * the policy.
+   * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates one of the policy's
+   * guarantees.
    *
-   * @param scenario the path of a file, the name of one in `scenarios/`, or an object, either loaded or with
-   *   the content of a file
+   * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
+   * file
    */
   readonly simTest: (name: string, scenario: ScenarioGiven, options?: SimTestOptions) => void;
   /**
@@ -51,10 +51,10 @@ export interface MatcherResult {
   readonly message: () => string;
 }
 
-/** While a property shrinks, each smaller plan that fails replaces the one before it. */
+/** A single file name, so that while a property shrinks, each smaller failing plan overwrites the previous one. */
 const LATEST = "latest.plan.json";
 
-/** Creates the helpers for a registry. `cache-sim/vitest` exports those with the default one. */
+/** Creates the test helpers for a registry. `cache-sim/vitest` exports those for the default registry. */
 export function createSimTesting(registry: Registry): SimTesting {
   return {
     simTest: function simTest(name, scenario, given) {

@@ -13,7 +13,7 @@ import { rounderNumbers } from "../../engine/shrink/round-numbers.ts";
 import { type AnyFaultKind, type Fault, faultKind } from "../../engine/world/faults/index.ts";
 import { type Cut, cuts, without } from "./cuts.ts";
 
-/** How a plan was derived from a larger one. If the search continues with this plan, it starts here. */
+/** The shrinking step that produced a plan. If that plan still fails, the search resumes from here. */
 export interface SearchPlace {
   readonly step: number;
   readonly cut: Cut | null;
@@ -25,20 +25,18 @@ export interface SmallerPlan {
   readonly place: SearchPlace;
 }
 
-/** A step removes parts of a list, or tries one change after the other. */
+/** A shrinking step either removes slices of a list, or tries a sequence of edits. */
 type Step =
   | { readonly count: (plan: Plan) => number; readonly leaveOut: (plan: Plan, cut: Cut) => Plan }
   | { readonly edits: (plan: Plan) => Iterable<Plan> };
 
 /**
- * Generates plans that are a little simpler than the given one, with the largest changes first. fast-check
- * tries them when a property fails. Each can be loaded, and demands no more of the system than the larger
- * plan (`isFair`).
+ * Generates slightly simpler versions of a plan for fast-check to try, largest changes first. Each one is valid, and demands no
+ * more of the system than the original (`isFair`).
  *
- * If one of them is chosen, the search continues at the place where it was found, and returns to the earlier
- * changes at the end. So when no plan is chosen any more, no single step makes the plan smaller, and all
- * steps together were tried about twice. Every step removes something or makes a number rounder or closer to
- * zero, so the search always ends.
+ * When fast-check accepts one, the search resumes at the step that produced it, and wraps around to the earlier steps. So the
+ * final plan cannot be reduced by any single step, and the steps are tried about twice in total. The search terminates, because
+ * every step removes something, or makes a number rounder or closer to zero.
  */
 export function* smallerPlans(
   plan: Plan,
@@ -120,7 +118,7 @@ function* withFewerMachines(plan: Plan): Iterable<Plan> {
     if (smaller !== null) yield smaller;
   }
   const { cluster, progress } = plan;
-  // A quorum phase keeps the replicas.
+  // Try dropping the quorum phase, which would otherwise prevent removing replicas.
   if (progress?.keepMs !== undefined) yield { ...plan, progress: { limitMs: progress.limitMs } };
   if (cluster.replication > 1) {
     yield { ...plan, cluster: { ...cluster, replication: cluster.replication - 1 } };
@@ -136,7 +134,7 @@ function* withMildChoices(given: Plan): Iterable<Plan> {
   yield { ...plan, otherChoices: "mildest" };
 }
 
-/** Generates plans without one of the periods in which nothing begins or ends, or with half of it. */
+/** Generates plans in which one idle period is removed or halved. */
 function* withLessIdleTime(plan: Plan): Iterable<Plan> {
   const moments = momentsOf(plan);
   for (const [index, toMs] of moments.entries()) {

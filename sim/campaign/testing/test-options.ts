@@ -19,9 +19,12 @@ const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
   timeoutMs: true,
 };
 
-/** As long as a campaign gives each run. Test runners allow a few seconds, which are not enough to load a service. */
+/**
+ * The time allowed per seed, the same as a campaign's run limit. Test runners' default of a few seconds is too short to load a
+ * service.
+ */
 const RUN_MS = 60_000;
-/** A longer timer fires at once. */
+/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;
 
 /** @throws RangeError for an option that does not exist */
@@ -32,7 +35,7 @@ export function readTestOptions(
   return { ...options, timeoutMs: options.timeoutMs ?? timeoutFor(options) };
 }
 
-/** The test itself reports seeds that make no sense. */
+/** The default timeout. Invalid seeds are tolerated here, because the test itself reports them. */
 function timeoutFor({ seeds }: SimTestOptions): number {
   const range = seeds ?? SEEDS_USUAL;
   const count = typeof range === "object" ? range.last - range.first + 1 : range;

@@ -1,6 +1,9 @@
-/** Test runners show a failure where its error was made. That must be the user's test, and no line of this package. */
+/**
+ * Test runners report a failure where its error was created. This makes that location the user's test, rather than a line in this
+ * package.
+ */
 
-/** Call it while the test is defined. @param callee the function that the user's file has called */
+/** Call this while the test is being defined. @param callee the function that the user's test file called */
 export function failureAtCallerOf(callee: (...args: never[]) => unknown): (message: string) => Error {
   const origin = new Error();
   Error.captureStackTrace(origin, callee);

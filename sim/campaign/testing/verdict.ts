@@ -15,10 +15,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { reasonOf } from "../search/findings.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 
-/**
- * The violations that make a test fail: all of them, or only those of promises and of unconditional
- * invariants.
- */
+/** The violations that fail a test: all of them if `isStrict`, and otherwise those of guarantees and unconditional invariants. */
 export function unexpectedIn(
   { plan, violations }: Outcome,
   registry: Registry,
@@ -31,9 +28,9 @@ export function unexpectedIn(
 const message = (lines: readonly string[]): string => outputText(lines.join("\n"));
 
 /**
- * The message of a failing test: each violation with its certificate, and the command that replays it.
+ * The message of a failing test: each violation with its counterexample, and the command that replays the run.
  *
- * @param stories of the first violation of each invariant
+ * @param stories the explanation of the first violation of each invariant
  */
 export function failureText(
   { plan }: Outcome,
@@ -50,7 +47,7 @@ export function failureText(
       const story = isFirst ? stories.get(violation.invariant) : undefined;
       const shown = shownViolation(violation, plan);
       if (story === undefined) return ["", ...renderViolation(shown, null, plainPage)];
-      // The story has the steps and the notes.
+      // Leave out the steps and notes, because the explanation includes them.
       const { steps, ...rest } = shown;
       const certificate = { ...rest, notes: [], ...(steps !== undefined && { operations: [] }) };
       return ["", ...renderViolation(certificate, null, plainPage), ...indented(storyText(story), INDENT)];
@@ -60,10 +57,13 @@ export function failureText(
   ]);
 }
 
-/** With fewer operations, a plan may consist of unsupported ones by chance, or after shrinking. */
+/** A smaller plan may consist only of unsupported operations by chance or after shrinking, so it is not reported as untested. */
 const MANY_OPERATIONS = 20;
 
-/** Why a run that is judged alone, such as one plan of a property test, proves nothing. A few misses may be chance there. */
+/**
+ * The reasons why a single run, such as one plan of a property test, proves nothing. A few unexplained misses are tolerated as
+ * chance.
+ */
 export function missingInOneRun({
   evidence,
   record,
@@ -75,7 +75,7 @@ export function missingInOneRun({
   return missingEvidence(isChance ? { ...evidence, unexplainedMisses: 0 } : evidence);
 }
 
-/** The message of a test that found no violation, but had no chance to. */
+/** The message for a test that found no violation, but could not have found one. */
 export function missingEvidenceText(
   test: string,
   policy: string,

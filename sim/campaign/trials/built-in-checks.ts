@@ -1,4 +1,7 @@
-/** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
+/**
+ * The built-in checks for all Node.js programs, implemented in `sim/services/calls/checks`. They only warn, unless a system makes
+ * them invariants.
+ */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "./trials.ts";
 
 export const SUMMARIES = {
@@ -13,6 +16,6 @@ export const SUMMARIES = {
   [SCALES_OUT]: "Two instances give the same responses, pushed messages and stored data as one instance.",
 };
 
-/** What a built-in check demands. Undefined for any other name. */
+/** The description of a built-in check, or undefined if the name is not one. */
 export const checkSummary = (name: string): string | undefined =>
   Object.hasOwn(SUMMARIES, name) ? SUMMARIES[name as keyof typeof SUMMARIES] : undefined;

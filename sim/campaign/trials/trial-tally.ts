@@ -1,46 +1,46 @@
-/** What the scenarios of trials have tried. */
+/** Counts the request pairs, interleavings and faults that trials have tried. */
 import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "./trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
-/** A request that is in no trial. */
+/** A request that no trial includes, and the reason. */
 export interface SkippedRequest {
   readonly request: string;
   readonly why: string;
 }
 
 export interface TrialCounts {
-  /** The pairs of which at least one overlapping order was judged, and these orders. */
+  /** The number of request pairs with at least one judged interleaving, and the number of such interleavings. */
   readonly pairs: number;
   readonly orders: number;
-  /** The orders that were expected of the pairs that have had their turn. A pair ends at its first failure. */
+  /** The number of interleavings planned for the pairs searched so far. A pair's search stops at its first failure. */
   readonly ordersExpected: number;
-  /** Of the whole system. */
+  /** The total numbers of pairs and interleavings in the whole system, whether tried or not. */
   readonly pairsInAll: number;
   readonly ordersInAll: number;
   /** The pairs that `--changed` has skipped. They count as seeds, but have not run. */
   readonly unchanged?: number | undefined;
-  /** Of scale-out: the shortest wait for jobs. */
+  /** For scale-out trials: the shortest time that any trial waited for background jobs. */
   readonly watchedMs?: number | undefined;
   readonly skipped?: readonly SkippedRequest[] | undefined;
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[] | undefined;
-  /** The routes that read and move a stored amount, and whose repeats never reached a limit. */
+  /** The routes that read and then change a stored amount, but never hit a limit however often they were repeated. */
   readonly untestedLimits?: readonly string[] | undefined;
   readonly unreached?: readonly string[] | undefined;
-  /** The labels of all known writes, and of the writes in a judged trial. Earlier reports have neither. */
+  /** The labels of all known writes, and of those that were part of a trial with a verdict. Older reports have neither. */
   readonly writes?: readonly string[] | undefined;
   readonly searched?: readonly string[] | undefined;
 }
 
 export interface RaceCounts extends TrialCounts {
-  /** Sorted by request. Earlier reports do not have it. */
+  /** The outcomes for each request, sorted by request. Absent in older reports. */
   readonly table?: readonly RaceCount[] | undefined;
 }
 
-/** A pair is a place for faults, and an order is one fault. */
+/** The counts of the partial-failure search, in which a "pair" is a fault injection point, and an "order" is one fault. */
 export interface FaultCounts extends TrialCounts {
-  /** Sorted by request and fault. */
+  /** The outcomes for each request and fault, sorted by both. */
   readonly table: readonly FaultCount[];
 }
 
@@ -51,18 +51,18 @@ interface Counted {
   readonly scaleOut?: TrialCounts | undefined;
 }
 
-/** Undefined for a scenario with a file. */
+/** A tally's trial counts, or undefined if its scenario is not a trial scenario. */
 export const trialCountsOf = ({ races, faults, scaleOut }: Counted): TrialCounts | undefined =>
   races ?? faults ?? scaleOut;
 
-/** The seeds of a tally that have run. */
+/** The number of a tally's seeds that actually ran, excluding those that `--changed` skipped. */
 export const runCountOf = (tally: Counted): number =>
   tally.seedCount - (trialCountsOf(tally)?.unchanged ?? 0);
 
-/** Whether `--changed` has skipped all of them. */
+/** Whether `--changed` skipped all of a tally's seeds. */
 export const isUnchanged = (tally: Counted): boolean => tally.seedCount > 0 && runCountOf(tally) === 0;
 
-/** Whether a run has ended, or the trials of a pair have been judged. */
+/** Whether at least one run has finished or, for trials, at least one pair has a verdict. */
 export const hasResult = (tally: Counted): boolean => (trialCountsOf(tally)?.pairs ?? tally.seedCount) > 0;
 
 export function mergeCounts<T extends RaceCounts | FaultCounts>(a?: T, b?: T): T | undefined {

@@ -1,8 +1,10 @@
 /**
- * A trial sends two requests to a system that is up, in one order, and then puts its stored state back. The sequential orders of a
- * pair are the specification of its overlapping ones (Burckhardt et al., "Line-Up", PLDI 2010). A request without faults, and no
- * request, are the specification of one that meets a fault; the second of its pair is its retry. One instance is the
- * specification of two.
+ * A trial sends two requests to a running system in one particular order, and then restores the stored state. Correct behaviour
+ * is defined by comparison:
+ *
+ * - Overlapping requests must match one of their sequential orders (Burckhardt et al., "Line-Up", PLDI 2010).
+ * - A request hit by a fault must match either the fault-free request or no request. The pair's second request is its retry.
+ * - Two instances must behave like one.
  */
 import { z } from "zod";
 
@@ -15,8 +17,9 @@ export const SCALE_OUT = "scale-out";
 export const SCALES_OUT = "scales-out";
 
 /**
- * The scenarios of trials, which have no file. `checks` fail on their findings, and `warning` names what is wrong, but does not
- * fail a campaign. `unconfirmed` is the warning for a suspect that the run from boot does not show.
+ * The trial scenarios, which have no scenario file. `checks` are the invariants that their findings violate, and `warning` names
+ * findings that do not fail a campaign. `unconfirmed` is the warning for a suspected bug that a rerun from boot does not
+ * reproduce.
  */
 export const TRIAL_SCENARIOS = {
   [RACES]: {
@@ -28,7 +31,7 @@ export const TRIAL_SCENARIOS = {
     warning: "race-warning",
     unconfirmed: "unconfirmed-race",
   },
-  // Before the faults, which would get the blame for what happens without them too.
+  // Scale-out comes before partial failures, so that faults are not blamed for bugs that also occur without them.
   [SCALE_OUT]: {
     story: "The same requests go to one instance and to two, and clients must not notice a difference.",
     subject: "scale-out bugs",
@@ -54,24 +57,24 @@ export type TrialCheck = (typeof TRIAL_SCENARIOS)[TrialScenario]["checks"][numbe
 
 export const isTrialScenario = (name: string): name is TrialScenario => Object.hasOwn(TRIAL_SCENARIOS, name);
 
-/** The checks that a scenario judges by trials. None for a scenario with a file. */
+/** The checks that a trial scenario performs. Empty for an ordinary scenario. */
 export const trialChecksOf = (scenario: string): readonly string[] =>
   isTrialScenario(scenario) ? TRIAL_SCENARIOS[scenario].checks : [];
 
 export const isTrialCheck = (name: string): name is TrialCheck =>
   name === NO_RACES || name === ALL_OR_NONE || name === NO_DUPLICATE_EFFECTS || name === SCALES_OUT;
 
-/** A saved plan may have any name, so its pairs tell. */
+/** Infers the trial scenario from a plan's pairs, because a saved plan may have any scenario name. */
 export function scenarioOfTrials({ trials }: { readonly trials?: Trials | undefined }): TrialScenario {
   const { fault, sequence } = trials?.pairs[0] ?? {};
   return sequence !== undefined ? SCALE_OUT : fault === undefined ? RACES : PARTIAL_FAILURES;
 }
 
 /**
- * Those of a system's invariants that a scenario checks. A machine file that fails on duplicates, and does not know of partial
- * failures, expects every scenario to check them.
+ * Selects the system's invariants that a scenario checks. For compatibility, a machine file that enables `no-duplicate-effects`
+ * without `all-or-none` gets it checked in ordinary scenarios too.
  *
- * @param scenario null for one with a file
+ * @param scenario the trial scenario's name, or null for an ordinary scenario
  */
 export function checkedIn(scenario: string | null, names: readonly string[]): string[] {
   if (scenario !== null) return names.filter((name) => trialChecksOf(scenario).includes(name));
@@ -80,7 +83,7 @@ export function checkedIn(scenario: string | null, names: readonly string[]): st
   );
 }
 
-/** The columns of the table of requests against faults. */
+/** The kinds of fault that trials inject, in the column order of the report's table. */
 export const TRIAL_FAULTS = [
   "error",
   "reset",
@@ -96,29 +99,32 @@ export const TRIAL_FAULTS = [
 ] as const;
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 
-/** One call of a request: the nth of its name, from 0. A late one may come from a worker, so other activities count too. */
+/**
+ * Identifies one of a request's calls by name and zero-based occurrence. A late call may come from a background worker, so calls
+ * of other activities are counted too.
+ */
 const pointSchema = z.strictObject({ name: z.string(), nth: z.int().min(0), isLate: z.boolean() });
 export type CallPoint = z.infer<typeof pointSchema>;
 
 const faultSchema = z.union([
-  /** `call`: it fails, breaks or is slow. `process`: its caller is killed, or gets SIGTERM. */
+  /** `call`: the call fails, is reset or is slow. `process`: the calling process is killed, or gets SIGTERM. */
   z.strictObject({ kind: z.enum(["call", "process"]), at: pointSchema }),
-  /** The request comes twice; the second of the pair comes before the first; all replicas start at once. */
+  /** `repeat`: the request arrives twice. `reorder`: the pair's second request arrives first. `start`: all replicas start at once. */
   z.strictObject({ kind: z.enum(["repeat", "reorder", "start"]) }),
-  /** The store is away while the programs start. The `reads` of its pair are all requests that are sent afterwards. */
+  /** The store is unavailable while the programs start. The pair's `reads` are all the requests that are sent afterwards. */
   z.strictObject({ kind: z.literal("away"), store: z.string() }),
-  /** The programs restart, and a call that only the first request makes fails. `call` is the kind of that call. */
+  /** The programs restart, and a call that only the first request after a start makes then fails. `call` is that call's kind. */
   z.strictObject({ kind: z.literal("cold"), backend: z.string(), call: z.string() }),
 ]);
 
 const holdMs = z.number().min(0).max(3_600_000);
 
-/** The answer to one call of a request, or one of its waits: the nth of its kind, from 0. */
+/** A point at which a request is paused: the response to one of its calls, or one of its waits, by kind and zero-based occurrence. */
 const holdPointSchema = z.strictObject({ kind: z.string(), nth: z.int().min(0), holdMs });
 export type HoldPoint = z.infer<typeof holdPointSchema>;
 
 const overlapSchema = z.union([
-  /** The other request starts while the first waits for an answer, or else some time after it. */
+  /** The second request starts while the first is paused at a hold point, or else a fixed time after the first starts. */
   z.strictObject({
     kind: z.literal("overlap"),
     first: z.int().min(0).max(1),
@@ -129,25 +135,25 @@ const overlapSchema = z.union([
 ]);
 export type Overlap = z.infer<typeof overlapSchema>;
 
-/** The trial that has failed in a search, and what the search has learned about its pair. */
+/** The trial that failed during a search, and what the search learned about its request pair. */
 export const suspectSchema = z.strictObject({
   order: overlapSchema.optional(),
-  /** Left out for a delivery without a fault. */
+  /** The injected fault. Absent for a delivery without a fault. */
   fault: z.string().optional(),
   restarts: z.boolean().optional(),
 });
 export type SuspectTrial = z.infer<typeof suspectSchema>;
 
-/** Of operations of the plan. */
+/** A list of ids of the plan's operations. */
 const ids = z.array(z.string().min(1).max(128)).max(10_000);
 
 const sequenceSchema = z.strictObject({
   /** `request`: the pair's request goes to the second instance. `jobs`: only `earlier` is sent, and then time passes. */
   kind: z.enum(["request", "jobs"]),
-  /** What is sent before the pair's request, and after it. */
+  /** The requests sent before and after the pair's request. */
   earlier: ids,
   later: ids,
-  /** Clients that stay connected to the first instance. Of each operation, the first that is accepted. */
+  /** Clients that stay connected to the first instance. For each operation, the first request that is accepted is used. */
   listeners: ids,
 });
 export type Sequence = z.infer<typeof sequenceSchema>;
@@ -157,74 +163,83 @@ const daysMs = z
   .min(0)
   .max(30 * 86_400_000);
 
-/** Work that a program begins by itself, again and again. */
+/** A background job that a program runs periodically. */
 const jobSchema = z.strictObject({
   name: z.string(),
   service: z.string(),
-  /** Each of its runs begins with a call of this name. */
+  /** The name of the call with which each run of the job begins. */
   call: z.string(),
   periodMs: daysMs.min(1),
-  /** This time is skipped first, so that the rows are old enough for it. */
+  /** Virtual time advances by this much first, so that the rows are old enough for the job to process. */
   ageMs: daysMs,
   runMs: holdMs,
-  /** The calls at which it, or the request, is held while the other runs. Its own are late. */
+  /** The calls at which the job or the request is paused while the other runs. The job's own calls are marked `isLate`. */
   holds: z.array(pointSchema).max(100).optional(),
 });
 export type TrialJob = z.infer<typeof jobSchema>;
 
 const pairSchema = z.strictObject({
-  /** Runs after the setup, and brings the system to where both requests succeed, or to a limit. */
+  /** Requests sent after the setup, which bring the system to a state in which both requests succeed, or to a limit. */
   before: ids,
   requests: z.tuple([z.string(), z.string()]),
-  /** These follow each trial, and show what clients see afterwards. */
+  /** Read requests sent after each trial, to observe what clients then see. */
   reads: ids,
-  /** How long the work of the requests goes on after their answers. */
+  /** How long the requests' background work continues after their responses. */
   settleMs: z.number().min(0).max(3_600_000),
-  /** In place of `settleMs`, for work that goes on so long that other pairs must not wait for it: their setup might expire. */
+  /**
+   * Replaces `settleMs` for background work that takes so long that other pairs must not wait for it, because their setup might
+   * expire.
+   */
   workMs: holdMs.optional(),
-  /** Two users who each act on their own data. Both go to one machine, and neither may see the other's data. */
+  /**
+   * Whether the requests come from two users who each act on their own data. Both go to one machine, and neither may see the
+   * other's data.
+   */
   isPrivate: z.boolean().optional(),
-  /** The programs keep effects in memory, so they restart for each trial. */
+  /** Whether the programs restart for each trial, because the requests change in-memory state. */
   restarts: z.boolean().optional(),
-  /** The first request is also tried alone with slow calls, and in a burst. */
+  /** Whether the first request is also tried alone, with slow calls and in a burst. */
   isTriedAlone: z.boolean().optional(),
-  /** A request without calls is overlapped at many times, and not at two. A repair may only have narrowed its window. */
+  /**
+   * Whether a request that makes no calls is overlapped at many offsets rather than two, since a fix may only have narrowed the
+   * race window.
+   */
   isThorough: z.boolean().optional(),
-  /** The requests have no step at which one could be held, so both are sent at the same moment. */
+  /** Whether both requests are sent at the same moment, because neither has a step at which it could be paused. */
   isSimultaneous: z.boolean().optional(),
-  /** Makes it a trial of partial failures. */
+  /** The fault to inject. Its presence makes this a partial-failure trial. */
   fault: faultSchema.optional(),
   /** The kinds of statements that were seen to change stored data, although their text names no table that they write. */
   observedWrites: z.array(z.string()).optional(),
-  /** Makes it a trial of scale-out. */
+  /** The request sequence. Its presence makes this a scale-out trial. */
   sequence: sequenceSchema.optional(),
-  /** It meets the fault in place of the request, or else overlaps the request. */
+  /** A background job that receives the fault instead of the request or, without a fault, overlaps the request. */
   job: jobSchema.optional(),
-  /** What lets the service recognize a repeat of the request. */
+  /** How the service can recognize a repeated request: by an idempotency key, or by an event id. */
   identity: z.enum(["key", "event"]).optional(),
-  /** It is tried first, from boot. The other trials follow unless it fails. */
+  /** The suspect trial, which runs first from a fresh boot. The pair's other trials follow only if it passes. */
   suspect: suspectSchema.optional(),
 });
 
 export const trialsSchema = z.strictObject({
-  /** When the system is ready after its first start. */
+  /** The time at which the system is ready after its first start. */
   readyMs: z.number().min(0).max(3_600_000),
   setup: ids,
   pairs: z.array(pairSchema).max(10_000),
-  /** Audit logs, and tables that background work writes. */
+  /** Tables that trials do not compare: audit logs, and tables that background work writes. */
   ignoredTables: z.array(z.string()),
-  /** Fields that describe a change, such as `notes.version`. Without it, they are learned from the requests of the pairs. */
+  /** Fields that only track changes, such as `notes.version`. If absent, they are inferred from the pairs' requests. */
   bookkeeping: z.array(z.string()).optional(),
-  /** By operation, the status that it is meant to be refused with, as a wrong password is. */
+  /** The HTTP status with which an operation is expected to be rejected, such as a login with a wrong password. */
   refusals: z.record(z.string(), z.int().min(400).max(499)).optional(),
-  /** The operations that show only what is stored. A search does not send them to a state whose answers it knows. */
+  /** The operations whose responses depend only on stored data. A search skips them in a state whose responses it already knows. */
   storedReads: z.array(z.string()).optional(),
-  /** All that the setup leaves is stored, so programs can restart without it being sent again. */
+  /** Whether all effects of the setup are stored, so that programs can restart without repeating it. */
   keepsSetup: z.boolean().optional(),
   /** How to replay the recorded requests that lead to the checkpoint of a pair. */
   recording: z
     .strictObject({
-      /** By operation, how long its work goes on after the response. */
+      /** For each operation, how long its background work continues after the response. */
       settleMs: z.record(z.string(), z.number().min(0)),
       /** The operations that change a program's memory, so that undoing them takes a restart. */
       remembered: z.array(z.string()),
@@ -232,14 +247,14 @@ export const trialsSchema = z.strictObject({
       withOriginalIds: z.array(z.string()),
     })
     .optional(),
-  /** A search only nominates suspects. Otherwise each is tried again from a new start, and judged. */
+  /** Whether this run only collects suspects. Otherwise each suspect is retried from a fresh start, and gets a verdict. */
   isSearch: z.boolean().optional(),
 });
 
 export type Trials = z.infer<typeof trialsSchema>;
 export type TrialPair = z.infer<typeof pairSchema>;
 
-/** What a trial has done to the service or its users. Reports rank findings by it. */
+/** The kinds of damage that a trial can observe. Reports rank findings by them. */
 export const DAMAGES = [
   "exposed data",
   "lost data",
@@ -256,15 +271,15 @@ export type Damage = (typeof DAMAGES)[number];
 export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check", "temporary damage"] as const;
 export type Impact = (typeof IMPACTS)[number];
 
-/** How the pairs with one request have ended. Races that the machine file accepts count as warned. */
+/** The outcomes of the pairs that include one request. Races that the machine file accepts count as warned. */
 export interface RaceCount extends Omit<FaultCount, "fault"> {
-  /** Pairs of which no overlapping order could be judged. */
+  /** The number of pairs for which no interleaving could be judged. */
   readonly untested: number;
 }
 
-/** How the trials of one request with one kind of fault have ended. */
+/** The outcomes of the trials of one request with one kind of fault. */
 export interface FaultCount {
-  /** Such as `POST /orders`. */
+  /** The request's route, such as `POST /orders`. */
   readonly request: string;
   readonly fault: TrialFault;
   readonly held: number;

@@ -11,7 +11,7 @@ export interface CallReporter extends CallAnalysis {
   /** @param isFull false to show only the decisive steps */
   renderCallStory(story: CallStory, page: Page, isFull?: boolean): string[];
   renderCalls(replay: Replay, page: Page): string[];
-  /** The story as `--json` prints it. */
+  /** Converts the story to the form that `--json` prints. */
   describeCalls(story: CallStory): object;
   findingStory(replay: Replay, violation: Violation): FindingStory;
   pagePrograms(replay: Replay): PagePrograms | null;
@@ -23,7 +23,7 @@ export interface CallReporter extends CallAnalysis {
 export const reporterOf = (replay: Replay & { reporter?: CallReporter }): CallReporter | undefined =>
   replay.reporter;
 
-/** The story of a violation, after an empty line. Nothing for a run without calls. */
+/** Renders the calls that explain a violation, preceded by an empty line. Returns no lines for a run without calls. */
 export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
   const reporter = replay.calls.length > 0 && reporterOf(replay);
   return reporter ? ["", ...reporter.renderCallStory(reporter.storyOf(replay, violation), page)] : [];

@@ -22,7 +22,7 @@ const call = z.looseObject({
 });
 const observation = z.looseObject({ kind: text, text, calls: z.array(z.int()) });
 
-/** Published as docs/schemas/replay.schema.json. Calls and steps have more fields than it names. */
+/** The schema of `replay --json`, published as docs/schemas/replay.schema.json. Calls and steps may have additional fields. */
 export const storySchema = z
   .strictObject({
     format: z.literal("cache-sim/story"),
@@ -66,10 +66,10 @@ export const storySchema = z
   })
   .describe("One run, as cache-sim replay --json prints it.");
 
-/** A broken run may have thousands of violations. */
+/** Only this many violations get an explanation, because a badly broken run may have thousands. */
 const STORIES_MAX = 20;
 
-/** What `replay --json` prints. */
+/** Renders the output of `replay --json`. */
 export function storyJson(
   replay: Replay,
   whyExpected: (violation: Violation) => string | null,

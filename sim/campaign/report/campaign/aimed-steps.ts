@@ -1,11 +1,11 @@
-/** Which steps of programs a campaign has tried with which faults. */
+/** Reports which steps of the programs a campaign hit with targeted faults. */
 import type { CampaignRow } from "../../search/ledger.ts";
 import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap } from "../text/wrap.ts";
 
-/** For each step, the number of runs by effect. */
+/** Counts, for each step, the runs in which each fault effect hit it. */
 function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>> {
   const steps = new Map<string, Map<string, number>>();
   for (const [feature, runs] of rows.flatMap(({ tally }) => tally.behaviour.features)) {

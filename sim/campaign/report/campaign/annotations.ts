@@ -1,13 +1,16 @@
 import { cut } from "../text/visible.ts";
 import type { PlacedFinding } from "./placed-findings.ts";
 
-/** GitHub shows no more than this of each level and step. */
+/** GitHub shows at most this many annotations of each level per workflow step. */
 const SHOWN_MAX = 10;
-/** And no more of each. */
+/** GitHub's length limits for an annotation's message and title. */
 const MESSAGE_MAX = 4096;
 const TITLE_MAX = 255;
 
-/** Workflow commands of GitHub Actions. Only what fails the build is an error. Warnings beyond the limit become notices. */
+/**
+ * Renders findings as GitHub Actions workflow commands. Only findings that fail the build are errors. Warnings over GitHub's
+ * limit become notices.
+ */
 export function githubAnnotations(findings: readonly PlacedFinding[]): string {
   const isError = ({ severity, isKnown }: PlacedFinding): boolean => severity === "failure" && !isKnown;
   const others = findings.filter((each) => !isError(each));
@@ -20,7 +23,7 @@ export function githubAnnotations(findings: readonly PlacedFinding[]): string {
 function annotation(level: string, { place, title, text, command, isKnown }: PlacedFinding): string {
   const heading = cut(isKnown ? `Known: ${title}` : title, TITLE_MAX);
   const properties = `file=${property(place.path)},line=${place.line},title=${property(heading)}`;
-  // The last line is the command that replays it, so it stays whole.
+  // Truncate the text rather than the replay command, which must stay complete.
   const room = MESSAGE_MAX - command.length - 1;
   return `::${level} ${properties}::${data(room < 1 ? command : `${cut(text, room)}\n${command}`)}`;
 }

@@ -14,30 +14,30 @@ import { visible } from "../text/visible.ts";
 import { causeSentences } from "./cause-text.ts";
 import { groupNotes, groupSeeds } from "./group-text.ts";
 
-/** One thing that a campaign checked, as build servers count them: a promise of a subject in a scenario. */
+/** A test case as CI reports show it: one guarantee of one policy in one scenario. */
 export interface Case {
   readonly scenario: string;
   readonly policy: string;
   readonly name: string;
   /**
-   * `partial`: nothing was found until the campaign was stopped. `untested`: no run of the row tested it. `outside`: runs
-   * differed because of an installed server. `unchanged`: `--changed` has skipped all pairs of the row.
+   * `partial`: nothing was found before the campaign stopped early. `untested`: no run exercised the guarantee. `outside`:
+   * repeated runs differed because of an installed server. `unchanged`: `--changed` skipped all the request pairs.
    */
   readonly status: "passed" | "failed" | "known" | "partial" | "untested" | "outside" | "unchanged";
-  /** Empty when it was not broken; one for each cause, what is new first. */
+  /** One entry for each distinct cause of failure, new ones first. Empty if the case has no violation. */
   readonly problems: readonly CaseProblem[];
   readonly file: string;
 }
 
-/** What is wrong with a case. */
+/** One cause of a test case's failure. */
 export interface CaseProblem {
-  /** Of this case alone. */
+  /** The findings with this cause in this test case only. */
   readonly here: FindingGroup;
-  /** Of the whole campaign: the same defect may break many cases. */
+  /** The findings with this cause in the whole campaign, since one bug may fail many test cases. */
   readonly whole: FindingGroup;
 }
 
-/** Besides the invariants, what every run has to do. */
+/** The names of the test cases for requirements that apply to every run, in addition to the invariants. */
 const ENDS = "every run ends";
 const SAME = "runs are the same twice";
 
@@ -51,7 +51,7 @@ export const SKIPPED: Partial<Readonly<Record<Case["status"], string>>> = {
   outside: "an installed server answered differently",
 };
 
-/** Row by row, in the order of the invariants. */
+/** Lists a campaign's test cases, row by row, in the order of each row's invariants. */
 export function casesOf(document: CampaignDocument, { news, known }: BaselineComparison): Case[] {
   const comparisons = new Map([...known, ...news].map((finding) => [nameOf(finding), finding.comparison]));
   const unexpected: Finding[] = documentFindings(document)
@@ -70,7 +70,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
     });
     return [...news, ...known].map((here) => ({ here, whole: groupOf.get(here.finding) ?? here }));
   };
-  // A shard says nothing of a bound that is about all runs together.
+  // A single shard cannot judge a bound that applies to all runs together.
   const isPart = document.campaign.shard !== null;
   return document.rows.flatMap((row) => {
     const own = findingsIn(row, unexpected);
@@ -90,7 +90,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
         ? { ...result, status: "untested" }
         : result;
     };
-    // What was measured only, but counts in a strict campaign.
+    // Invariants that are normally only measured, but whose violations fail a `--strict` campaign.
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
     const same = caseOf(SAME, broken("nondeterminism"));
@@ -125,7 +125,7 @@ function nameOf({ scenario, ...finding }: Finding): string {
   return `${scenario} ${findingIdentity({ scenario, ...finding })}`;
 }
 
-/** What a build server shows of a case: every problem with the command that shows it, and where else it shows. */
+/** The text that CI shows for a test case: each problem, its replay command, and where else it occurs. */
 export function caseText({ problems, file }: Case): string {
   return problems
     .map(({ here, whole }) => {
@@ -134,7 +134,7 @@ export function caseText({ problems, file }: Case): string {
         here.finding.summary,
         groupSeeds(here),
         ...groupNotes(here),
-        // Only the example of a bug has a story.
+        // Only one example of each bug is diagnosed, so fall back to that example's explanation.
         ...storyText(storyOf(here.finding) ?? storyOf(whole.finding)),
         ...(isOnlyHere ? [] : [`the same bug, ${whole.id}: ${groupSeeds(whole)}`]),
         findingCommand(here.finding, file),
@@ -143,30 +143,30 @@ export function caseText({ problems, file }: Case): string {
     .join("\n\n");
 }
 
-/** The steps are those of the shrunk plan, if there is one. */
+/** A finding's explanation. If the plan was shrunk, the steps are those of the shrunk plan. */
 export type Story = FindingStory & Partial<Pick<Diagnosis, "shrunk" | "summary">>;
 
-/** A trial has its own story, also in a report without diagnoses. */
+/** A finding's explanation: its diagnosis, or else the steps that a trial recorded in the violation itself. */
 export function storyOf({ violation, diagnosis }: Finding): Story | null {
   if (diagnosis !== undefined) return diagnosis;
   return violation !== null && (violation.steps ?? violation.source) ? ownStoryOf(violation) : null;
 }
 
-/** What comes before the steps of a story. */
+/** The line that introduces the steps of a shrunk plan, or no lines if the plan was not shrunk. */
 export function shrunkText({ shrunk, summary }: Story): string[] {
   if (!shrunk) return [];
   const size = `${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`;
   return [`Shrunk to ${size}: ${summary}`];
 }
 
-/** The steps, the cause and the line, as lines of plain text. */
+/** Formats an explanation's steps, cause and source line as plain text. */
 export function storyText(story: Story | null): string[] {
   if (story === null) return [];
   const steps = story.steps.map((step) => `  ${step}`);
   return [...shrunkText(story), ...steps, ...causeSentences(story), ...story.notes].map(visible);
 }
 
-/** The command that shows a finding again. */
+/** The command line that replays a finding. */
 export function findingCommand(
   { policy, system, strategy, monitors, releases, seed, kind, name, violation }: Finding,
   file: string,
@@ -184,12 +184,11 @@ export function findingCommand(
   ]);
 }
 
-/** The file of a finding's scenario, as commands name it. */
+/** The scenario file of a finding, as it should appear in printed commands. */
 export function scenarioFileOf({ rows }: CampaignDocument, { scenario }: Finding): string {
   return rows.find((row) => row.scenario === scenario)?.file ?? scenario;
 }
 
-/** The findings of a row. */
 export function findingsIn({ scenario, policy }: DocumentRow, findings: readonly Finding[]): Finding[] {
   return findings.filter((finding) => finding.scenario === scenario && finding.policy === policy);
 }

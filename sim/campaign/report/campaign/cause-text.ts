@@ -1,6 +1,6 @@
 import type { FindingStory } from "../../search/diagnosis.ts";
 
-/** Why it happens, where, and which rule it breaks. What is not certain says so. */
+/** Sentences that give a finding's cause, its source line, and the rule that it breaks. An uncertain cause is marked as likely. */
 export function causeSentences({ explanation, source, isCertain, rule }: FindingStory): string[] {
   const line = source === null ? null : `${source.file}:${source.line}`;
   return [
@@ -12,7 +12,10 @@ export function causeSentences({ explanation, source, isCertain, rule }: Finding
   ];
 }
 
-/** The same with the notes, of which those of a built-in check name the line already. */
+/**
+ * The cause sentences followed by the notes. Skips a sentence that a note repeats, as a built-in check's note does for the source
+ * line.
+ */
 export function causeWithNotes(story: FindingStory): string[] {
   const isInNotes = (text: string): boolean => story.notes.some((note) => note.startsWith(text.slice(0, -1)));
   return [...causeSentences(story).filter((text) => !isInNotes(text)), ...story.notes];

@@ -1,4 +1,4 @@
-/** What the built-in checks of programs have found in a campaign: each defect once, with the command that shows its source line. */
+/** Reports the warnings from the built-in checks on programs. Each distinct warning is listed once, with its replay command. */
 import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { replayCommand, overrideFlags } from "../text/command-line.ts";
@@ -37,14 +37,17 @@ export function listedWarnings({
 export const warningTitle = ({ name, policy, seedCount }: ListedWarning): string =>
   `Warning: ${name} under ${subjectName(policy)}, in ${counted(seedCount, "run")}`;
 
-/** A hanging call may have many kinds, so the first warning of each check and variant comes before the others. */
+/**
+ * Orders the warnings so that the first of each check and variant comes before the rest. One hanging call can cause many similar
+ * warnings.
+ */
 export function shownWarnings(document: CampaignDocument): ListedWarning[] {
   const alike = groupBy(listedWarnings(document), ({ name, policy }) => `${name} ${policy}`);
   const lists = [...alike.values()];
   return [...lists.map(([first]) => first), ...lists.flatMap((list) => list.slice(1))];
 }
 
-/** The replay of a trial says which fault it takes. */
+/** A warning's summary, followed by the example and cause from its diagnosis, if it has one. */
 function sentencesOf({ summary, diagnosis }: ListedWarning): string[] {
   if (diagnosis === undefined) return [summary];
   const example = diagnosis.summary === summary ? [] : [`For example: ${diagnosis.summary}`];

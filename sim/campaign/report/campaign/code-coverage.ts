@@ -1,4 +1,4 @@
-/** What a campaign has run of the user's code: as a tracefile of lcov (see `man geninfo`), and in a few lines. */
+/** Reports a campaign's coverage of the user's code, as an lcov tracefile (see `man geninfo`) or as a short summary. */
 import type { CampaignRow } from "../../search/ledger.ts";
 import { type CodePoint, type FileCoverage, mergeCoverage } from "../../../engine/contract/code-coverage.ts";
 
@@ -13,7 +13,7 @@ function pointsOf({ file, points, counts }: FileCoverage, wanted: CodePoint[0]) 
   );
 }
 
-/** A line counts as often as what runs most on it. lcov wants a line for each function and branch. */
+/** A line's hit count is the highest count of any coverage point on it. lcov requires a line entry for every function and branch. */
 function linesOf({ points, counts }: FileCoverage): { readonly line: number; readonly count: number }[] {
   const lines = new Map<number, number>();
   for (const [at, [, line]] of points.entries())
@@ -53,14 +53,14 @@ export function lcovText(rows: readonly CampaignRow[]): string {
 }
 
 export interface CodeSummary {
-  /** Such as `80 of 100 lines, 12 of 20 branches, 1 of 3 catch blocks`. */
+  /** The coverage totals, such as `80 of 100 lines, 12 of 20 branches, 1 of 3 catch blocks`. */
   readonly shares: string;
   readonly catchCount: number;
   /** The catch blocks that never ran. */
   readonly missed: readonly { readonly file: string; readonly line: number }[];
 }
 
-/** Null if no code was counted. */
+/** Returns null if the campaign collected no code coverage. */
 export function codeSummaryOf(rows: readonly CampaignRow[]): CodeSummary | null {
   const files = filesOf(rows);
   if (files.length === 0) return null;

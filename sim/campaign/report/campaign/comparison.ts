@@ -14,7 +14,7 @@ import { groupComparisons, groupTitle } from "./group-text.ts";
 const BROAD_BASELINE =
   "The baseline identifies findings by route, so it also hides new bugs on those routes. To narrow it to their causes, write it again with --output json=FILE.";
 
-/** What an earlier report has to do with this one; nothing where there was none. */
+/** Renders the comparison with the baseline report. Returns no lines if there is no baseline. */
 export function renderComparison(comparison: BaselineComparison, page: Page): string[] {
   const { style } = page;
   const { news, known, vanished } = groupCompared(comparison);
@@ -45,7 +45,7 @@ export function renderComparison(comparison: BaselineComparison, page: Page): st
   ];
 }
 
-/** Names the statistical test, if any failure was judged by it. */
+/** A footnote that names the statistical test, if any comparison shows a p-value. */
 export function testNote({ news, known }: BaselineComparison): string[] {
   return [...news, ...known].some(({ comparison }) => comparison?.includes("(p = "))
     ? [
@@ -90,7 +90,10 @@ function bySubject<Each extends { readonly policy: string }>(
   );
 }
 
-/** For each subject. One change of the code can move many amounts, and the clearest say what it was. */
+/**
+ * The number of changed counts to show per policy. One code change can move many counts, and the clearest few are enough to
+ * identify it.
+ */
 const SHIFTS_SHOWN = 8;
 
 function shiftLines(shifts: readonly Shift[]): string[] {
@@ -101,7 +104,7 @@ function shiftLines(shifts: readonly Shift[]): string[] {
   return shifts.length > lines.length ? [...lines, `and ${shifts.length - lines.length} more`] : lines;
 }
 
-/** Two significant digits are as exact as a typical run is. */
+/** Rounds to two significant digits, because more would overstate the accuracy of a typical run's figure. */
 function amount(value: number): string {
   const rounded = Number(value.toPrecision(2));
   return rounded < 10 ? String(rounded) : count(rounded);

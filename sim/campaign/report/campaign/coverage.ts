@@ -10,7 +10,7 @@ import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, wrap } from "../text/wrap.ts";
 
-/** The kinds of what can be exercised, in the order in which they are shown. */
+/** The kinds of coverage points, each with its column title, in display order. */
 const KINDS = [
   ["fault", "faults"],
   ["detour", "detours"],
@@ -22,24 +22,24 @@ const KINDS = [
 
 export const COVERAGE_TITLES: readonly string[] = KINDS.map(([, title]) => title);
 
-/** What of one kind a campaign exercised under a subject. */
+/** A campaign's coverage of one kind of point, such as faults or messages, under one policy. */
 export interface KindCoverage {
   readonly title: string;
-  /** Names, each with the number of runs. */
+  /** The points that were reached, each with the number of runs that reached it. */
   readonly met: readonly (readonly [name: string, runs: number])[];
-  /** Names of what could have been met and was not. */
+  /** The points that were reachable but never reached. */
   readonly missed: readonly string[];
 }
 
-/** What a campaign exercised under a subject, in all of its scenarios together. */
+/** A campaign's coverage under one policy, across all scenarios. */
 export interface SubjectCoverage {
   readonly policy: string;
   readonly kinds: readonly KindCoverage[];
-  /** Of each of its scenarios, since what is new in one may be old in another. */
+  /** The sum of each scenario's own novelty, because a transition that is new in one scenario may be old in another. */
   readonly novelty: Novelty;
 }
 
-/** Subject by subject, in the order in which they come. */
+/** Computes the coverage of each policy, in order of first appearance. */
 export function coverageOf(rows: readonly DocumentRow[], seeds: SeedRange): SubjectCoverage[] {
   return [...groupBy(rows, ({ policy }) => policy)].map(([subject, own]) => {
     const { features } = own.map(({ tally }) => tally.behaviour).reduce(mergeBehaviours, noBehaviour);
@@ -70,23 +70,23 @@ function sumOf(novelties: readonly Novelty[]): Novelty {
   }));
 }
 
-/** "12 of 14"; "-" where there is nothing to meet. */
+/** Formats coverage as "12 of 14", or "-" if there are no points of this kind. */
 export function kindText({ met, missed }: KindCoverage): string {
   const all = met.length + missed.length;
   return all === 0 ? "-" : `${met.length} of ${all}`;
 }
 
-/** "37 of 1,204": what the last tenth of the seeds was the first to show, of all that was met. */
+/** Formats novelty as "37 of 1,204": the transitions first reached by the last tenth of the seeds, out of all reached. */
 export function noveltyText({ newInLastTenth, total, isSample }: Novelty): string {
   return `${count(newInLastTenth)} of ${count(total)}${isSample ? " (sample)" : ""}`;
 }
 
-/** What was exercised, in a line a subject, and what was never met. Nothing when nothing was run. */
+/** Renders one line of coverage per policy, followed by the points never reached. Returns no lines if nothing ran. */
 export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, page: Page): string[] {
   if (rows.length === 0) return [];
   const { width } = page;
   const coverage = coverageOf(rows, seeds);
-  // What no subject can come to has no column.
+  // Omit the column for a kind of point that no policy can reach.
   const shown = KINDS.map(([, title]) => title).filter((title) => {
     return coverage.some(({ kinds }) => kinds.some((kind) => kind.title === title && kindText(kind) !== "-"));
   });
@@ -102,7 +102,7 @@ export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, p
   return ["", ...wrap(title, width), ...table(coverage, shown, page), ...missed];
 }
 
-/** A line a subject; in a window that is too narrow for its columns a sentence a subject. */
+/** Renders one table row per policy, or one sentence per policy if the terminal is too narrow for the table. */
 function table(coverage: readonly SubjectCoverage[], shown: readonly string[], page: Page): string[] {
   const rows = coverage.map(({ policy, kinds, novelty }) => [
     visible(subjectName(policy)),

@@ -2,14 +2,14 @@ import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, counted } from "../text/units.ts";
 
-/** Why a fault that the scenario asks for is missing from a plan, to follow the name of the fault. */
+/** A phrase that follows a fault's name, and says why the fault was left out of a plan. */
 export function dropReasonText(reason: string): string {
   return reason === "already-down"
     ? "on a machine that was already down"
     : `beyond ${reason}; "budget: { enforced: false }" injects these too`;
 }
 
-/** A sentence for each reason for which plans of the campaign lack a fault that their scenario asks for. */
+/** One sentence for each reason why the campaign's plans left out faults that their scenarios requested. */
 export function droppedFaultTexts(rows: readonly CampaignRow[]): string[] {
   const runCount = sumOf(rows, ({ tally }) => tally.seedCount);
   const all = rows.flatMap(({ scenario, tally }) =>

@@ -1,4 +1,4 @@
-/** What the guarantees of a campaign were checked on. */
+/** Reports how much evidence a campaign has for each guarantee: how often it was checked, and how often waived. */
 import {
   hasMissedAllFaults,
   isAlwaysWaived,
@@ -11,7 +11,7 @@ import { evidenceBySubject } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, counted } from "../text/units.ts";
 
-/** One sentence for the whole campaign. Services and reports of earlier versions have none. */
+/** Summarizes the whole campaign's evidence in one sentence. Empty for services, and for reports from earlier versions. */
 export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   const all = [...evidenceBySubject(rows).values()];
   const guarantees = all.flatMap((each) => each.guarantees);
@@ -26,7 +26,7 @@ export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   ];
 }
 
-/** Names the guarantees about which a passing campaign says nothing, although operations could have violated them. */
+/** Lists the guarantees whose checks were always waived, so that a passing campaign says nothing about them. */
 export function alwaysWaivedTexts(rows: readonly CampaignRow[]): string[] {
   return [...evidenceBySubject(rows)].flatMap(([subject, { guarantees }]) => {
     const names = guarantees.filter(isAlwaysWaived).map(({ name }) => name);
@@ -47,7 +47,7 @@ export function missedFaultTexts(rows: readonly CampaignRow[]): string[] {
   );
 }
 
-/** The counts of each subject, for `--full`. */
+/** The check counts of each policy, for `--full`. */
 export function evidenceDetails(rows: readonly CampaignRow[]): string[] {
   return [...evidenceBySubject(rows)].map(
     ([subject, evidence]) => `Checks under ${subjectName(subject)}: ${countsText(evidence)}.`,

@@ -10,22 +10,23 @@ import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented } from "../text/wrap.ts";
 
-/** One bound of a row, in words. */
+/** One expected bound of a scenario under one policy, formatted for display. */
 export interface ExpectationRow {
   readonly scenario: string;
   readonly policy: string;
   readonly bound: string;
-  /** Over all runs; or in how many it was crossed. */
+  /** The value over all runs, or for a per-run bound, the number of runs that exceeded it. */
   readonly measured: string;
-  /** "48.2 ms (seed 17)"; "-" when nothing was measured. */
+  /** The worst run, such as "48.2 ms (seed 17)", or "-" if nothing was measured. */
   readonly worst: string;
   readonly verdict: JudgedExpectation["verdict"] | "open";
 }
 
 /**
- * The bounds of all rows. One that is about all runs together is open as long as they have not all been run.
+ * Lists the bounds of all rows. A bound's verdict stays "open" until all runs are done, unless a single run has already crossed
+ * it.
  *
- * @param isWhole false for a part of a campaign
+ * @param isWhole false if the rows come from only one shard
  */
 export function expectationRows(rows: readonly CampaignRow[], isWhole: boolean): ExpectationRow[] {
   return rows.flatMap(({ scenario, policy, tally, isComplete }) =>
@@ -66,7 +67,7 @@ export function verdictWord({ verdict }: ExpectationRow): string {
   return WORDS[verdict];
 }
 
-/** The bounds that the scenarios expect, with what was measured. Nothing when there are none. */
+/** Renders the scenarios' expected bounds next to the measured values. Returns no lines if there are no bounds. */
 export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolean, page: Page): string[] {
   const { style } = page;
   const expectations = expectationRows(rows, isWhole);

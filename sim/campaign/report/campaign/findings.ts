@@ -22,7 +22,10 @@ import type { ReportDetails } from "./report-details.ts";
 
 type ReplayCommand = (finding: Finding) => string;
 
-/** The distinct problems of a campaign: the unexpected ones in full, each with the command that replays it, then the others. */
+/**
+ * Renders a campaign's distinct problems: first the unexpected ones in full with their replay commands, then the expected
+ * violations.
+ */
 export function renderFindings(
   findings: readonly Finding[],
   replayCommand: ReplayCommand,
@@ -70,7 +73,7 @@ export function renderFindings(
 
 const OPERATIONS_MAX = 4;
 
-/** The operations that are worth showing: a few, on keys. */
+/** A finding's operations if they are worth printing, which means that there are only a few and all are key-value operations. */
 function operationsOf({ violation }: Finding): readonly Operation[] {
   const { operations = [] } = violation ?? {};
   return operations.length <= OPERATIONS_MAX && operations.every(({ kind }) => kind !== "call")
@@ -78,7 +81,10 @@ function operationsOf({ violation }: Finding): readonly Operation[] {
     : [];
 }
 
-/** Two operations that contradict each other say more than one. */
+/**
+ * Picks the finding with the shortest counterexample. It should have at least two operations, since a contradiction is more
+ * instructive.
+ */
 function shortestOf(findings: readonly Finding[]): Finding {
   const size = (finding: Finding): number => {
     const { length } = operationsOf(finding);
@@ -91,7 +97,7 @@ function counterexampleOf(finding: Finding, page: Page): string[] {
   return [...wrap(visible(finding.summary), page.width), ...operationLines(operationsOf(finding), page)];
 }
 
-/** What was not expected, in full. */
+/** Renders the unexpected failures in full. */
 export function renderFailures(
   failures: readonly FindingGroup[],
   replayCommand: ReplayCommand,
@@ -118,7 +124,7 @@ export function renderFailures(
   ];
 }
 
-/** A new policy often has several bugs that break the same guarantee. Their fingerprints may tell them apart. */
+/** Lists a finding's other fingerprints. A user's new policy often has several bugs that violate the same guarantee. */
 function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
   if (finding.kind !== "violation" || !isOfPolicyFile(finding)) return [];
   return groupFingerprints(findings.filter(({ name }) => name === finding.name))
@@ -142,7 +148,7 @@ function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayComm
   ];
 }
 
-/** The story, the line, and why. A trial has its own, also in a report without diagnoses. */
+/** Renders a finding's steps, source line and cause, from its diagnosis or else from the steps that its trial recorded. */
 function storyLines({ violation, diagnosis }: Finding, page: Page): string[] {
   const story = diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
   if (story === null) return [];
@@ -180,11 +186,11 @@ const STOPPED: Readonly<Record<StoppedBy, string>> = {
 
 export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "known"> {
   readonly keptPlans: readonly KeptPlan[];
-  /** What shards were to report and have not, in words. */
+  /** A description of the shards whose reports are missing. */
   readonly missing?: string | null;
 }
 
-/** The last line says how the campaign ended. For services, those before it say what was tested. */
+/** Renders the closing summary. Its last line is the verdict, and for services the lines before it say what was tested. */
 export function campaignSummary(
   report: CampaignReport,
   { news, known, keptPlans, missing = null }: SummarizedProblems,
@@ -210,7 +216,7 @@ export function campaignSummary(
     ...(keptPlans.length > 0 ? [`${counted(keptPlans.length, "kept plan")} failed`] : []),
   ];
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
-  // There may be more shards than seeds.
+  // A shard has no rows if there are more shards than seeds.
   const passed =
     rows.length === 0 && why === null
       ? style.notable("NOTHING RUN")

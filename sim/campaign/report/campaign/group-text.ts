@@ -4,15 +4,18 @@ import type { Finding } from "../../search/findings.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { count, counted } from "../text/units.ts";
 
-/** How every report names what has one cause, as plain text. */
+/** Plain-text descriptions of a group of findings that share a cause, used by every report format. */
 
-/** "partition-heal, abd: linearizable"; what shows in several scenarios is not named after one of them */
+/** A title such as "partition-heal, abd: linearizable". The scenario is omitted if the group spans several. */
 export function groupTitle({ finding, findings }: FindingGroup): string {
   const { scenarios, subjects } = placesOf(findings);
   return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
 }
 
-/** "12 of 200 seeds, first 17", or "49 seeds of 3 scenarios; in crash-restart 20 of 20 seeds, first 1" */
+/**
+ * Describes the failing seeds, as in "12 of 200 seeds, first 17" or "49 seeds of 3 scenarios; in crash-restart 20 of 20 seeds,
+ * first 1".
+ */
 export function groupSeeds({ finding, findings, seedCount }: FindingGroup): string {
   const alike = findings.filter(({ name }) => name === finding.name);
   const here = alike.filter(
@@ -32,7 +35,7 @@ export function groupSeeds({ finding, findings, seedCount }: FindingGroup): stri
     ...(hasScenarios ? [`in ${finding.scenario}`] : []),
     ...(hasSubjects ? [`under ${subjectName(finding.policy)}`] : []),
   ];
-  // A seed that fails under two subjects has failed twice.
+  // Count runs rather than seeds, because a seed that fails under two policies is counted twice.
   const unit = hasSubjects ? "run" : "seed";
   return `${counted(seedCount, unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
 }
@@ -48,7 +51,7 @@ export function groupNotes(group: FindingGroup): string[] {
 
 const COMPARISONS_SHOWN = 5;
 
-/** Why the finding is new or known in each scenario. Empty if there was no base. */
+/** Explains, for each scenario, why the finding counts as new or known. Empty if there was no comparison. */
 export function groupComparisons({ finding, findings }: FindingGroup): string[] {
   const compared = [finding, ...findings].filter(
     ({ name, comparison }) => name === finding.name && comparison !== undefined,
@@ -56,7 +59,7 @@ export function groupComparisons({ finding, findings }: FindingGroup): string[] 
   return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
-/** "broken with it: regular 45, read-your-writes 3", each with its seeds; null when nothing else is */
+/** Lists the group's other violated invariants with their seed counts, as in "broken with it: regular 45". Null if there are none. */
 export function groupOthers({ finding, findings }: FindingGroup): string | null {
   const seeds = new Map<string, number>();
   for (const { name, seedCount } of findings) {
@@ -67,7 +70,10 @@ export function groupOthers({ finding, findings }: FindingGroup): string | null 
   return `broken with it: ${others.join(", ")}`;
 }
 
-/** Of findings of one scenario and subject that are called the same; the one to look at has the seed to name. */
+/**
+ * Formats the failing share of seeds for findings with the same scenario, policy and name. The first argument supplies the
+ * example seed.
+ */
 function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[]): string {
   const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);

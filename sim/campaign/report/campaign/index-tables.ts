@@ -20,7 +20,7 @@ export function verdictHtml(document: CampaignDocument, comparison: BaselineComp
   return `<p id="verdict" class="verdict ${kind}">${textHtml(verdictText(document, comparison))}</p>\n`;
 }
 
-/** Says why no run can be looked at, where that is so. */
+/** A note that explains why there are no links to runs. Empty if any finding has an HTML page. */
 export function withoutPages(findings: readonly Finding[], { linkOf }: PageLinks): string {
   if (findings.length === 0 || findings.some((finding) => linkOf(pageFileName(finding)) !== null)) return "";
   return `<p class="quiet">There are no HTML reports of single runs: <code>cache-sim run --html</code> writes them, and the lines below show the runs in a terminal.</p>`;
@@ -37,7 +37,7 @@ export function keptPlansSection({ keptPlans: plans }: CampaignDocument): string
 ${items.join("\n")}</section>`;
 }
 
-/** Every scenario and subject: how it ended first, then how much was run. */
+/** The results table, with one row per scenario and policy: the verdict, then how much was run. */
 export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {
   return htmlTable({
     label: "Scenarios and policies",
@@ -72,7 +72,7 @@ function verdictCell(verdict: ReturnType<typeof rowVerdict>): HtmlCell {
   return { html: verdict, means: verdict === "clean" ? "ok" : "notable" };
 }
 
-/** What the scenarios expect, and what was measured; nothing where they expect nothing. */
+/** The section that compares the scenarios' expected bounds with the measured values. Empty if there are no bounds. */
 export function gatesSection({ rows, campaign }: CampaignDocument): string {
   const expectations = expectationRows(rows, campaign.shard === null);
   if (expectations.length === 0) return "";
@@ -100,7 +100,7 @@ export function gatesSection({ rows, campaign }: CampaignDocument): string {
   return `<section class="card"><h2>${title}</h2>${table}</section>`;
 }
 
-/** How long recovery took after each kind of fault; nothing without faults. */
+/** The section with recovery times after each kind of fault. Empty if there were no faults. */
 export function recoveriesSection({ rows }: CampaignDocument): string {
   const recovered = rows.flatMap(({ scenario, policy, tally }) =>
     tally.recoveries.map((recovery) => ({ scenario, policy, recovery })),
@@ -134,7 +134,7 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
   return `<section class="card"><details><summary><h2>Recovery after the last fault</h2></summary>${table}</details></section>`;
 }
 
-/** What a campaign exercised, for its page: a table, everything by name, and a curve of what was new. */
+/** The coverage section: a summary table with a growth curve, and the run count of every coverage point. */
 export function coverageSection({ rows, campaign }: CampaignDocument): string {
   const coverage = coverageOf(rows, campaign.seeds);
   if (coverage.length === 0) return "";

@@ -4,15 +4,15 @@ import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap } from "../text/wrap.ts";
 
-/** What a report says of plans of earlier failures that did not end as they have to. */
+/** The name under which reports list saved regression and corpus plans that had an unexpected result. */
 export const KEPT_PLANS = "kept plans";
 
-/** "corpus/partition-heal-seed-17.plan.json, of the corpus" */
+/** A title such as "corpus/partition-heal-seed-17.plan.json, of the corpus". */
 export function keptPlanTitle({ from, file }: KeptPlan): string {
   return `${file}, of the ${from}`;
 }
 
-/** The command that shows it. */
+/** The command line that replays a saved plan. */
 export function keptPlanCommand({ file }: Pick<KeptPlan, "file">): string {
   return commandLine(["npx", "cache-sim", "replay", file]);
 }

@@ -19,14 +19,17 @@ import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
 
-/** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
+/** GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote. */
 const BYTES_MAX = 1_000_000;
 const LISTED_MAX = 50;
 const ROWS_MAX = 1000;
-/** Characters of what is said of one finding. */
+/** The maximum length of each text about a finding, in characters. */
 const TEXT_MAX = 10_000;
 
-/** A summary for a pull request: how it ended, what is new, and the table. Of much, so much that GitHub shows it. */
+/**
+ * Renders a summary for a pull request: the verdict, new problems, and the results table. It is shortened until it fits GitHub's
+ * limit.
+ */
 export function markdownSummary(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -45,7 +48,7 @@ interface ItemDetails {
   readonly story?: Story | null;
 }
 
-/** @param divisor by which the limits are lowered */
+/** @param divisor the factor by which to reduce the limits on list length, row count and text length */
 function summaryOf(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -199,14 +202,14 @@ function tableRow(row: DocumentRow, findings: readonly Finding[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
-/** Text that stays text: names come from files of strangers. */
+/** Escapes text for Markdown, because names may come from untrusted files. */
 export function cell(text: string): string {
   return visible(text).replaceAll(/[\\`*_[\]<>|#~&!]/g, (sign) =>
     sign === "<" ? "&lt;" : sign === ">" ? "&gt;" : sign === "&" ? "&amp;" : `\\${sign}`,
   );
 }
 
-/** A fence that is longer than any within. */
+/** Wraps code in a fence that is longer than any run of backticks inside it. */
 function fenced(code: string, language: string): string[] {
   const longest = Math.max(2, ...[...code.matchAll(/`+/g)].map(([run]) => run.length));
   const fence = "`".repeat(longest + 1);

@@ -53,7 +53,7 @@ export function renderOutput(
   }
 }
 
-/** The failures of a campaign for programs to read: what is new first, each defect once, with the ways it shows in. */
+/** Lists a campaign's failures for the JSON report: each bug once with its fingerprints, and new bugs first. */
 export function listedFindings(document: CampaignDocument, comparison: BaselineComparison): ListedFinding[] {
   const { news, known } = groupCompared(comparison);
 

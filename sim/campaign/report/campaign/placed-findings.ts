@@ -1,4 +1,4 @@
-/** Failures and warnings as a pull request shows them: each once, at a line of the repository. */
+/** Attaches each distinct failure or warning to a line in the repository, for display in a pull request. */
 import { createHash } from "node:crypto";
 import { isSubjectFile, systemFileOf } from "../../../engine/contract/subject-file.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
@@ -10,37 +10,40 @@ import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 
-/** The files of the user's repository. */
+/** Access to the files in the user's repository. */
 export interface Checkout {
-  /** From the path in a command to that from the root, with `/`. Null for a file that is not the repository's. */
+  /**
+   * Converts a path as printed in commands to a `/`-separated path from the repository root. Returns null for a file outside the
+   * repository.
+   */
   pathOf(file: string): string | null;
-  /** @param path from the root */
+  /** @param path the file's path relative to the repository root */
   lineLength(path: string, line: number): number;
 }
 
 export interface Place {
-  /** From the root of the repository. */
+  /** The file's path relative to the repository root. */
   readonly path: string;
   readonly line: number;
 }
 
 export interface PlacedFinding {
-  /** The same in every campaign that finds it. */
+  /** A stable id, which is the same in every campaign that produces this finding. */
   readonly id: string;
-  /** The invariant, the warning, or the kind of problem. */
+  /** The name of the invariant or warning, or else the kind of problem. */
   readonly rule: string;
   readonly severity: "failure" | "warning";
-  /** Whether the baseline has it too. */
+  /** Whether the baseline report also contains this finding. */
   readonly isKnown: boolean;
   readonly title: string;
-  /** The summary comes first. */
+  /** The full message, starting with the summary. */
   readonly text: string;
   readonly story: Story | null;
   readonly command: string;
   readonly place: Place;
 }
 
-/** What fails the build comes first, then known failures, then warnings. */
+/** Returns the findings that fail the build, then the known failures, then the warnings. */
 export function placedFindings(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -50,8 +53,8 @@ export function placedFindings(
   const earlierWarnings = new Set(comparison.baseline && listedWarnings(comparison.baseline).map(warningId));
 
   /**
-   * A line that the story is certain of; or the one that the summary names, as that of a failed assertion does; or the story's
-   * likely one; or else the beginning of the first file that is the user's.
+   * Picks a finding's location. In order of preference: the explanation's source line if it is certain, a line named in the
+   * summary (as for a failed assertion), the explanation's likely line, or line 1 of the first file in the repository.
    */
   function placeOf(summary: string, story: Story | null, files: readonly string[]): Place {
     const { file: source, line = 1 } = story?.source ?? {};
@@ -71,7 +74,7 @@ export function placedFindings(
     const { kind, name, policy, system } = finding;
     const scenario = scenarioFileOf(document, finding);
     const story = storyOf(finding);
-    // A bound is written in the scenario.
+    // A violated bound points to the scenario file, where the bound is declared.
     const files = [...(system === undefined || kind === "bound" ? [] : [system]), scenario];
     return {
       id: group.id,
@@ -121,10 +124,13 @@ export function placedFindings(
 }
 
 const LINE_OF_SCRIPT = /(?<=\.[cm]?[jt]sx?):([1-9]\d*)/g;
-/** Longer than any path that people use. */
+/** How far back from a line number to search for the start of its path. */
 const PATH_LENGTH_MAX = 250;
 
-/** The first `FILE:LINE` of a text whose file is the repository's. A path may have spaces, so each start is tried, the longest first. */
+/**
+ * Finds the first `FILE:LINE` in a text that names a repository file. Paths may contain spaces, so every possible start is tried,
+ * longest first.
+ */
 export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): Place | null {
   for (const { index, 1: line } of text.matchAll(LINE_OF_SCRIPT)) {
     const before = text.slice(Math.max(0, index - PATH_LENGTH_MAX), index);

@@ -7,26 +7,26 @@ import { subjectName } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, wrap } from "../text/wrap.ts";
 
-/** Kinds that have a line of their own; the others share one. */
+/** The number of fault kinds that get their own table row. The rest share one. */
 const KINDS_SHOWN_MAX = 10;
-/** What the name of a kind takes, and what the times of one subject take at least. */
+/** Column widths: for the fault kind, and the minimum for one policy's times. */
 const KIND_WIDTH = 18;
 const SUBJECT_WIDTH = 18;
 
-/** A kind of fault and what it did to each subject, in their order. */
+/** One table row: a kind of fault, and each policy's recovery times after it. */
 interface KindRow {
   readonly label: string;
-  /** Of each subject the times of half of the runs and of 99 % of them, in microseconds; null without such runs. */
+  /** The p50 and p99 recovery times of each policy in microseconds, or null if the policy had no run with this fault. */
   readonly times: readonly (Times | null)[];
 }
 
-/** Infinity when so many never recovered. */
+/** The p50 and p99 recovery times. A value is Infinity if that percentile of the runs never recovered. */
 interface Times {
   readonly halfUs: number;
   readonly mostUs: number;
 }
 
-/** How long recovery took after each kind of fault, the slowest first. Nothing when there were no faults. */
+/** Renders the recovery times after each kind of fault, slowest first. Returns no lines if there were no faults. */
 export function renderRecoveries(rows: readonly CampaignRow[], page: Page): string[] {
   const { width } = page;
   const subjects = [...new Set(rows.map(({ policy }) => policy))];
@@ -82,7 +82,10 @@ function worst(rows: readonly KindRow[], subject: number): Times | null {
   };
 }
 
-/** What 99 % of the runs took, subject by subject, the slowest first: one that never recovers hides no other. */
+/**
+ * A row's sort key: every policy's p99, slowest first. Using all of them keeps one policy that never recovers from hiding the
+ * others.
+ */
 function slownessOf({ times }: KindRow): number[] {
   return times.flatMap((each) => each?.mostUs ?? []).sort((a, b) => (a < b ? 1 : -1));
 }

@@ -8,7 +8,7 @@ import type { PageLinks } from "./run-link.ts";
 export interface ReportDetails {
   /** Says what was tested and what was not. Every format shows these lines beside its verdict. */
   testedLines(rows: readonly CampaignRow[]): string[];
-  /** The same as data, for the JSON report. */
+  /** The information of `testedLines` as data, for the JSON report. */
   listedTested(rows: readonly CampaignRow[]): ListedTested[];
   terminalTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[];
   markdownTables(rows: readonly CampaignRow[], listedMax: number): string[];

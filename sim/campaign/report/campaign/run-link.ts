@@ -2,17 +2,17 @@ import type { Finding } from "../../search/findings.ts";
 import { pageFileName } from "../../search/plan-files.ts";
 
 export interface PageLinks {
-  /** Where the page of a run is, from where this one is; null where there is none. */
+  /** Returns the link from this page to a run's HTML page, or null if that page does not exist. */
   readonly linkOf: (name: string) => string | null;
 }
 
-/** The page of a finding's shrunk plan, or else that of its run. It opens on the finding. */
+/** The link to the HTML page of a finding's shrunk plan, or else of its original run. The page opens at the violation. */
 export function runLink(finding: Finding, { linkOf }: PageLinks): string | null {
-  // The folder of reports may have moved, or come from another system.
+  // Keep only the last two path segments, because the reports folder may have moved or come from another operating system.
   const own = finding.diagnosis?.page?.split(/[\\/]/).slice(-2).join("/");
   const address = (own === undefined ? null : linkOf(own)) ?? linkOf(pageFileName(finding));
   if (address === null || finding.violation === null) return address;
-  // A run may break one invariant in several ways.
+  // A run may violate one invariant several times, so a later violation is also identified by its summary.
   const { name: invariant, summary, violation } = finding;
   const fields = { invariant, ...(violation.isLater === true && { summary }) };
   return `${address}#${new URLSearchParams(fields).toString()}`;

@@ -1,4 +1,7 @@
-/** What `run --json` prints: short enough for a coding agent to read whole. The schema is published as docs/schemas/run.schema.json. */
+/**
+ * The output of `run --json`, kept short enough for a coding agent to read in full. Its schema is published as
+ * docs/schemas/run.schema.json.
+ */
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
@@ -60,7 +63,7 @@ export const runResultSchema = z
   })
   .describe("The verdict and the findings of cache-sim run. --output json has the whole campaign.");
 
-/** @param notes what the search for requests and the regressions have left out */
+/** @param notes messages about what the request search and the regression plans left untested */
 export function runResult(
   document: CampaignDocument,
   comparison: BaselineComparison,

@@ -17,15 +17,15 @@ import { verdictText } from "./verdict.ts";
 
 const SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
 
-/** GitHub keeps no more than these. */
+/** GitHub's limits on results, steps per result, and text lengths. */
 const RESULTS_MAX = 5000;
 const STEPS_MAX = 1000;
 const NAME_MAX = 255;
 const DESCRIPTION_MAX = 1024;
-/** Keeps a file below GitHub's 10 MB. */
+/** Messages are truncated to keep the file below GitHub's 10 MB limit. */
 const MESSAGE_MAX = 4096;
 
-/** Of rules that are no invariants. */
+/** Descriptions of the SARIF rules that are not invariants. */
 const PROBLEMS = new Map([
   ["bound", "The measures of a scenario stay within its bounds."],
   ["error", "Every run ends."],
@@ -44,7 +44,7 @@ const PROBLEMS = new Map([
 const HELP =
   "cache-sim found this in a deterministic simulation. The command in the message repeats the run.";
 
-/** Findings that are gone are left out: GitHub ignores `baselineState`, and would keep their alerts open. */
+/** Renders the SARIF report. Fixed findings are omitted, because GitHub ignores `baselineState` and would keep their alerts open. */
 export function sarifText(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -74,7 +74,7 @@ export function sarifText(
       level: severity === "failure" ? "error" : "warning",
       message: message(`${cut(text, MESSAGE_MAX)}\n${command}`),
       locations: [locationOf(place)],
-      // GitHub reads only the first.
+      // GitHub uses only `primaryLocationLineHash`.
       partialFingerprints: { primaryLocationLineHash: `${id}:1`, "findingId/v1": id },
       ...(comparison.isCompared === true && { baselineState: isKnown ? "unchanged" : "new" }),
       ...(locations.length > 0 && { codeFlows: [{ threadFlows: [{ locations }] }] }),
@@ -108,18 +108,18 @@ function ruleOf(id: string): object {
 }
 
 /**
- * Single braces would be placeholders (section 3.11.5), and `[x](url)` a link (3.11.6). Some viewers show the backslashes, so a
- * text that cannot have a link gets none.
+ * Escapes a SARIF message, in which single braces are placeholders (section 3.11.5) and `[x](url)` is a link (3.11.6). Brackets
+ * are escaped only if the text could form a link, because some viewers show the backslashes.
  */
 function message(text: string): object {
   const unlinked = text.includes("](") ? text.replaceAll(/[\\[\]]/g, "\\$&") : text;
   return { text: unlinked.replaceAll(/[{}]/g, "$&$&") };
 }
 
-/** A story wraps a long step, and indents its other lines beyond the column of times. */
+/** Matches the continuation line of a wrapped step, which is indented past the time column. */
 const CONTINUED = /^ {10}/;
 
-/** Each step at the line that it names. One that names none stays where the step before it was. */
+/** Locates each step at the source line that it mentions. A step that mentions none keeps the previous step's location. */
 function stepsOf({ story, place }: PlacedFinding, checkout: Checkout): { text: string; place: Place }[] {
   const texts: string[] = [];
   for (const line of story?.steps ?? []) {
@@ -127,7 +127,7 @@ function stepsOf({ story, place }: PlacedFinding, checkout: Checkout): { text: s
     if (CONTINUED.test(line) && texts.length > 0) texts.push(`${texts.pop()} ${text}`);
     else if (text !== "") texts.push(text);
   }
-  // Steps may have only the name of a file.
+  // A step may mention a file by its base name only.
   const pathOf = (file: string): string | null =>
     file === posix.basename(place.path) ? place.path : checkout.pathOf(file);
   let last = place;

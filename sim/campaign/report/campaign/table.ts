@@ -10,18 +10,21 @@ import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { cut, visible } from "../text/visible.ts";
 import { hanging, indented, wrap, wrapList } from "../text/wrap.ts";
 
-/** The table of a campaign. */
+/** Renders a campaign's results table for the terminal. */
 export interface CampaignTable {
   header(): string[];
   row(row: CampaignRow, timing: RowTiming, findings: readonly Finding[]): string[];
 }
 
-/** What decides the widths. */
+/** The data that determines the table's column widths. */
 export interface TableShape {
   readonly scenarios: readonly string[];
   readonly subjects: readonly string[];
   readonly seedCount: number;
-  /** Their figures say little: a trial has no operations of its own, and events are not where their time goes. */
+  /**
+   * Omits the numeric columns, which say little about services: trials have no operations of their own, and events do not
+   * dominate their time.
+   */
   readonly isOfServices?: boolean;
 }
 
@@ -36,15 +39,15 @@ const FIGURES: readonly TitledColumn[] = [
   { title: "events/s", width: 9, align: "right" },
 ];
 const VERDICT: TitledColumn = { title: "verdict", width: 8, align: "left" };
-/** Less room than this makes a column of violations harder to read than lines of their own. */
+/** If the violations column would be narrower than this, violations go on separate lines instead. */
 const VIOLATIONS: TitledColumn = { title: "violations (seeds)", width: 36, align: "left" };
 const INDENT = "    ";
 
 /**
- * Three shapes, by the room there is: everything on one line; violations on lines of their own; figures on lines
- * of their own as well.
+ * Picks one of three layouts to fit the terminal: everything on one line, violations on separate lines, or both violations and
+ * figures on separate lines.
  *
- * @param isShort leaves out what is expected and comes with something else that is
+ * @param isShort shows only one invariant for each group of expected violations with the same cause
  */
 export function createCampaignTable(shape: TableShape, page: Page, isShort = false): CampaignTable {
   const names = nameColumns(shape);
@@ -81,7 +84,7 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   };
 }
 
-/** What of a row's findings is shown. */
+/** The names and seed counts shown for a row's findings. */
 type ShownFindings = ReturnType<typeof seedsByName>;
 
 function inShort(findings: readonly Finding[]): ShownFindings {
@@ -125,7 +128,7 @@ function verdictCell(row: CampaignRow, findings: readonly Finding[], { style }: 
   return { text: verdict, set: verdict === "clean" ? style.good : style.notable };
 }
 
-/** What the checks did not get to see. */
+/** Notes below a row about what its runs did not exercise or check. */
 function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { width, style }: Page): string[] {
   const { operations, seedCount, behaviour } = tally;
   const { total, unasked = 0, quietRuns = 0, sampledKeys = 0, uncheckedKeys = 0, longRuns = 0 } = operations;
@@ -133,7 +136,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   const [untested] = untestedReasons(tally);
   const isReported = findings.some(({ kind }) => kind === "untested");
   if (untested !== undefined && !isReported) texts.push(visible(untested.example));
-  // Reports of early versions do not record what happened.
+  // Reports from early versions contain no coverage data.
   const isRecorded = behaviour.transitions.length > 0;
   if (
     isRecorded &&
@@ -142,7 +145,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   ) {
     texts.push("The scenario injected no fault");
   }
-  // A trial sends a request only if it needs it.
+  // Trials send only the requests that they need, so unsent operations are normal for them.
   if (unasked > 0 && trialCountsOf(tally) === undefined) {
     texts.push(
       `${count(unasked)} of ${count(total + unasked)} planned operations were never issued, because the runs ended ` +
@@ -173,7 +176,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
 }
 
-/** "linearizable 180, replicas-converge 3!" */
+/** Formats a row's findings, as in "linearizable 180, replicas-converge 3!", where "!" marks an unexpected one. */
 function findingLines(findings: ShownFindings, width: number, { style }: Page): string[] {
   const items = findings.map(
     ({ name, seedCount, isExpected }) => `${visible(name)} ${count(seedCount)}${isExpected ? "" : "!"}`,

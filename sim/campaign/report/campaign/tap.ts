@@ -6,7 +6,7 @@ import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { ReportDetails } from "./report-details.ts";
 
-/** The Test Anything Protocol, version 14 (testanything.org): a point for each subject and promise. */
+/** Renders the Test Anything Protocol, version 14 (testanything.org), with one test point per policy and guarantee. */
 export function tapText(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -20,7 +20,7 @@ export function tapText(
     const point = `${index + 1} - ${description}`;
     if (status in SKIPPED) return [`ok ${point} # SKIP ${SKIPPED[status]}`];
     if (problem === undefined) return [`ok ${point}`];
-    // A failure that is known is what TAP calls something to do: it is reported, and does not fail.
+    // A known failure gets TAP's TODO directive, so it is reported without failing the build.
     return [
       `not ok ${point}${status === "known" ? " # TODO known" : ""}`,
       "  ---",
@@ -56,7 +56,7 @@ export function tapText(
   ].join("\n");
 }
 
-/** A description ends at a number sign. */
+/** Escapes a TAP description, in which `#` would start a directive. */
 function escaped(text: string): string {
   return visible(text).replaceAll("\\", "\\\\").replaceAll("#", "\\#");
 }

@@ -1,4 +1,4 @@
-/** The report of a campaign in a terminal, without its last lines. */
+/** Renders a campaign's report for the terminal, except for the closing summary. */
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
@@ -34,16 +34,16 @@ import type { ReportDetails } from "./report-details.ts";
 export interface TerminalOptions {
   readonly document: CampaignDocument;
   readonly comparison: BaselineComparison;
-  /** Those that the command line named. */
+  /** The invariant files named on the command line. */
   readonly invariantFiles?: readonly string[];
   /** Adds every row, a command for each expected violation, the legend, recovery times and coverage. */
   readonly isFull: boolean;
 }
 
-/** With more scenarios, the table has a row for each subject. */
+/** With more scenarios than this, the table shows only one total row per policy. */
 const SCENARIOS_MAX = 8;
 
-/** The findings with their replay commands, then the table. */
+/** Renders the findings with their replay commands, followed by the results table. */
 export function renderCampaign(
   { document, comparison, invariantFiles, isFull }: TerminalOptions,
   page: Page,
@@ -89,7 +89,7 @@ export function renderCampaign(
   ];
 }
 
-/** In how many runs liveness was tested. Trials have no phases. */
+/** Reports how many runs checked liveness. Trials are excluded, because they have no liveness phase. */
 function progressLines(rows: readonly CampaignRow[], { width, style }: Page): string[] {
   const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
   const runs = sumOf(tallies, ({ seedCount }) => seedCount);
@@ -147,7 +147,7 @@ interface TimedRow {
 
 function bySubject(timed: readonly TimedRow[]): TimedRow[] {
   return [...groupBy(timed, ({ row }) => row.policy).values()].map((own) => {
-    // Scenarios have different bounds, and some are quiet by design.
+    // Leave out bounds and the count of idle runs, because scenarios have different bounds, and some are idle by design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))
       .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);

@@ -13,11 +13,14 @@ const STOPPED = {
   failures: "stopped by --max-failures or --fail-fast",
 } as const;
 
-/** Whether its time has ended before anything was tested. */
+/** Whether the campaign's time budget ran out before anything was tested. */
 export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy" | "rows">): boolean =>
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
 
-/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show, and what the searches could not see or reach. */
+/**
+ * The caveat appended to a passing verdict: the kinds of bug that a backend such as PGlite cannot reveal, and what the searches
+ * could not observe or reach.
+ */
 export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
   function namesOf(field: "uncaptured" | "untestedLimits"): string[] {
@@ -34,7 +37,7 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
 
-/** How a campaign ended, in a sentence without colours. */
+/** The campaign's verdict as one plain-text sentence. */
 export function verdictText(document: CampaignDocument, comparison: BaselineComparison): string {
   const { rows, keptPlans, stoppedBy } = document;
   const { news, known } = groupCompared(comparison);
@@ -57,20 +60,20 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   return `${verdict}${old}${dropped}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
 }
 
-/** Which shards a merged report lacks; null when it has them all. */
+/** Describes the shards that are missing from a merged report. Returns null if it has them all. */
 export function missingText({ missingShards = [] }: CampaignDocument): string | null {
   if (missingShards.length === 0) return null;
   return `no report of ${missingShards.length === 1 ? "shard" : "shards"} ${rangesText(missingShards)}`;
 }
 
-/** For example "2, 5..8". */
+/** Formats sorted numbers as ranges, such as "2, 5..8". */
 function rangesText(numbers: readonly number[]): string {
   const starts = numbers.filter((number, at) => numbers[at - 1] !== number - 1);
   const ends = numbers.filter((number, at) => numbers[at + 1] !== number + 1);
   return starts.map((start, at) => (start === ends[at] ? start : `${start}..${ends[at]}`)).join(", ");
 }
 
-/** Whether a build fails: something is wrong that was not known. */
+/** Whether the campaign fails the build, because it has a new problem or a saved plan with an unexpected result. */
 export function isFailure({ keptPlans }: CampaignDocument, { news }: BaselineComparison): boolean {
   return news.length > 0 || keptPlans.length > 0;
 }

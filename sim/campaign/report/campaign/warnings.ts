@@ -18,9 +18,12 @@ import { alwaysWaivedTexts, missedFaultTexts } from "./evidence.ts";
 
 const UNREACHABLE_MAX = 10;
 
-/** What a campaign has left untested although it may pass: operations that never succeeded, assertions that never happened, hosts that do not exist, and code that never ran. */
+/**
+ * Warns about gaps in a campaign that may still pass: operations that never succeeded, assertions never reached, unreachable
+ * hosts, and code that never ran.
+ */
 export function campaignWarnings(all: readonly CampaignRow[]): string[] {
-  // The finding of a subject that tested nothing says all this.
+  // Skip policies that tested nothing, because their "untested" finding already says so.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
   const rows = all.filter(({ policy }) => !failed.has(policy));
   const bySubject = [...groupBy(rows, ({ policy }) => policy)];
@@ -58,7 +61,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   ];
 }
 
-/** Variants share their source, so an assertion needs to happen in only one of them. */
+/** Variants share their source code, so an assertion only has to be reached in one of them. */
 function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   const lists = rows.map(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
   if (lists.some((list) => isAssertionFeature(list[FEATURES_KEPT - 1] ?? ""))) {
@@ -80,7 +83,7 @@ export function renderWarnings(document: CampaignDocument, page: Page): string[]
   ];
 }
 
-/** The names of the features `kind/name` of these rows. */
+/** The `name` part of every coverage feature of the form `kind/name` in these rows. */
 function namesOf(kind: string, rows: readonly CampaignRow[]): ReadonlySet<string> {
   const features = rows.flatMap(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
   return new Set(

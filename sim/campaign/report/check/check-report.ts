@@ -9,13 +9,13 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 import { renderTransactions } from "./transactions-text.ts";
 
-/** One history that was checked, or why it could not be. */
+/** The result of checking one history file, or the reason why it could not be checked. */
 export interface CheckedFile {
   readonly file: string;
-  /** What a verdict table says of it. */
+  /** The verdict that `verdicts.tsv` expects for this file, if any. */
   readonly expected: RecordedVerdict | null;
   readonly checked: CheckedRecording | null;
-  /** Lines to print when it could not be read. */
+  /** The error messages if the file could not be read. */
   readonly problems: readonly string[];
   readonly ms: number;
 }
@@ -24,7 +24,7 @@ const VALUE_LENGTH_MAX = 40;
 const FINDINGS_SHOWN_MAX = 10;
 const OPERATIONS_SHOWN_MAX = 30;
 
-/** Whether the verdict is not the one that the table says; `unknown` is no verdict. */
+/** Whether the verdict differs from the expected one. An `unknown` verdict does not satisfy an expected pass or violation. */
 export function disagrees({ expected, checked }: CheckedFile): boolean {
   if (expected === null) return false;
   const verdict = checked?.report.verdict;
@@ -35,7 +35,7 @@ function isRight(verdict: RecordedVerdict): boolean {
   return verdict === "linearizable" || verdict === "valid";
 }
 
-/** One history with everything that was found in it. */
+/** Renders the full report for a single history. */
 export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): string[] {
   if (checked === null) return [];
   if (checked.transactions !== undefined)
@@ -62,7 +62,7 @@ export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): str
   ];
 }
 
-/** Many histories, a row each, and what is not as a verdict table says. */
+/** Renders a table with one row per history, followed by the histories whose verdict was not the expected one. */
 export function renderChecks(files: readonly CheckedFile[], page: Page): string[] {
   const { style } = page;
   const titles = ["history", "format", "model", "operations", "keys", "steps", "ms", "verdict"];
@@ -107,7 +107,7 @@ export function renderChecks(files: readonly CheckedFile[], page: Page): string[
   ];
 }
 
-/** What transactions show that the expected level forbids: ": G-single-item, G2-item". */
+/** Lists the anomalies that the expected isolation level forbids, as in ": G-single-item, G2-item". */
 function anomaliesText({ transactions }: CheckedRecording): string {
   const forbidden = transactions?.findings.filter(({ isForbidden }) => isForbidden) ?? [];
   const names = [...new Set(forbidden.map(({ anomaly }) => anomaly))];
@@ -120,7 +120,7 @@ function countOf(files: readonly CheckedFile[], verdict: RecordedVerdict): numbe
   return files.filter(({ checked }) => checked?.report.verdict === verdict).length;
 }
 
-/** What was read, and what was left out. */
+/** Summarizes the history's size, and the events that were ignored. */
 function historyText({ report, reading }: CheckedRecording): string {
   const { operationCount, keyCount, silentCount } = report;
   const { clientCount, keys, nemesisEventCount } = reading;
@@ -197,7 +197,7 @@ function answerText({ result, output, returnAt, isAbsent }: RecordedOperation): 
   return isAbsent === true ? "ok, found nothing" : `ok${dataText(output)}`;
 }
 
-/** What `check --json` prints: the same as the text, for programs. */
+/** The output of `check --json`, which has the same content as the text report. */
 export function checkJson(files: readonly CheckedFile[]): object {
   return {
     files: files.map((each) => {

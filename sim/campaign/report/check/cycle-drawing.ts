@@ -5,7 +5,7 @@ const RADIUS = 110;
 const NODE_RADIUS = 20;
 const [WIDTH, HEIGHT] = [420, 320] as const;
 
-/** Transactions in a circle, with an arrow from each to the one that it comes before. */
+/** Draws a dependency cycle as SVG: the transactions in a circle, each with an arrow to the one that must follow it. */
 export function drawCycle({ steps }: ShownCycle, id: string): string {
   const points = steps.map((_, index) => {
     const angle = (2 * Math.PI * index) / steps.length - Math.PI / 2;
@@ -16,7 +16,7 @@ export function drawCycle({ steps }: ShownCycle, id: string): string {
     const end = points[(index + 1) % points.length] as (typeof points)[number];
     const [dx, dy] = [end.x - start.x, end.y - start.y];
     const length = Math.hypot(dx, dy) || 1;
-    // Bent outwards, so that two transactions have two arrows.
+    // Curve the arrows outwards, so that those of a two-transaction cycle do not overlap.
     const bend = 34;
     const middle = {
       x: (start.x + end.x) / 2 + (dy / length) * bend,

@@ -10,8 +10,8 @@ const CHARACTER = 7.3;
 const TOP = 8;
 
 /**
- * Operations as bars, from call to return, in a lane for each client. Only the order of calls and returns counts, so that
- * all steps are equally wide. Numbers say in which order they can have taken effect.
+ * Draws operations as bars from call to return, with one lane per client. Calls and returns are evenly spaced, because only their
+ * order matters. The numbers give an order in which the operations could have taken effect.
  */
 export function drawHistory({ operations }: Drawing): string {
   const moments = [
@@ -47,7 +47,7 @@ export function drawHistory({ operations }: Drawing): string {
   return `<div class="scroll" tabindex="0"><svg class="history" role="img" aria-label="${label}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">${names.join("")}${bars.join("")}</svg></div>`;
 }
 
-/** Clients in the order of their first operations. Who begins when another one has ended for good takes its lane. */
+/** Assigns clients to lanes in order of their first operation. A client reuses the lane of one whose last operation has finished. */
 function lanesOf(operations: readonly DrawnOperation[]): string[][] {
   const spans = new Map<string, { readonly begin: number; end: number }>();
   for (const { process, callAt, returnAt } of [...operations].sort((a, b) => a.callAt - b.callAt)) {

@@ -10,7 +10,7 @@ import { otlpLines } from "./otlp.ts";
 import { perfettoLines } from "./perfetto.ts";
 import { shivizLines } from "./shiviz.ts";
 
-/** A run in another tool's format, as pieces of text that follow one another. */
+/** Converts a run to another tool's format, as a sequence of text chunks. */
 export function exportLines(
   kind: ExportKind,
   replay: Replay,

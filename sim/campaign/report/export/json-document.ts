@@ -1,4 +1,4 @@
-/** A JSON document with one long list in it, item by item, so that it never has to be one string. */
+/** Streams a JSON document that contains one long list, so that it never has to fit in a single string. */
 export function* jsonDocument(head: string, items: Iterable<object>, tail: string): Generator<string> {
   yield head;
   let isFirst = true;

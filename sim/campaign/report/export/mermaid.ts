@@ -9,8 +9,8 @@ import { instant } from "../../../engine/text/time-text.ts";
 import { visibleAtMost } from "../text/visible.ts";
 
 /**
- * A Mermaid sequence diagram of what is around the first broken promise, or else the first violation, or else the
- * beginning. It is short enough to be shown: Mermaid refuses more than 50,000 characters and 500 arrows.
+ * Exports a Mermaid sequence diagram of the events around the first violation, preferring an unexpected one, or else of the start
+ * of the run. The event count is limited because Mermaid rejects more than 50,000 characters or 500 arrows.
  */
 const EVENTS_MAX = 120;
 const TEXT_LENGTH_MAX = 80;
@@ -86,7 +86,7 @@ function isDrawn(kind: string): boolean {
   return /^(client|fault|machine|process)\.|^net\.(deliver|drop)$/.test(kind);
 }
 
-/** Names of their own: what a plan calls its machines need not be a name for Mermaid. */
+/** Assigns generated ids to the participants, because a plan's machine names may not be valid Mermaid identifiers. */
 function participants(clients: readonly string[], machines: readonly string[]): Map<string, string> {
   return new Map([
     ...clients.map((name, place): [string, string] => [`client ${name}`, `c${place + 1}`]),
@@ -100,7 +100,7 @@ function messageText(event: TraceEvent): string {
     .replace(/^: /, "");
 }
 
-/** Text in which nothing means anything to Mermaid: it has entity codes for its own signs. */
+/** Escapes Mermaid's special characters with its entity codes. */
 function label(text: string): string {
   return visibleAtMost(text, TEXT_LENGTH_MAX).replaceAll(/[#;<>{}%$]/g, (sign) => `#${sign.codePointAt(0)};`);
 }

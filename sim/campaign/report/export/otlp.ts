@@ -11,12 +11,12 @@ import { hasFailed, isRemote, outcomeText } from "../calls/call-outcome.ts";
 import { jsonDocument } from "./json-document.ts";
 
 /**
- * An OTLP trace export request in its JSON encoding (OpenTelemetry protocol 1.x): ids in hexadecimal, times as
- * strings of nanoseconds, enumerations as numbers. A client's operation is a trace with a root span; each message
- * sent for it is a span from its send to its arrival, under the message or the operation that caused it. A call of a
- * program is a client span, with a server span below it if another program has handled it.
+ * Exports a run as an OTLP trace request in JSON (OpenTelemetry protocol 1.x), with hexadecimal ids, times as strings of
+ * nanoseconds, and numeric enums. Each client operation is a trace with a root span. Each message is a span from send to arrival,
+ * under the message or operation that caused it. A program's call is a client span, with a child server span if another program
+ * handled it.
  *
- * Virtual time has no date, and tools take a time of zero for a missing one: it starts with the year 2000.
+ * Virtual time is exported as starting in the year 2000, because tools treat a zero timestamp as missing.
  */
 const EPOCH_NS = 946_684_800_000_000_000n;
 const KIND = { server: 2, client: 3, producer: 4 } as const;
@@ -52,7 +52,7 @@ function* spansOf({ outcome, events, calls, traceHash }: Replay): Generator<Span
   for (const operation of history)
     yield operationSpan(operation, traceOf(operation.id), spanOf(operation.id), endUs);
   yield* callSpans(calls, endUs, traceOf, spanOf);
-  /** The message in whose arrival an event has its cause. */
+  /** Maps each event to the message delivery that most recently caused it. */
   const within = new Map<number, number>();
   for (const event of events) {
     const { index, cause, kind, activity, timeUs, machine } = event;
@@ -180,10 +180,7 @@ const DATABASES: Partial<Record<CallProtocol, string>> = {
   redis: "redis",
 };
 
-/**
- * Describes a call with the attributes of OpenTelemetry's semantic conventions.
- * Those that both sides have.
- */
+/** The attributes that a call's client and server spans share, following OpenTelemetry's semantic conventions. */
 function callAttributes(call: Call): Attributes {
   return {
     ...protocolAttributes(call),

@@ -10,11 +10,11 @@ import { faultText } from "../run/plan-summary.ts";
 import { jsonDocument } from "./json-document.ts";
 
 /**
- * The Trace Event Format, JSON object form, which https://ui.perfetto.dev and chrome://tracing open
- * ("Trace Event Format", Google, revision of 2016). Times are microseconds.
+ * Exports a run in the JSON object form of the Trace Event Format (Google, 2016 revision), for https://ui.perfetto.dev and
+ * chrome://tracing. Times are in microseconds.
  *
- * Operations are asynchronous spans (`b`, `e`), since a client's may overlap; what happens on a machine is a slice of
- * one microsecond (`X`), since a flow arrow must begin and end in a slice; messages are flows (`s`, `f`).
+ * Operations are async spans (`b`, `e`), because one client's operations may overlap. Messages are flows (`s`, `f`). Machine
+ * events are one-microsecond slices (`X`), because a flow arrow must start and end in a slice.
  */
 const [CLIENTS, MACHINES, WORLD] = [1, 2, 3] as const;
 

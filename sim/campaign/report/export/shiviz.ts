@@ -3,16 +3,16 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { eventText } from "../run/event-text.ts";
 
 /**
- * A log for https://bestchai.bitbucket.io/shiviz/: the regular expression that reads it, the (empty) separator of
- * executions, then two lines an event: what happened, and where and when in vector time.
+ * Exports a log for https://bestchai.bitbucket.io/shiviz/. It starts with this parsing expression and an empty execution
+ * separator. Each event then takes two lines: its description, and its host with its vector clock.
  *
- * Hosts are the machines, and one for the world, whose events are faults. An event's clock joins those of the event
- * before it on its host and of its cause.
+ * Each machine is a host, and faults happen on an extra "world" host. An event's clock merges those of its cause and of the
+ * previous event on its host.
  */
 export const SHIVIZ_EXPRESSION = String.raw`(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`;
 
 const WORLD = "world";
-/** The host of the world if a machine has its usual name. No name of a machine begins like this. */
+/** The name of the extra host if a machine is already called "world". Machine names cannot start with an underscore. */
 const OTHER_WORLD = "_world";
 
 type Clock = Readonly<Record<string, number>>;
@@ -34,7 +34,7 @@ export function vectorClocks(events: readonly TraceEvent[]): Clock[] {
   for (const event of events) {
     const host = event.machine ?? world;
     const cause = clocks[event.cause] ?? {};
-    // A map, because every object seems to have a time for a machine named `constructor`.
+    // Use a Map, because a plain object would appear to have an entry for a machine named `constructor`.
     const times = new Map(Object.entries(latest.get(host) ?? {}));
     for (const [name, time] of Object.entries(cause)) times.set(name, Math.max(time, times.get(name) ?? 0));
     times.set(host, (times.get(host) ?? 0) + 1);

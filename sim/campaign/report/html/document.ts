@@ -4,24 +4,24 @@ import { packageFile } from "../../../engine/files/package-files.ts";
 import { pageStyle } from "./style.ts";
 
 export interface HtmlDocument {
-  /** The title of the window. */
+  /** The browser window's title. */
   readonly title: string;
-  /** The kind of page, above its heading. */
+  /** A label for the kind of page, shown above the heading. */
   readonly brand: string;
   readonly heading: string;
-  /** Markup beside the heading. */
+  /** HTML to show next to the heading. */
   readonly aside?: string;
   readonly main: string;
-  /** Style for this page only. */
+  /** Additional CSS for this page. */
   readonly style?: string;
   readonly script: ScriptedPage;
-  /** JSON for the script. */
+  /** Data to embed as JSON for the page's script. */
   readonly data?: unknown;
 }
 
-/** A page whose content is plain HTML. Its script only makes it easier to use. */
+/** Renders a page whose content is static HTML. Its script only adds conveniences, such as sorting. */
 export function htmlDocument(page: HtmlDocument): string {
-  // This prevents text from ending the script element.
+  // Escape `<` so that the data cannot close its script element.
   const data = page.data === undefined ? "" : JSON.stringify(page.data).replaceAll("<", "\\u003c");
   const body = `<a class="skip" href="#main">Skip to the results</a>
 <header><div class="name"><p class="brand">${escapeHtml(page.brand)}</p><h1>${escapeHtml(page.heading)}</h1></div>
@@ -33,7 +33,10 @@ ${data === "" ? "" : `<script type="text/plain" id="data">${data}</script>\n`}`;
   return wholePage(page, body);
 }
 
-/** A single file that works offline. Its content policy allows nothing except its script and style, by their hashes. */
+/**
+ * Renders a self-contained HTML file. Its Content Security Policy allows only its own script and style, identified by their
+ * hashes.
+ */
 export function wholePage(page: Pick<HtmlDocument, "title" | "style" | "script">, body: string): string {
   const script = pageScript(page.script);
   const style = pageStyle + (page.style ?? "");
@@ -71,9 +74,9 @@ export function escapeHtml(text: string): string {
 type ScriptedPage = "run" | "study" | "campaign";
 
 /**
- * The bundled script of a page, from the build.
+ * Reads a page's bundled script from the build output.
  *
- * @throws Error if the script is not built, or would end the element that contains it
+ * @throws Error if the script is not built, or contains text that would close its script element
  */
 function pageScript(page: ScriptedPage): string {
   const script = read(packageFile(`dist/bundle/page/${page}.js`));
@@ -82,7 +85,7 @@ function pageScript(page: ScriptedPage): string {
   return script;
 }
 
-/** The form in which a content policy names a script or style within the page. */
+/** The hash by which a Content Security Policy allows an inline script or style. */
 function sourceHash(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }

@@ -5,7 +5,7 @@ import { eventText } from "../run/event-text.ts";
 import type { EventColumns } from "../page/payload.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
 
-/** Converts the events of a trace to columns. Each message, name and set of data is written once. */
+/** Converts a trace's events to columns. Each distinct message, name and payload is stored only once. */
 export function eventColumns(events: readonly TraceEvent[], machines: readonly string[]): EventColumns {
   const machinePlace = new Map(machines.map((machine, place) => [machine, place + 1]));
   const kinds = createTable<string>();
@@ -42,7 +42,7 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
   };
 }
 
-/** The page describes frequent kinds of events when they are looked at. */
+/** Frequent event kinds get no precomputed description. The page formats them on demand, to keep the file small. */
 function isFrequent(kind: string): boolean {
   return kind === "journal" || /^(client|net)\.(call|return|send|deliver|drop|hold)$/.test(kind);
 }
@@ -69,7 +69,7 @@ function createTable<T>(): Table<T> {
   };
 }
 
-/** Items with equal JSON are the same. A message object that many events share is converted once. */
+/** A table that deduplicates items by their JSON text. An object that many events share is serialized only once. */
 function createJsonTable(): Table<unknown> {
   const byText = new Map<string, number>();
   const byObject = new WeakMap<object, number>();

@@ -12,8 +12,8 @@ import { skeleton } from "./skeleton.ts";
 export { type PageOptions } from "./page-payload.ts";
 
 /**
- * A single HTML file that shows a run in a browser. It works offline and requests no address. Its content
- * policy allows nothing except its script and style, by their hashes.
+ * Renders a run as a self-contained HTML file that makes no network requests. Its Content Security Policy allows only its own
+ * script and style, identified by their hashes.
  */
 export function htmlPage(replay: Replay, options: PageOptions): string {
   const { scenario, policy, seed } = replay.outcome.plan;

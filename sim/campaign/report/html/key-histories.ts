@@ -7,15 +7,15 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
 import type { KeyHistory } from "../page/payload.ts";
 
-/** How many keys to search for an order. Other keys are shown without one. */
+/** The maximum number of keys for which to search for a linearization. */
 const KEYS_MAX = 500;
 
 /**
- * Finds an order in which the operations on each key may have happened, for keys that are registers. Keys
- * with a violation come first, and those that are no registers last.
+ * Finds a linearization of the operations on each key that behaves as a register. Keys with a violation come first, and
+ * non-register keys last.
  *
  * @param placesOf returns the indices of operations in the history
- * @param exemptIds operations that need no place in the order, unless a counterexample has them
+ * @param exemptIds operations to leave out of the linearization, unless they are part of a counterexample
  */
 export function keyHistories(
   { record, violations }: Outcome,
@@ -34,11 +34,11 @@ export function keyHistories(
       ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
     );
     const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
-    // The order of a register would mislead if the violation is about a condition, a load or a tag.
+    // Showing a valid register order would mislead here, because the violation involves a condition, a load or a tag.
     if (proof !== undefined && found.verdict === "order")
       return unordered(key, placesOf(record.history.filter((each) => each.key === key)));
     const blocked = new Set(placesOf(found.blocked));
-    // A compareAndSet that wrote is a read and, directly after it, a set: it is shown once, where it wrote.
+    // A successful compareAndSet is modelled as a read followed by a set. Show it only once, at the point of its write.
     const points = new Map(
       found.points.map(({ operation, atUs }) => [placesOf([operation])[0] ?? 0, atUs] as const),
     );
@@ -70,8 +70,8 @@ function unordered(key: string, operations: number[]): KeyHistory {
 }
 
 /**
- * If there are too many orders of all operations, this orders those of the certificate. They are few, and no
- * order of them exists.
+ * Searches for a linearization. If the full history has too many interleavings, falls back to the counterexample's few
+ * operations, which are known to have none.
  */
 function search(operations: readonly Operation[], proof: readonly Operation[], allowanceUs: number) {
   const found = findLinearization(operations, allowanceUs);

@@ -3,9 +3,7 @@ import { changeOf, nameOf, type MembersChange } from "../../../engine/contract/m
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { PageAbsence, PageChange } from "../page/payload.ts";
 
-/**
- * The changes of the cluster as the operator saw them: from its first request until the change was complete.
- */
+/** Lists the membership changes as the operator saw them, each from its first request until it completed. */
 export function pageChanges(plan: Plan, events: readonly TraceEvent[], endUs: number): PageChange[] {
   const asked = events.filter(({ kind }) => kind === "operator.call" || kind === "operator.return");
   const { machines } = plan.cluster;
@@ -29,7 +27,7 @@ export function pageChanges(plan: Plan, events: readonly TraceEvent[], endUs: nu
   });
 }
 
-/** When each machine was not a member: before it was added, and after it had left. */
+/** The periods in which each machine was not a cluster member: before it was added, and after it left. */
 export function pageAbsences(plan: Plan, changes: readonly PageChange[], endUs: number): PageAbsence[] {
   const { machines, spares = [] } = plan.cluster;
   const since = new Map(spares.map((spare) => [spare, 0]));
@@ -47,7 +45,7 @@ export function pageAbsences(plan: Plan, changes: readonly PageChange[], endUs: 
     for (const name of add) end(name, made.endUs);
     for (const name of [...drain, ...remove]) since.set(name, made.endUs);
   }
-  // A map allows deletions during the iteration.
+  // `end` deletes from the Map, which is safe during iteration.
   for (const name of since.keys()) end(name, endUs);
   return absences;
 }

@@ -36,23 +36,23 @@ import { ownerOf } from "../../../engine/trace/causality.ts";
 export interface PageOptions {
   /** The command that replays the run. */
   readonly command: string;
-  /** Says why a violation is no failure. Null if it is one. */
+  /** Returns the reason why a violation is expected, or null if it is a failure. */
   readonly whyExpected: (violation: Violation) => string | null;
   readonly writer: Writer;
   readonly explanation?: Explanation | undefined;
   /** The calls and faults of the script that drove the run. */
   readonly timeline?: readonly TimelineRow[] | undefined;
-  /** True if machines were processes, so that no time was virtual. */
+  /** True if the run used real processes and real time. */
   readonly isReal?: boolean | undefined;
-  /** Further facts about the run: name and text. */
+  /** Extra name and value pairs to show on the page. */
   readonly facts?: readonly (readonly [name: string, text: string])[] | undefined;
 }
 
 const VIOLATIONS_MAX = 100;
-/** Following the data of a violation takes a pass over all states. */
+/** The data flow is traced for only this many violations, because each needs a pass over all recorded states. */
 const FOLLOWED_MAX = 5;
 
-/** Everything that the page of a run shows. */
+/** Collects all the data that a run's HTML page shows. */
 export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { outcome, events, states, traceHash } = replay;
   const { plan, record, violations } = outcome;
@@ -65,7 +65,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     chosen.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
   const reporter = reporterOf(replay);
   const programs = reporter?.pagePrograms(replay) ?? null;
-  // Every operation has a key, even if the system has no use for it.
+  // Every operation has a key field, so hide it if the system does not use keys.
   const hasKeys = programs === null || record.isKeyed !== false;
   const history = hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" }));
   const operations = pageOperations(history, clients, events);
@@ -113,7 +113,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   };
 }
 
-/** Converts the indices of the plan's lists to those of the page. */
+/** Converts an explanation's indices from the plan's lists to the page's lists. */
 function pageExplanation(
   { invariant, key, necessary, ...others }: Explanation,
   plan: Plan,
@@ -160,7 +160,7 @@ function facts(
   ];
 }
 
-/** Only for plans with changes of the members or spare machines. */
+/** Facts about spare machines and membership changes. Empty if the plan has neither. */
 function membersFacts(plan: Plan): (readonly [string, string])[] {
   const { cluster, changes = [] } = plan;
   const { spares = [] } = cluster;

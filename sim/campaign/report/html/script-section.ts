@@ -1,4 +1,4 @@
-/** The parts of a page that only a script has: its timeline, and the lanes of the origin. */
+/** The parts of a run's page that exist only for scripted tests: the script's timeline, and the lanes of origin queries. */
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { PageOperation, PagePayload } from "../page/payload.ts";
 import { shortText, timelineCells, type TimelineRow } from "../run/script-timeline.ts";

@@ -2,11 +2,11 @@ import { CHARTS_PAGE_STYLE } from "./charts/draw-chart.ts";
 import { escapeHtml, wholePage } from "./document.ts";
 
 /**
- * The page of a run before its script runs. The script fills the elements with ids.
+ * The static HTML of a run's page. The page's JavaScript later fills in the elements that have ids.
  *
- * @param payload in Base64, which needs no escaping
+ * @param payload the run's data in Base64, which needs no escaping
  * @param charts the HTML of the section with charts over time
- * @param script the HTML of the section with the timeline of a script
+ * @param script the HTML of the section with a test script's timeline
  */
 export function skeleton(title: string, payload: string, charts = "", script = ""): string {
   const body = `<a class="skip" href="#diagram">Skip to the diagram</a>

@@ -2,12 +2,12 @@ import { diffJson } from "../../../engine/trace/json-diff.ts";
 import type { States } from "../../../engine/trace/state-recording.ts";
 import type { PageStates, Patch } from "../page/payload.ts";
 
-/** The most characters of all patches together. Packed, they take about a tenth. */
+/** The maximum total length of all state patches. They compress to about a tenth of this. */
 export const PATCH_CHARACTERS_MAX = 6_000_000;
 
 /**
- * The states of all machines, as differences between consecutive ones. If they take too much room, only every
- * second one is kept, or every fourth, and so on, and always the last one.
+ * Encodes each machine's states as patches between consecutive states. If they are too large, only every second state is kept,
+ * then every fourth, and so on. The last state is always kept.
  */
 export function statePatches(
   machines: readonly string[],
@@ -16,7 +16,7 @@ export function statePatches(
 ): PageStates {
   const most = Math.max(1, ...machines.map((machine) => states.changes(machine).length));
   for (let every = 1; ; every *= 2) {
-    // The first and the last state are always kept.
+    // Once only the first and last states remain, keep them whatever their size.
     const room = every >= most ? Number.POSITIVE_INFINITY : charactersMax;
     const changes = patchesWithin(machines, states, every, room);
     if (changes !== null) return { every, changes };

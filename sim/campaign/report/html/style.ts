@@ -1,7 +1,7 @@
 import { callsStyle } from "./calls-style.ts";
 import { tableStyle } from "./table-style.ts";
 
-/** Colours are named by their meaning. The diagram uses the same names. */
+/** Colour variables are named by meaning. The canvas diagram reads the same variables. */
 const light = `
 --bg:#f4f5f7;--panel:#ffffff;--raised:#eef0f4;--ink:#171b22;--soft:#566072;--line:#d9dde4;--accent:#2350c0;
 --ok:#22805a;--fail:#a85d00;--unknown:#6f43bf;--bad:#bf2138;--bad-soft:#fbe9ec;--message:#8699bb;--lost:#cf3a50;

@@ -3,37 +3,34 @@ import { escapeHtml } from "./document.ts";
 
 export interface HtmlColumn {
   readonly title: string;
-  /**
-   * How to format its cells: `text` is wrapped, `number` is aligned to the right, and `fact` is never
-   * wrapped.
-   */
+  /** The format of the column's cells: `text` wraps, `number` is right-aligned, and `fact` never wraps. */
   readonly kind: "text" | "number" | "fact";
-  /** Browsers show this when the pointer is on the title. */
+  /** A tooltip for the column's title. */
   readonly summary?: string;
 }
 
-/** A cell. Text in its markup must be escaped. */
+/** A table cell. Any text in its HTML must already be escaped. */
 export interface HtmlCell {
   readonly html: string;
-  /** A class that expresses a meaning, such as "bad". */
+  /** A semantic CSS class, such as "bad". */
   readonly means?: string;
-  /** The value to sort by. Default: the text. Null comes last. */
+  /** The value to sort by, instead of the cell's text. Null sorts last. */
   readonly value?: number | null;
 }
 
 export interface HtmlTable {
-  /** The name for screen readers. */
+  /** The table's label for screen readers. */
   readonly label: string;
   readonly columns: readonly HtmlColumn[];
-  /** The first cell names the row. */
+  /** The first cell of each row is its header. */
   readonly rows: readonly (readonly (HtmlCell | string)[])[];
-  /** For pages with a script that sorts tables. */
+  /** Adds sort buttons to the headers. The page's script must implement the sorting. */
   readonly isSortable?: boolean;
 }
 
 /**
- * A table for a page. In narrow windows each row becomes a card with the title of the column before each
- * cell, so that nobody has to scroll sideways (`tableStyle`).
+ * Renders an HTML table. In a narrow window, `tableStyle` turns each row into a card with the column title before each cell, to
+ * avoid horizontal scrolling.
  */
 export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTable): string {
   const heads = columns.map(({ title, kind, summary }) => {
@@ -50,7 +47,7 @@ export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTabl
       const { title = "", kind = "text" } = columns[place] ?? {};
       const classes = means === undefined ? kind : `${kind} ${means}`;
       const sorted = value === undefined ? "" : ` data-value="${value ?? ""}"`;
-      // A single element stays together beside its title.
+      // Wrap the content in one element, so that it stays together next to its title in the card layout.
       const inner = html === "" ? "" : `<div>${html}</div>`;
       return `<td class="${classes}" data-title="${escapeHtml(title)}"${sorted}>${inner}</td>`;
     });
@@ -61,12 +58,12 @@ export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTabl
 <tbody>${body.join("\n")}</tbody></table></div>`;
 }
 
-/** A name that may be broken after its commas, because policies have parameters. */
+/** Escapes a name, and allows line breaks after its commas, because a policy name with parameters can be long. */
 export function nameHtml(name: string): string {
   return escapeHtml(name).replaceAll(",", ",<wbr>");
 }
 
-/** Text of a stranger, as markup. */
+/** Escapes untrusted text for HTML, and makes its control characters visible. */
 export function textHtml(text: string): string {
   return escapeHtml(visible(text));
 }

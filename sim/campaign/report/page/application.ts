@@ -27,7 +27,7 @@ import { bindTheme } from "./theme.ts";
 import { createTimeline } from "./timeline.ts";
 import { createViolationsView } from "./violations.ts";
 
-/** Puts the views together: what is selected and filtered is here, and is passed to every view. */
+/** Creates the page's views, and keeps them in step with the current selection and filter. */
 export function startApplication(model: RunModel): void {
   const { payload } = model;
   const states = createStateHistory(payload.states);
@@ -79,9 +79,9 @@ export function startApplication(model: RunModel): void {
     table.show(shown, selection.event);
   }
 
-  /** Its calls from the first to the last. A fault may have begun long before them. */
+  /** Zooms to the story's calls, from first to last. Faults are ignored, because they may have started much earlier. */
   function lookAtStory({ steps, call }: PageStory): void {
-    // The retry of a trial comes minutes after its fault.
+    // Show only the operation that the fault hit, because a trial's retry comes minutes later.
     const { operation } = steps.find(({ mark }) => mark !== "") ?? {};
     const shownSteps = steps.filter((step) => operation === undefined || step.operation === operation);
     const timesUs = shownSteps.flatMap((step) => {
@@ -100,7 +100,7 @@ export function startApplication(model: RunModel): void {
     if (event !== null) select(event, lit);
   }
 
-  /** The operations of the certificate from the first to the last, with a little around them. */
+  /** Selects a violation, and zooms to its counterexample's operations with a small margin. */
   function lookAt(violation: PageViolation): void {
     const { operations, event, key, story } = violation;
     selection = { ...selection, story, lit: new Set(operations) };
@@ -167,7 +167,10 @@ export function startApplication(model: RunModel): void {
   else lookAt(worst);
 }
 
-/** The page of a campaign links to `#invariant=NAME`, with the `summary` if the run has several violations. */
+/**
+ * The violation named in the URL. The campaign page links to `#invariant=NAME`, and adds `summary` if the run has several
+ * violations.
+ */
 function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));
@@ -199,7 +202,7 @@ function showHead({ payload }: RunModel): void {
 
 function bindFilters({ payload }: RunModel, current: () => Filter, set: (filter: Filter) => void): void {
   const { keyNames, kinds } = payload.events;
-  /** @param choose gets the place of the name, or -1 for all */
+  /** @param choose receives the index of the selected name, or -1 for "all" */
   const bind = (
     id: string,
     names: readonly string[],
@@ -242,7 +245,7 @@ function bindSearch(model: RunModel, mask: () => Uint8Array, filter: () => Filte
     found.textContent = input.value === "" ? "" : matches.length === 0 ? "nothing found" : "";
   };
   const go = (step: number): void => {
-    // The filter is another one since.
+    // Search again if the filter has changed since the last search.
     if (input.value !== "" && searched !== mask()) look();
     if (matches.length === 0) return;
     place = place < 0 && step < 0 ? matches.length - 1 : (place + step + matches.length) % matches.length;

@@ -1,6 +1,6 @@
-/** A message, from its send to where it arrived or was lost. */
+/** A message in the diagram, from its send to its arrival or loss. */
 export interface Arrow {
-  /** Set for the request or the answer of a call. Its events are then the last ones before it. */
+  /** The call's id, if this is a call's request or response. `send` and `end` are then the last events before those moments. */
   readonly call?: number;
   readonly send: number;
   readonly end: number;

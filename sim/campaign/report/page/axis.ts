@@ -4,7 +4,7 @@ import { countUpTo, type RunModel } from "./run-model.ts";
 
 export interface Axis {
   readonly kind: "time" | "order";
-  /** The run with positions on this axis in place of its times, so that both axes share the drawing code. */
+  /** A copy of the run model with its times replaced by positions on this axis, so that both axes share the drawing code. */
   readonly model: RunModel;
   positionOf(us: number): number;
   timeAt(position: number): number;
@@ -35,7 +35,10 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
     startUs: positionOf(span.startUs),
     endUs: positionOf(span.endUs),
   });
-  /** A machine may handle events in the very microsecond of its crash. */
+  /**
+   * The position of a crash event. Its time alone is ambiguous, because the machine may handle other events in the same
+   * microsecond.
+   */
   const crashAt = (machine: number, us: number): number => {
     for (let event = countUpTo(timeUs, us) - 1; timeUs[event] === us; event--) {
       if (model.machine[event] === machine && model.kind(event) === "machine.crash") return at(event);
@@ -109,7 +112,7 @@ export function focusOf(model: RunModel, violation: PageViolation): ReadonlySet<
   );
 }
 
-/** About the width of an event's dot in a diagram of usual size. */
+/** The approximate width of an event's dot, as a fraction of a typical diagram's width. */
 const VISIBLE_SHARE = 1 / 150;
 
 /** Whether most messages of a counterexample are too short to see on a time axis that shows all of it. */

@@ -1,7 +1,7 @@
 import { byId, copyAndSay, onClick } from "./dom.ts";
 import { bindTheme } from "./theme.ts";
 
-/** A link to a finding opens it. */
+/** Expands and focuses the finding that the URL fragment points to. */
 function openTarget(): void {
   const target = document.getElementById(location.hash.slice(1));
   if (!(target instanceof HTMLDetailsElement)) return;

@@ -7,7 +7,7 @@ import type { Change, StateHistory } from "./states.ts";
 const CHAIN_SHOWN_MAX = 40;
 const CHANGES_SHOWN_MAX = 60;
 
-/** What is known of the selected event: its payload, what led to it, and the state of its machine then. */
+/** Shows the selected event's details: its payload, its chain of causes, and its machine's state at that time. */
 export function showDetail(
   model: RunModel,
   states: StateHistory,

@@ -1,9 +1,9 @@
-/** False stands for a child that is left out. */
+/** A child that is `false` is skipped, which allows `condition && element(...)`. */
 type Children = readonly (Node | string | false)[];
 
 const present = (children: Children) => children.filter((child) => child !== false);
 
-/** Elements, made without markup: text is only ever text. */
+/** Creates an element through DOM calls, so that text is never interpreted as HTML. */
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Readonly<Record<string, string>> = {},
@@ -28,14 +28,14 @@ export function svgElement<K extends keyof SVGElementTagNameMap>(
   return made;
 }
 
-/** The element with this id, which the page has. */
+/** Returns the element with this id. Throws if it is missing, or has another type. */
 export function byId<T extends HTMLElement>(id: string, type: new () => T): T {
   const found = document.getElementById(id);
   if (!(found instanceof type)) throw new Error(`the page has no ${id}`);
   return found;
 }
 
-/** "1204.350" */
+/** Formats microseconds as milliseconds, such as "1204.350". */
 export function milliseconds(us: number): string {
   return (us / 1000).toFixed(3);
 }
@@ -62,13 +62,13 @@ export function onClick(target: HTMLElement, act: () => void): void {
   target.addEventListener("click", act);
 }
 
-/** A new button that copies text. */
+/** Creates a button that copies text to the clipboard. */
 export function copyButton(label: string, text: () => string): HTMLButtonElement {
   const button = actionButton(() => void copyAndSay(button, text()), {}, label);
   return button;
 }
 
-/** Copies text as if a button had been pressed, which says whether it could. */
+/** Copies text to the clipboard, and briefly shows on the button whether it succeeded. */
 export async function copyAndSay(button: HTMLButtonElement, text: string): Promise<void> {
   const label = button.dataset["label"] ?? button.textContent;
   button.dataset["label"] = label;
@@ -83,7 +83,7 @@ async function copy(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // The clipboard may be closed to pages from files; selecting and copying is still allowed there.
+    // Browsers may block the clipboard API for pages opened from a file, so fall back to selecting the text and copying it.
     const focused = document.activeElement;
     const area = element("textarea");
     area.value = text;

@@ -6,12 +6,12 @@ import { MACHINE_ROW } from "./layout.ts";
 import { messageKind } from "./message-kind.ts";
 import { xOf } from "./view.ts";
 
-/** Stroking a path takes more than twice as long when it has twice as many lines. */
+/** Lines are stroked in batches of this size, because the time to stroke a path grows faster than its length. */
 const LINES_PER_PATH = 64;
-/** More lines than this are no longer seen one by one: then those are left out that would lie beside each other. */
+/** Beyond this many lines, individual ones cannot be distinguished, so nearly overlapping lines are skipped. */
 const LINES_MAX = 1500;
 
-/** Messages as lines from where they were sent to where they arrived; lost ones break off, with a cross. */
+/** Draws messages as lines from sender to receiver. A lost message stops partway, at a cross. */
 export function drawArrows(context: Context, scene: Scene): number {
   const { view, colours } = scene;
   const { delivered, lost } = seenArrows(scene);
@@ -42,7 +42,7 @@ export function drawArrows(context: Context, scene: Scene): number {
   return shown.length + broken.length;
 }
 
-/** With more messages in view, only those of the counterexample are labelled. */
+/** With more than this many messages in view, only those of the counterexample are labelled. */
 const LABELS_MAX = 60;
 const LABEL_HEIGHT = 12;
 
@@ -72,7 +72,7 @@ export function drawArrowLabels(context: Context, scene: Scene): void {
       layout.machineY(to),
     ];
     if (text === "" || from === to || x2 - x1 < 3) continue;
-    // Labels stand just below a lane, because the numbers of the story stand above it.
+    // Place labels just below a lane, because the explanation's step numbers go above it.
     const place = Array.from(
       { length: Math.abs(to - from) },
       (_, lane) => Math.min(y1, y2) + lane * MACHINE_ROW,
@@ -92,7 +92,7 @@ export function drawArrowLabels(context: Context, scene: Scene): void {
   context.restore();
 }
 
-/** Draws all of a few arrows, in the context's colour unless they are lost. */
+/** Draws a few arrows without thinning them. Lost ones get their own colour, and the others use the context's current colour. */
 export function drawPlainArrows(context: Context, scene: Scene, arrows: readonly Arrow[]): void {
   const lost = arrows.filter(({ fate }) => fate === "lost");
   const others = arrows.filter(({ fate }) => fate !== "lost");
@@ -108,7 +108,7 @@ function drawLines(context: Context, { view, layout }: Scene, arrows: readonly A
   });
 }
 
-/** The messages of which something can be seen, in the order in which they were sent. */
+/** The messages that are at least partly visible, in the order in which they were sent. */
 function seenArrows(scene: Scene): Record<"delivered" | "lost", Arrow[]> {
   const { model, layout, view, mask, filter, top, bottom } = scene;
   const delivered: Arrow[] = [];
@@ -127,8 +127,8 @@ function seenArrows(scene: Scene): Record<"delivered" | "lost", Arrow[]> {
 }
 
 /**
- * Of the messages between two machines that begin within the same few pixels, the first. The pixels are counted from
- * the start of the run, so that panning always shows the same ones.
+ * Keeps only the first of the messages between two machines that start within a few pixels of each other. Pixels are counted from
+ * the start of the run, so that panning keeps the same messages.
  */
 function thinned(arrows: readonly Arrow[], { view, layout }: Scene, pixels: number): readonly Arrow[] {
   const usPerPixel = (view.toUs - view.fromUs) / (view.right - view.left);
@@ -163,14 +163,14 @@ function drawHeads(context: Context, { layout, view }: Scene, arrows: readonly A
   context.fill();
 }
 
-/** How far a lost message is seen to get. */
+/** The fraction of the way to its receiver at which a lost message's line ends. */
 const LOST_SHARE = 0.55;
 
 function drawLost(context: Context, { layout, view, colours }: Scene, lost: readonly Arrow[]): void {
   context.strokeStyle = colours.lost;
   strokeEach(context, lost, ({ from, to, startUs, endUs }) => {
     const [x1, y1] = [xOf(view, startUs), layout.machineY(from)];
-    // What is dropped at once would be an upright line: it leans a little, as if it had travelled.
+    // A message that is dropped immediately would be a vertical line, so give it a slight slant.
     const x2 = Math.max(xOf(view, endUs), x1 + 10);
     const [x, y] = [x1 + (x2 - x1) * LOST_SHARE, y1 + (layout.machineY(to) - y1) * LOST_SHARE];
     context.moveTo(x1, y1);
@@ -192,7 +192,7 @@ function head(context: Context, x1: number, y1: number, x2: number, y2: number):
   context.lineTo(x - dx * 8 + dy * 3, y - dy * 8 - dx * 3);
 }
 
-/** What led to the selected event, as one line through space and time, and the event itself. */
+/** Draws the selected event, and its chain of causes as one line. */
 export function drawChain(context: Context, { model, layout, view, colours, selection }: Scene): void {
   const { chain, event } = selection;
   if (event < 0 || selection.call !== null) return;
@@ -212,7 +212,7 @@ export function drawChain(context: Context, { model, layout, view, colours, sele
     }
     context.stroke();
   };
-  // What the same client did before is a cause as well, but of another operation.
+  // The start of the chain may belong to the client's earlier operations. That part is drawn faint and dashed.
   const own = chain.findIndex((at) => model.activity(at) === model.activity(event));
   context.strokeStyle = colours.accent;
   context.fillStyle = colours.accent;

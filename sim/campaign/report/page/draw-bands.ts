@@ -3,7 +3,7 @@ import { CHARACTER, label } from "./draw-label.ts";
 import { FAULT_ROW, MACHINE_ROW } from "./layout.ts";
 import { xOf } from "./view.ts";
 
-/** Of a stretch of time what can be seen, as left edge and width in pixels; null when that is nothing. */
+/** The visible part of a time span, as its left edge and width in pixels. Null if none of it is visible. */
 function seen({ view }: Scene, startUs: number, endUs: number): readonly [x: number, width: number] | null {
   const [from, to] = [xOf(view, startUs), Math.max(xOf(view, endUs), xOf(view, startUs) + 2)];
   if (to <= view.left || from >= view.right) return null;
@@ -11,7 +11,7 @@ function seen({ view }: Scene, startUs: number, endUs: number): readonly [x: num
   return [x, Math.min(to, view.right + 1) - x];
 }
 
-/** What a machine goes through, behind its lane: being no member, faults, being down. */
+/** Draws bands behind each machine's lane for the periods in which it was not a member, had a fault, or was down. */
 export function drawBands(context: Context, scene: Scene): number {
   const { layout, model, colours } = scene;
   let shapes = 0;
@@ -35,11 +35,11 @@ export function drawBands(context: Context, scene: Scene): number {
   return shapes;
 }
 
-/** How many lines of words there are over a machine's lane, and how high one is. */
+/** The number of label rows above a machine's lane, and the height of one row. */
 const WORD_ROWS = 2;
 const WORD_ROW = 12;
 
-/** The words for the bands of each machine. What happens to most machines at once is only said on top. */
+/** Labels each machine's bands. A fault that hits most machines is labelled only at the top of the diagram. */
 export function drawBandWords(context: Context, scene: Scene): void {
   const { layout, model, colours } = scene;
   const { absences, faults } = model.payload;
@@ -66,7 +66,7 @@ export function drawBandWords(context: Context, scene: Scene): void {
   }
 }
 
-/** Words that can be read over lines. */
+/** Draws text on a translucent background, so that it stays readable over lines. */
 function wordsOnGround(
   context: Context,
   { colours }: Scene,
@@ -83,7 +83,7 @@ function wordsOnGround(
   context.fillText(text, x + 2, y + 0.5);
 }
 
-/** Faults, and changes of the cluster, as labelled bars on top. Words may run on beyond a bar as far as there is room. */
+/** Draws faults and membership changes as labelled bars at the top. A label may extend past its bar, up to the next one. */
 export function drawFaults(context: Context, scene: Scene): number {
   const { layout, model, view, colours } = scene;
   const { changes } = model.payload;
@@ -108,7 +108,7 @@ export function drawFaults(context: Context, scene: Scene): number {
     nextX.set(y, x);
     shapes++;
   };
-  // From the end on, so that for each the room up to the next one is known.
+  // Draw from right to left, so that the space before the next bar is known.
   for (const { fault, y } of layout.faults.toReversed()) {
     bar(y, fault.startUs, fault.endUs, fault.text, colours.fault, colours["fault-ink"]);
   }
@@ -119,12 +119,12 @@ export function drawFaults(context: Context, scene: Scene): number {
   return shapes;
 }
 
-/** What happens to a machine in a moment, as a diamond on its lane, with words where there is room for them. */
+/** Draws instantaneous events, such as disk errors, as diamonds on a machine's lane, with labels where they fit. */
 export function drawMarks(context: Context, scene: Scene): number {
   const { model, layout, view, colours, mask, top, bottom } = scene;
   const lastX = new Float64Array(layout.machineCount).fill(Number.POSITIVE_INFINITY);
   let shapes = 0;
-  // From the end on, so that for each the room up to the next one is known.
+  // Draw from right to left, so that the space before the next mark is known.
   for (let place = model.marks.length - 1; place >= 0; place--) {
     const event = model.marks[place] ?? 0;
     const us = model.timeUs[event] ?? 0;
@@ -136,7 +136,7 @@ export function drawMarks(context: Context, scene: Scene): number {
     if (y < top || y > bottom) continue;
     const x = xOf(view, us);
     const room = Math.min(view.right, lastX[machine] ?? 0) - x;
-    // Of marks on the same pixels one is seen.
+    // Draw only one of the marks that fall on the same pixels.
     if (room < 2) continue;
     lastX[machine] = x;
     context.fillStyle = markColour(model.kind(event), scene);

@@ -6,7 +6,7 @@ import { xOf } from "./view.ts";
 
 const BAR = 13;
 
-/** Operations as bars: full for ok, an outline for failed, open at the end for what may still happen. */
+/** Draws operations as bars: filled if they succeeded, outlined if they failed, and dashed if their result is indeterminate. */
 export function drawOperations(context: Context, scene: Scene): number {
   const { model, layout, view, colours, selection, mask, isFiltered, top, bottom } = scene;
   let shapes = 0;
@@ -16,7 +16,7 @@ export function drawOperations(context: Context, scene: Scene): number {
     const endUs = operation.returnUs ?? model.payload.endUs;
     const y = layout.clientY(operation.client);
     if (endUs < view.fromUs || y < top || y > bottom) continue;
-    // On whole pixels, so that the shortest bar is as clear as any.
+    // Round to whole pixels, so that even the shortest bar is sharp.
     const from = Math.round(xOf(view, operation.callUs));
     const to = Math.max(from + 3, Math.round(xOf(view, endUs)));
     const isLit = selection.lit.has(place);
@@ -68,7 +68,7 @@ function drawBar(
   label(context, `${request}: ${answer}`, x + 5, y, width - 8);
 }
 
-/** From an operation down to the machine that it was sent to. */
+/** Draws a dotted line from an operation down to the machine that received it. */
 function drawThread(
   context: Context,
   { model, layout, colours }: Scene,

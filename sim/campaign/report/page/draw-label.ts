@@ -1,7 +1,7 @@
-/** All characters are equally wide in the font of the diagram, so text need not be measured. */
+/** The width of a character in pixels. The diagram's font is monospaced, so text never has to be measured. */
 export const CHARACTER = 7.25;
 
-/** Text in the room that it has, cut off where it ends; nothing where even a few characters do not fit. */
+/** Draws text, truncated to the available width. Draws nothing if fewer than four characters fit. */
 export function label(
   context: CanvasRenderingContext2D,
   text: string,
@@ -14,7 +14,7 @@ export function label(
   context.fillText(text.length <= fits ? text : `${text.slice(0, fits - 1)}…`, x, y + 0.5);
 }
 
-/** Text without its middle where it is too long: names often differ only in how they end. */
+/** Shortens text by cutting out its middle, because names often differ only at the end. */
 export function shortened(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
   const kept = Math.max(2, lengthMax - 1);
@@ -23,8 +23,8 @@ export function shortened(text: string, lengthMax: number): string {
 }
 
 /**
- * A name in lines of at most so many characters: broken behind signs such as hyphens if that does, else anywhere, and
- * shortened if even that takes more lines than there may be.
+ * Wraps a name into lines of at most `lengthMax` characters. Breaks after punctuation if possible, and otherwise anywhere. A name
+ * that needs more than `linesMax` lines is shortened.
  */
 export function linesOf(text: string, lengthMax: number, linesMax: number): string[] {
   const lines: string[] = [];

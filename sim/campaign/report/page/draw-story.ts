@@ -3,8 +3,8 @@ import type { Context, Scene } from "./scene.ts";
 import { momentText, rulerStepUs, xOf } from "./view.ts";
 
 /**
- * The curve over the ruler: how likely the failure is if all choices from there on are drawn anew. Between two moments
- * that were tried it is that of the later one, since choices are taken at moments.
+ * Draws the curve above the ruler: the probability of failure if all choices from that time on are redrawn. Between two measured
+ * moments it shows the later one's value, because choices are only made at those moments.
  */
 export function drawOdds(context: Context, { model, layout, view, colours, top }: Scene): void {
   const { oddsHeight } = layout;
@@ -38,7 +38,7 @@ export function drawOdds(context: Context, { model, layout, view, colours, top }
   context.moveTo(startX, yOf(points[0]?.share ?? 0));
   let before = points[0];
   for (const point of points) {
-    // Up where choices begin to count, then level.
+    // Draw a step: vertical at the previous moment, then horizontal up to this one.
     context.lineTo(xOf(view, before?.us ?? 0), yOf(point.share));
     context.lineTo(xOf(view, point.us), yOf(point.share));
     before = point;
@@ -57,7 +57,7 @@ export function drawOdds(context: Context, { model, layout, view, colours, top }
   context.restore();
 }
 
-/** A line through everything where it was decided. */
+/** Draws a vertical line through the whole diagram at the point of no return. */
 export function drawNoReturn(
   context: Context,
   { model, axis, layout, view, colours, top, bottom }: Scene,
@@ -83,7 +83,7 @@ export function drawNoReturn(
   context.textAlign = "left";
 }
 
-/** The numbers of the story at its events. Of those that would cover each other the first is drawn. */
+/** Draws the explanation's step numbers at their events. Where numbers would overlap, only the first is drawn. */
 export function drawStory(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
   const taken: (readonly [number, number])[] = [];
   context.textAlign = "center";

@@ -14,10 +14,10 @@ import type { Context, Scene } from "./scene.ts";
 export const FONT = '12px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace';
 
 /**
- * Draws what can be seen of a run, and nothing else: what lies beside the view is found by its time and skipped, and of
- * what would fall on the same pixels one is drawn.
+ * Draws the visible part of a run. Shapes outside the view are skipped, and only one shape is drawn where several would cover the
+ * same pixels.
  *
- * @returns how many shapes it took
+ * @returns the number of shapes drawn
  */
 export function drawScene(context: Context, scene: Scene): number {
   const { layout, view, colours } = scene;
@@ -68,7 +68,7 @@ function drawGround(context: Context, { model, layout, view, colours, top, botto
   context.lineWidth = 1;
 }
 
-/** Round times. By event order, the times of events that lie far enough apart. */
+/** The ruler's ticks: round times on the time axis, or the times of well-spaced events on the event-order axis. */
 function ticksOf({ view, model, axis }: Scene): (readonly [position: number, text: string])[] {
   const step = rulerStepUs(view, 96);
   const last = Math.min(model.payload.endUs, view.toUs);
@@ -135,7 +135,7 @@ function drawNames(context: Context, { model, layout, view, colours, top, bottom
   context.textAlign = "left";
 }
 
-/** Events of one lane that fall on the same pixel look like one. */
+/** Draws events as dots on their lanes, with at most one per pixel. */
 function drawEvents(context: Context, { model, layout, view, colours, mask, top, bottom }: Scene): number {
   const first = countUpTo(model.timeUs, view.fromUs - 1);
   const last = countUpTo(model.timeUs, view.toUs);
@@ -151,7 +151,7 @@ function drawEvents(context: Context, { model, layout, view, colours, mask, top,
     const y = layout.machineY(machine);
     if (y < top || y > bottom) continue;
     const us = model.timeUs[event] ?? 0;
-    // Counted from the start of the run, so that panning always shows the same ones.
+    // Count pixels from the start of the run, so that panning keeps the same events.
     const pixel = Math.floor(us / usPerPixel);
     if (lastPixel[machine] === pixel) continue;
     lastPixel[machine] = pixel;
@@ -163,7 +163,7 @@ function drawEvents(context: Context, { model, layout, view, colours, mask, top,
   return shapes;
 }
 
-/** The event whose mark is nearest to a point, or the message or call that passes there. */
+/** Finds what a click selects: the nearest event, or else a message or call that passes the point. */
 export function targetNear(
   { model, layout, view, mask, filter }: Scene,
   x: number,

@@ -3,7 +3,7 @@ import type { PageExplanation, PageOdds, ReplicaTable } from "./payload.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
 import { decisiveView } from "./decisive-view.ts";
 
-/** Why the run fails, if somebody has found out. */
+/** Shows the section that explains the failure, if the page has an explanation. */
 export function showExplanation(model: RunModel, select: (event: number) => void): void {
   const { explanation, command, plan } = model.payload;
   if (explanation === null) return;
@@ -14,7 +14,7 @@ export function showExplanation(model: RunModel, select: (event: number) => void
   };
   fill(
     byId("explanation-body", HTMLElement),
-    // The story of programs has its own section.
+    // Runs of Node.js programs show their steps in the calls section instead.
     ...(model.payload.programs === null ? storyView(model, explanation, go) : []),
     ...replicaView(explanation.replicas ?? null, go),
     element(
@@ -130,7 +130,7 @@ function decisionOf(
   return element("div", { id: "decision" }, element("p", {}, decision), row);
 }
 
-/** The curve over the diagram, in numbers. */
+/** Shows the data of the failure probability curve as a table. */
 function oddsTable(odds: readonly PageOdds[]): Node {
   const rows = odds.map(({ fromUs, failures, runs }) =>
     element(

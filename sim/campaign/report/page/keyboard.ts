@@ -54,7 +54,7 @@ const MOUSE = [
   ["click", "select an event, a message or an operation"],
 ] as const;
 
-/** Keys work in the diagram; from anywhere else they are left to the browser. */
+/** Installs the keyboard shortcuts. They apply only while the diagram has the focus. */
 export function bindKeys(keyboard: Keyboard): void {
   const diagram = byId("diagram", HTMLElement);
   const hasKeys = keyboard.model.payload.events.keyNames.length > 0;
@@ -78,7 +78,7 @@ function toggleHelp(): void {
   help.open = !help.open;
 }
 
-/** Selects the next event that is shown, and related to the selected one. */
+/** Creates an action that selects the next or previous visible event, optionally only one related to the current selection. */
 function step(by: 1 | -1, isRelated?: (model: RunModel, from: number, to: number) => boolean): Action {
   return ({ model, mask, selected, select }) => {
     const [shown, from] = [mask(), selected()];

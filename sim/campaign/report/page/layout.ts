@@ -1,15 +1,15 @@
 import type { PageFault, PagePayload } from "./payload.ts";
 
-/** Where things stand in the diagram, from top to bottom, in CSS pixels; time goes from left to right. */
+/** The vertical layout of the diagram, in CSS pixels. Time runs from left to right. */
 export interface Layout {
   readonly height: number;
-  /** Of the curve above the ruler; 0 without one. */
+  /** The height of the failure probability curve above the ruler, or 0 if there is none. */
   readonly oddsHeight: number;
-  /** Room for the names of the lanes. */
+  /** The width reserved for the lane names. */
   readonly gutter: number;
-  /** Where the ruler ends, which stays on top, with the curve over it. */
+  /** The bottom edge of the ruler. The ruler and the curve above it stay in place when the diagram scrolls. */
   readonly rulerHeight: number;
-  /** Of the row of the changes; null without any. */
+  /** The y position of the row of membership changes, or null if there are none. */
   readonly changesY: number | null;
   readonly faults: readonly PlacedFault[];
   readonly machineCount: number;
@@ -32,7 +32,7 @@ export const CLIENT_ROW = 20;
 export const MACHINE_ROW = 58;
 const FAULT_ROWS_MAX = 6;
 const GAP = 10;
-/** Names of machines are set a little larger than everything else. */
+/** The character width of machine names, which use a slightly larger font than other text. */
 export const NAME_CHARACTER = 7.85;
 export const NAME_LINE = 13;
 
@@ -60,14 +60,14 @@ export function createLayout(payload: PagePayload, width: number): Layout {
   };
 }
 
-/** As wide as the longest name, within a fifth of the width: those that are longer take several lines, or are shortened. */
+/** The width for lane names: enough for the longest, up to a fifth of the diagram. Longer names are wrapped or shortened. */
 function gutterOf(names: readonly string[], width: number): number {
   const longest = Math.max(...names.map((name) => name.length));
   const least = width < 560 ? 66 : 84;
   return Math.round(Math.max(least, Math.min(longest * NAME_CHARACTER + 16, width / 5)));
 }
 
-/** Each fault in the first row that is free; when all are taken they share the last one. */
+/** Puts each fault in the first free row. When all rows are taken, further faults share the last one. */
 function placeFaults(faults: readonly PageFault[], top: number): { placed: PlacedFault[]; rowCount: number } {
   const freeFrom: number[] = [];
   const placed = faults

@@ -1,7 +1,7 @@
 import { byId, element, svgElement } from "./dom.ts";
 import type { RunModel } from "./run-model.ts";
 
-/** What the shapes of the diagram mean. */
+/** Shows the diagram's legend. */
 export function showLegend({ payload, marks }: RunModel): void {
   const { changes, absences } = payload;
   const isMarked = marks.length > 0;

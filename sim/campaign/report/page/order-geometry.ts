@@ -1,19 +1,19 @@
 import { CHARACTER, shortened } from "./draw-label.ts";
 
-/** Where the parts of one row of the order stand, in the units of the picture. */
+/** The layout of one row in the linearization chart, in SVG units. */
 export interface OrderGeometry {
-  /** Whether it is drawn for this width, and not scaled to it. */
+  /** Whether the chart is drawn at the screen's exact width, rather than scaled to fit. */
   readonly isNarrow: boolean;
   readonly width: number;
-  /** Where time begins and ends. */
+  /** The x range of the time axis. */
   readonly left: number;
   readonly right: number;
   readonly rowHeight: number;
   readonly barTop: number;
   readonly barHeight: number;
-  /** Where the number of an operation in the order ends. */
+  /** The right edge of an operation's sequence number. */
   readonly numberRight: number;
-  /** Where the words stand for a bar, and what of them there is room for. */
+  /** Positions a bar's label, and shortens it if necessary. */
   readonly words: (text: string, from: number, to: number) => OrderWords;
 }
 
@@ -23,7 +23,7 @@ export interface OrderWords {
   readonly anchor: "start" | "end";
 }
 
-/** Words beside their bar; scaled to the page. */
+/** The wide layout, which puts labels next to their bars and is scaled to the page. */
 const WIDE: OrderGeometry = {
   isNarrow: false,
   width: 1180,
@@ -39,7 +39,7 @@ const WIDE: OrderGeometry = {
       : { text, x: Math.max(from, Math.min(to, 700)) + 10, anchor: "start" },
 };
 
-/** As wide as a phone: words over their bar. */
+/** The layout for phones, which puts labels above their bars. */
 function narrow(width: number): OrderGeometry {
   const wordsLeft = 92;
   return {
@@ -60,7 +60,7 @@ function narrow(width: number): OrderGeometry {
 
 const NARROW_MAX = 640;
 
-/** @param width of the room for the picture, in CSS pixels */
+/** @param width the available width, in CSS pixels */
 export function orderGeometry(width: number): OrderGeometry {
   return width > NARROW_MAX ? WIDE : narrow(Math.max(280, width));
 }

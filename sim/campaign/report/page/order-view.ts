@@ -3,13 +3,13 @@ import { type OrderGeometry, orderGeometry } from "./order-geometry.ts";
 import type { KeyHistory, PageOperation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 
-/** Above the first row. */
+/** The margin above the first row. */
 const TOP = 26;
 const OPERATIONS_MAX = 200;
 
 /**
- * The operations on one key as bars, with the moment at which each may have happened: an order that explains them all,
- * or the longest one and what cannot follow it.
+ * Shows one key's operations as bars, each with its linearization point. If there is no valid order, shows the longest valid
+ * prefix and the operations that cannot follow it.
  */
 export function createOrderView(
   model: RunModel,

@@ -3,7 +3,7 @@ import type { RunModel } from "./run-model.ts";
 
 const HEIGHT = 44;
 
-/** The whole run in one strip: how much happened when, where it was broken, and what the diagram shows of it. */
+/** Draws the whole run as one strip: event density, faults, violations, and the part that the diagram currently shows. */
 export function drawOverview(
   context: Context,
   { model, view, colours }: Scene,
@@ -42,7 +42,7 @@ export function drawOverview(
   context.lineWidth = 1;
 }
 
-/** How many events there are in each two pixels of the strip. */
+/** Counts the events in each two-pixel column of the overview strip. */
 export function countBins({ payload, timeUs, count }: RunModel, width: number): Float64Array {
   const bins = new Float64Array(Math.max(1, Math.floor(width / 2)));
   for (let event = 0; event < count; event++) {

@@ -1,9 +1,8 @@
 import type { PagePrograms, PageStory } from "./calls/payload.ts";
 
 /**
- * What a page knows of its run: written by `sim/campaign/report/html`, read in the browser. JSON, packed with gzip and written
- * in base64. All times are microseconds of virtual time. Machines, clients and operations are named by their places
- * in the lists here.
+ * The data embedded in a run's page, written by `sim/campaign/report/html` and read in the browser. It is stored as gzipped JSON
+ * in base64. All times are virtual microseconds. Machines, clients and operations are identified by their index in these lists.
  */
 export const PAGE_FORMAT = "cache-sim/page";
 export const PAGE_VERSION = 1;
@@ -15,11 +14,11 @@ export interface PagePayload {
   readonly policy: string;
   readonly seed: number;
   readonly traceHash: string;
-  /** The line that replays the run. */
+  /** The command line that replays the run. */
   readonly command: string;
-  /** What else there is to say of the run, name and text. */
+  /** Extra name and value pairs to show about the run. */
   readonly facts: readonly (readonly [name: string, text: string])[];
-  /** The plan as the text of its file. */
+  /** The plan, as the JSON text of a plan file. */
   readonly plan: string;
   readonly machines: readonly string[];
   readonly clients: readonly string[];
@@ -27,19 +26,19 @@ export interface PagePayload {
   readonly endUs: number;
   readonly faults: readonly PageFault[];
   readonly changes: readonly PageChange[];
-  /** When a machine was no member of the cluster. */
+  /** The periods in which machines were not cluster members. */
   readonly absences: readonly PageAbsence[];
   readonly operations: readonly PageOperation[];
   readonly events: EventColumns;
-  /** Broken promises come first. Of very many violations, the last ones are left out. */
+  /** Violations of guarantees come first, then expected ones. A very long list is truncated. */
   readonly violations: readonly PageViolation[];
-  /** How many violations the run has, and how many of them break a promise. */
+  /** The total number of violations. `brokenCount` counts only those that violate a guarantee. */
   readonly violationCount: number;
   readonly brokenCount: number;
   readonly keys: readonly KeyHistory[];
   readonly states: PageStates;
   readonly explanation: PageExplanation | null;
-  /** Short names such as `n4@2`, by incarnation number. */
+  /** Maps incarnation numbers to short display names, such as `n4@2`. */
   readonly incarnations?: Readonly<Record<string, string>>;
   readonly programs: PagePrograms | null;
 }
@@ -47,20 +46,20 @@ export interface PagePayload {
 export interface PageFault {
   readonly kind: string;
   readonly text: string;
-  /** The same without its machines, for where these are seen anyway. */
+  /** A short description without machine names, for display on a machine's own lane. */
   readonly label: string;
-  /** Of the machines that it happens to. */
+  /** The indices of the affected machines. */
   readonly machines: readonly number[];
   readonly startUs: number;
   readonly endUs: number;
 }
 
-/** A change of who belongs to the cluster. */
+/** A change of the cluster's membership. */
 export interface PageChange {
   readonly text: string;
-  /** Places of the machines that join or leave. */
+  /** The indices of the machines that join or leave. */
   readonly machines: readonly number[];
-  /** From when the operator asked for it until it was done; the end of the run when it never was. */
+  /** From the operator's request until the change completed, or until the end of the run if it never did. */
   readonly startUs: number;
   readonly endUs: number;
   readonly isDone: boolean;
@@ -76,40 +75,43 @@ export interface PageOperation {
   readonly id: string;
   readonly client: number;
   readonly key: string;
-  /** "set k1 = c1:7" and "ok". */
+  /** The request and its response as text, such as "set k1 = c1:7" and "ok". */
   readonly request: string;
   readonly answer: string;
   readonly result: "ok" | "fail" | "indeterminate";
   readonly callUs: number;
   /** Null for an operation that was still open when the run ended. */
   readonly returnUs: number | null;
-  /** Event of its call and of its answer; null where there is none. */
+  /** The indices of the operation's call and return events, or null if there is no such event. */
   readonly callEvent: number | null;
   readonly returnEvent: number | null;
 }
 
-/** The events of the trace, column by column, which packs better than one by one. */
+/** The trace's events, stored by column because that compresses better. */
 export interface EventColumns {
-  /** Since the event before. */
+  /** The time since the previous event. */
   readonly timeUs: readonly number[];
-  /** 0 for the world, else one more than the machine's place. */
+  /** The machine's index plus one, or 0 for an event that belongs to no machine. */
   readonly machine: readonly number[];
-  /** Place in `kinds`. */
+  /** An index into `kinds`. */
   readonly kind: readonly number[];
-  /** How many events before this one its cause is; 0 for none. */
+  /** The distance back to the event's cause, in events, or 0 if it has no cause. */
   readonly back: readonly number[];
-  /** Place in `activities`. */
+  /** An index into `activities`. */
   readonly activity: readonly number[];
-  /** 0 for none, else one more than the place in `keyNames`. */
+  /** An index into `keyNames` plus one, or 0 if the event has no key. */
   readonly key: readonly number[];
-  /** Place in `rests`: the event's data but for its message. */
+  /** An index into `rests`, which holds the event's data without its message. */
   readonly rest: readonly number[];
-  /** 0 for none, else one more than the place in `messages`. */
+  /** An index into `messages` plus one, or 0 if the event has no message. */
   readonly message: readonly number[];
   readonly kinds: readonly string[];
   readonly activities: readonly string[];
   readonly keyNames: readonly string[];
-  /** Events of the world in words: how many events after the one before in this list, and place in `words`. */
+  /**
+   * Precomputed descriptions of infrequent events. Each entry is the event's distance from the previous entry, and an index into
+   * `words`.
+   */
   readonly told: readonly (readonly [after: number, words: number])[];
   readonly words: readonly string[];
   readonly rests: readonly unknown[];
@@ -122,11 +124,11 @@ export interface PageViolation {
   readonly summary: string;
   readonly steps?: readonly string[] | undefined;
   readonly notes: readonly string[];
-  /** The certificate. */
+  /** The indices of the counterexample's operations. */
   readonly operations: readonly number[];
-  /** The event at which it shows; null for none. */
+  /** The event at which the violation becomes visible, or null if there is none. */
   readonly event: number | null;
-  /** Why it is none to fail for; null when it is one. */
+  /** The reason why the violation is expected, or null if it is a failure. */
   readonly expected: string | null;
   readonly story: PageStory | null;
   /** The events that last changed the key on the nodes that responded, with their causes. */
@@ -136,37 +138,37 @@ export interface PageViolation {
 /** One key's operations, and in which order they may have happened. */
 export interface KeyHistory {
   readonly key: string;
-  /** In the order of their calls. */
+  /** The indices of the key's operations, in call order. */
   readonly operations: readonly number[];
   /**
-   * - `order`: `points` is an order of all operations that happened.
-   * - `stuck`: `points` is the longest order that was found, and none of `blocked` can follow it.
-   * - `unknown`: there are too many orders to try them all; `points` is as far as it got.
-   * - `none`: no order is looked for, since what the operations mean is known to the system's model alone.
+   * - `order`: `points` is a valid order of all the operations that took effect.
+   * - `stuck`: `points` is the longest valid prefix found, and no operation in `blocked` can follow it.
+   * - `unknown`: there were too many interleavings to try, and `points` is the prefix reached.
+   * - `none`: no search was made, because only the system's own model can interpret the operations.
    */
   readonly verdict: "order" | "stuck" | "unknown" | "none";
-  /** Whether only the operations of the certificate were ordered, since of all there are too many orders. */
+  /** Whether only the counterexample's operations were ordered, because the full history had too many interleavings. */
   readonly isOfProof: boolean;
-  /** Whether the order leaves out operations that the check does not judge. */
+  /** Whether the order omits operations that are exempt from the check. */
   readonly hasExemptOperations?: boolean;
-  /** An operation, and the moment at which it happened in that order. */
+  /** The operations in linearization order, each with its linearization point. */
   readonly points: readonly (readonly [operation: number, atUs: number])[];
   readonly blocked: readonly number[];
 }
 
-/** From one state to the next: what each place is now. A path without a value is gone. */
+/** The difference between two states, as paths with their new values. A path without a value was removed. */
 export type Patch = readonly (readonly [path: readonly string[], value?: unknown])[];
 
 export interface PageStates {
-  /** Machine by machine: how many events after the last change, and what changed; null when it went down. */
+  /** For each machine, its state changes: the number of events since the previous change, and a patch, or null if it went down. */
   readonly changes: readonly (readonly (readonly [after: number, patch: Patch | null])[])[];
-  /** Only every so-many-th change is kept; 1 when all are. */
+  /** Only every Nth state change is stored. This is N, and 1 means that all are stored. */
   readonly every: number;
 }
 
-/** See `sim/campaign/report/run/explanation.ts`: why one of the violations happened. */
+/** The explanation of one violation. See `sim/campaign/report/run/explanation.ts`. */
 export interface PageExplanation {
-  /** Place of the violation; null when it is not among those in the page. */
+  /** The index of the explained violation, or null if the page does not list it. */
   readonly violation: number | null;
   readonly story: readonly { readonly text: string; readonly event: number }[];
   readonly storyLeftOut: number;
@@ -175,11 +177,11 @@ export interface PageExplanation {
   readonly odds: readonly PageOdds[];
   readonly decision: string;
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
-  /** Without any one of these it does not fail. */
+  /** The faults, operations and membership changes that the failure needs: removing any one makes the run pass. */
   readonly faults: readonly number[];
   readonly operations: readonly number[];
   readonly changes: readonly string[];
-  /** Detours and choices made by hand. */
+  /** Descriptions of the other necessary parts, such as detours and fixed choices. */
   readonly otherNecessary: readonly string[];
   readonly otherParts: number;
 }
@@ -191,7 +193,7 @@ export interface DecisiveStep {
   readonly text: string;
   /** Why the step matters, such as "wrong result". */
   readonly label: string | null;
-  /** Null for a fault. */
+  /** The machine on which the step happens, or null for a fault. */
   readonly machine: string | null;
   /** The sender, if the step is about a message. */
   readonly from: string | null;
@@ -200,7 +202,7 @@ export interface DecisiveStep {
 }
 
 export interface PageOdds {
-  /** From when on all choices were drawn anew; null for the run as it is. */
+  /** The time from which all choices were redrawn, or null for the unchanged run. */
   readonly fromUs: number | null;
   readonly runs: number;
   readonly failures: number;
@@ -212,7 +214,7 @@ export interface ReplicaTable {
   readonly machines: readonly string[];
   readonly rows: readonly {
     readonly event: number;
-    /** `#12`, or `#12+` for a change after that event that has no event of its own. */
+    /** The event number, such as `#12`. `#12+` marks a change that followed event 12 without an event of its own. */
     readonly label: string;
     readonly timeUs: number;
     readonly machine: string;

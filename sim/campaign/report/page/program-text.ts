@@ -1,4 +1,4 @@
-/** What the journal has of a program: what it writes, and how it ends. */
+/** A journal entry about a program: a line of its output, or its exit. */
 
 interface ProgramNote {
   readonly type?: unknown;
@@ -7,10 +7,10 @@ interface ProgramNote {
   readonly signal?: unknown;
 }
 
-/** Many programs colour what they write, even if they write to no terminal. */
+/** Matches ANSI colour codes, which many programs emit even when they are not writing to a terminal. */
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m`, "g");
 
-/** Null for what no program has done. */
+/** Describes a program's output or exit. Returns null for any other journal entry. */
 export function programText({ type, text, code, signal }: ProgramNote): string | null {
   if (type === "stdout" || type === "stderr") return `prints: ${String(text).replaceAll(COLOUR, "")}`;
   if (type !== "ended") return null;

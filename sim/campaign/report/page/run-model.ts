@@ -4,21 +4,21 @@ import type { PageAbsence, PageOperation, PagePayload } from "./payload.ts";
 import { programText, scalarText } from "./program-text.ts";
 import { shortIncarnations } from "./short-incarnations.ts";
 
-/** The run as the views want it: events by place, messages as arrows, what belongs to whom. */
+/** The run in the form that the views need: events addressed by index, messages as arrows, and operations by id. */
 export interface RunModel {
   readonly payload: PagePayload;
   readonly count: number;
   readonly timeUs: Float64Array;
-  /** -1 for the world. */
+  /** Each event's machine index, or -1 if it belongs to no machine. */
   readonly machine: Int32Array;
-  /** -1 for none. */
+  /** The index of each event's cause, or -1 if it has none. */
   readonly cause: Int32Array;
   readonly arrows: readonly Arrow[];
-  /** Events that happen to a machine in a moment: of its disk and its processes, of the operator, and detours. */
+  /** The instantaneous events that are marked on a machine's lane: disk errors, process failures, operator commands and detours. */
   readonly marks: readonly number[];
   /** Events in which programs print, assert or end. */
   readonly logs: readonly number[];
-  /** Stretches in which a machine was down. */
+  /** The periods in which machines were down. */
   readonly outages: readonly PageAbsence[];
   readonly operationOf: ReadonlyMap<string, PageOperation>;
   /** The numbered steps of the explanation. */
@@ -27,7 +27,7 @@ export interface RunModel {
   activity(event: number): string;
   key(event: number): string | null;
   data(event: number): Readonly<Record<string, unknown>>;
-  /** One event in words. */
+  /** A one-line description of an event. */
   text(event: number): string;
 }
 
@@ -82,7 +82,7 @@ export function createRunModel(payload: PagePayload): RunModel {
 
 const MARKS = /^(?:process\.kill|disk\.(?:loss|rot|full|failure)|hook\.|operator\.)/;
 
-/** The events of which the page was given the words. */
+/** Decodes the precomputed event descriptions, keyed by event index. */
 function descriptionsOf({ told, words }: PagePayload["events"]): Map<number, string> {
   const texts = new Map<number, string>();
   let event = 0;
@@ -172,7 +172,7 @@ function textOf(kind: string, data: Readonly<Record<string, unknown>>): string {
   }
 }
 
-/** Plain data as short as it stays readable: `store key=k1 version=3.n1@1`. */
+/** Formats data compactly, as in `store key=k1 version=3.n1@1`. */
 export function dataText(value: unknown): string {
   if (typeof value !== "object" || value === null) return scalarText(value);
   if (Array.isArray(value)) return `[${value.map(dataText).join(", ")}]`;
@@ -185,7 +185,7 @@ export function dataText(value: unknown): string {
     .join(" ");
 }
 
-/** How many of ascending numbers are at most `limit`. */
+/** Counts the values in a sorted array that are at most `limit`, by binary search. */
 export function countUpTo(ascending: ArrayLike<number>, limit: number): number {
   let [low, high] = [0, ascending.length];
   while (low < high) {

@@ -5,9 +5,9 @@ import type { RunModel } from "./run-model.ts";
 import type { Filter, Selection } from "./selection.ts";
 import type { View } from "./view.ts";
 
-/** Everything that a drawing depends on. */
+/** All the inputs for drawing the diagram. */
 export interface Scene {
-  /** The model of the axis. */
+  /** The run model with positions on the current axis, which is `axis.model`. */
   readonly model: RunModel;
   readonly axis: Axis;
   /** The events of the chosen counterexample. */
@@ -19,7 +19,7 @@ export interface Scene {
   readonly mask: Uint8Array;
   readonly filter: Filter;
   readonly isFiltered: boolean;
-  /** What of the height can be seen. */
+  /** The vertical range that is scrolled into view. */
   readonly top: number;
   readonly bottom: number;
 }

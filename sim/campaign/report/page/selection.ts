@@ -3,17 +3,17 @@ import { frameText } from "./calls/call-detail.ts";
 import { nameOfTarget, type Target } from "./calls/rows.ts";
 import type { RunModel } from "./run-model.ts";
 
-/** What a reader has chosen to see. */
+/** The user's current selection. */
 export interface Selection {
-  /** -1 for none. */
+  /** The selected event's index, or -1 if nothing is selected. */
   readonly event: number;
-  /** If set, this is what is selected, and `event` is the last one before it. */
+  /** The selected call, if any. `event` is then the last event before that call. */
   readonly call: number | null;
-  /** That of the chosen violation. */
+  /** The explanation of the selected violation. */
   readonly story: PageStory | null;
-  /** What led to it, from the first cause to the event itself. */
+  /** The selected event's chain of causes, from the first cause to the event itself. */
   readonly chain: readonly number[];
-  /** Places of the operations that are lit: those of a certificate, or that of the event. */
+  /** The indices of the highlighted operations: those of a counterexample, or the one that the selected event belongs to. */
   readonly lit: ReadonlySet<number>;
 }
 
@@ -25,7 +25,7 @@ export function chainTo({ cause }: RunModel, event: number): number[] {
   return chain.reverse();
 }
 
-/** The step of a story after or before what is selected. A call with several steps is visited once. */
+/** The explanation's next or previous step, relative to the selection. A call with several steps is visited only once. */
 export function nextStep(steps: readonly Target[], now: Target, by: 1 | -1): Target | undefined {
   const names = [...new Set(steps.map(nameOfTarget))];
   const at = names.indexOf(nameOfTarget(now));
@@ -35,7 +35,7 @@ export function nextStep(steps: readonly Target[], now: Target, by: 1 | -1): Tar
     : steps.findLast(({ event }) => event < now.event);
 }
 
-/** What is shown of the events; null is everything. */
+/** Limits which events are shown. A null field matches everything. */
 export interface Filter {
   readonly machine: number | null;
   readonly key: string | null;
@@ -44,7 +44,7 @@ export interface Filter {
 
 export const EVERYTHING: Filter = { machine: null, key: null, kind: null };
 
-/** Whether each event is shown. */
+/** Returns 1 for each event that passes the filter, and 0 for the others. */
 export function maskOf(model: RunModel, { machine, key, kind }: Filter): Uint8Array {
   const mask = new Uint8Array(model.count);
   for (let event = 0; event < model.count; event++) {
@@ -77,7 +77,7 @@ export function searchCalls(model: RunModel, filter: Filter, words: string): Tar
     .map(({ id, sentAt }) => ({ call: id, event: sentAt.event }));
 }
 
-/** Events whose number, text, operation or key is what is looked for. */
+/** Finds the event with a number such as `#12`, or the visible events whose kind, operation or description contains the text. */
 export function search(model: RunModel, mask: Uint8Array, words: string): number[] {
   const number = /^#(\d+)$/.exec(words)?.[1];
   if (number !== undefined) return Number(number) < model.count ? [Number(number)] : [];

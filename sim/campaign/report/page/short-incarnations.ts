@@ -1,4 +1,4 @@
-/** Names such as `n4@2`, by incarnation number. */
+/** Maps incarnation numbers to short display names, such as `n4@2`. */
 export type IncarnationNames = Readonly<Record<string, string>>;
 
 /** Replaces the known incarnation numbers in a text, whether they stand alone or follow a node's name. */

@@ -1,17 +1,17 @@
 import type { PageStates, Patch } from "./payload.ts";
 import { countUpTo } from "./run-model.ts";
 
-/** The states of the machines, put together from what changed. */
+/** Reconstructs the machines' states from the stored patches. */
 export interface StateHistory {
-  /** Null while the machine was down, or showed no state. */
+  /** A machine's state after an event. Null if the machine was down, or reported no state. */
   after(machine: number, event: number): StateAt | null;
 }
 
 export interface StateAt {
   readonly state: unknown;
-  /** After which event it became so. */
+  /** The event that produced this state. */
   readonly event: number;
-  /** What became different then, and from what; null when there was no state before. */
+  /** The differences from the previous state, or null if there was no previous state. */
   readonly changes: readonly Change[] | null;
 }
 
@@ -21,7 +21,7 @@ export interface Change {
   readonly after: unknown;
 }
 
-/** Patches between two states that are kept. */
+/** The full state is cached after every this many patches. */
 const CHECKPOINT_EVERY = 64;
 
 export function createStateHistory({ changes }: PageStates): StateHistory {
@@ -31,7 +31,7 @@ export function createStateHistory({ changes }: PageStates): StateHistory {
     for (const [place, [after]] of list.entries()) events[place] = event += after;
     const checkpoints = new Map<number, unknown>();
 
-    /** Undefined for a machine that is down. */
+    /** Returns the state after the patch at this index, or undefined if the machine is down. */
     function stateAt(place: number): unknown {
       if (place < 0) return undefined;
       let from = place - (place % CHECKPOINT_EVERY);
@@ -64,7 +64,7 @@ export function createStateHistory({ changes }: PageStates): StateHistory {
   };
 }
 
-/** A new state; what the patch does not touch is shared. */
+/** Returns a patched copy of the state, which shares its unchanged parts with the original. */
 export function applyPatch(state: unknown, patch: Patch): unknown {
   let next = state;
   for (const change of patch) next = replaceAt(next, change[0], 0, change);
@@ -84,7 +84,7 @@ function replaceAt(state: unknown, path: readonly string[], depth: number, chang
   const isNew = !entries.has(name);
   if (isRemoval) entries.delete(name);
   else entries.set(name, replaceAt(entries.get(name), path, depth + 1, change));
-  // What comes later stands where a reader looks for it.
+  // Sort the keys after adding one, so that a new field appears where a reader expects it.
   return Object.fromEntries(isNew ? [...entries].sort(([a], [b]) => (a < b ? -1 : 1)) : entries);
 }
 

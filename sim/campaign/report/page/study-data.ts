@@ -1,4 +1,4 @@
-/** What the page of a study draws from. */
+/** The data embedded in a study's HTML page. */
 export interface StudyData {
   readonly measures: readonly string[];
   readonly better: readonly ("less" | "more")[];
@@ -10,7 +10,7 @@ export interface StudyData {
 export interface StudyPoint {
   readonly condition: string;
   readonly policy: string;
-  /** The most that it promises, in a few words. */
+  /** A short description of the policy's strongest guarantee. */
   readonly promise: string;
   readonly estimates: readonly StudyEstimate[];
 }
@@ -21,6 +21,6 @@ interface StudyEstimate {
   readonly high: number | null;
   /** The number of runs that never recovered, if there are any. */
   readonly endlessCount?: number;
-  /** Of what rests on CPU costs: the ratio of two may be wrong by this share. */
+  /** For a figure that depends on the CPU cost model: the relative error of a ratio between two such figures. */
   readonly model?: { readonly error: number };
 }

@@ -1,7 +1,7 @@
 import { byId, element, svgElement } from "./dom.ts";
 import type { StudyData, StudyPoint } from "./study-data.ts";
 
-/** As wide as its room, within these, so that text is as large as all other. */
+/** The chart is drawn at the available width within these limits, rather than scaled, so that its text keeps the normal size. */
 const WIDTH_MIN = 300;
 const WIDTH_MAX = 900;
 const HEIGHT = 380;
@@ -9,18 +9,18 @@ const LEFT = 56;
 const TOP = 28;
 const BOTTOM = 52;
 const LINE_HEIGHT = 14;
-/** Of a letter of a name, at most. */
+/** The maximum width of one letter in a policy name. */
 const LETTER_WIDTH = 7;
-/** Longer names stand below the picture, and numbers in it. */
+/** If the names need more than this fraction of the width, the chart shows numbers, and the names are listed below it. */
 const NAMES_SHARE_MAX = 0.4;
 
-/** Two measures of a picture, by their places in the list. */
+/** The chart's x and y measures, as indices into the list of measures. */
 interface Measures {
   readonly across: number;
   readonly up: number;
 }
 
-/** Draws the policies under one condition, one measure against another, and who is not beaten by both. */
+/** Plots the policies under one condition by two measures, and marks the Pareto front. */
 export function drawFront(data: StudyData): void {
   const indexOf = (id: string): number => byId(id, HTMLSelectElement).selectedIndex;
   const chosen = { across: indexOf("across"), up: indexOf("up") };
@@ -74,9 +74,9 @@ function isBeaten(
 
 interface Drawn {
   readonly rows: readonly StudyPoint[];
-  /** What each is called in the picture. */
+  /** Each policy's label in the chart. */
   readonly names: readonly string[];
-  /** Those that are not beaten. */
+  /** The policies on the Pareto front. */
   readonly front: readonly StudyPoint[];
   readonly width: number;
 }
@@ -116,7 +116,7 @@ function gridLines(x: Axis, y: Axis, right: number): SVGElement[] {
   ];
 }
 
-/** From one policy that is not beaten to the next. */
+/** Draws the line that connects the policies on the Pareto front. */
 function frontLine(front: readonly StudyPoint[], { across, up }: Measures, x: Axis, y: Axis): SVGElement {
   const places = front
     .map((row) => [x.place(valueOf(row, across) ?? 0), y.place(valueOf(row, up) ?? 0)] as const)
@@ -145,7 +145,7 @@ function drawPoint(
   ];
 }
 
-/** The names of the policies, moved down where they would be written over each other. */
+/** Draws the policies' labels, moving them down where they would overlap. */
 function labels(
   rows: readonly StudyPoint[],
   names: readonly string[],
@@ -183,20 +183,20 @@ function axisText({ measures, units, better }: StudyData, measure: number): stri
   return `${measures[measure] ?? ""} (${units[measure] ?? ""}, ${better[measure] ?? ""} is better)`;
 }
 
-/** One measure along one side of the picture. */
+/** One axis of the chart. */
 interface Axis {
   readonly place: (value: number) => number;
   readonly ticks: readonly { readonly at: number; readonly text: string }[];
 }
 
-/** About so many; the steps are round numbers. */
+/** The approximate number of ticks. The exact number varies, because the step is rounded. */
 const TICKS_WANTED = 6;
 
 /**
- * From the values of all points and their intervals, with some room, to places in the picture.
+ * Builds an axis that covers all values and their confidence intervals, extended to round numbers.
  *
- * @param from where the axis begins
- * @param to where it ends, which may be above
+ * @param from the pixel position of the axis's start
+ * @param to the pixel position of its end, which is less than `from` for the y axis
  */
 function axisOf(rows: readonly StudyPoint[], measure: number, unit: string, from: number, to: number): Axis {
   const values = rows.flatMap((row) => {
@@ -216,7 +216,7 @@ function axisOf(rows: readonly StudyPoint[], measure: number, unit: string, from
   return { place, ticks };
 }
 
-/** 1, 2 or 5 times a power of ten, not below. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 function roundStep(width: number): number {
   const power = 10 ** Math.floor(Math.log10(width));
   return ([1, 2, 5].find((each) => each * power >= width) ?? 10) * power;

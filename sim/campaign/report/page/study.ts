@@ -42,7 +42,7 @@ function startStudy(): void {
   if (second !== undefined) second.selectedIndex = Math.min(1, data.measures.length - 1);
   bindTheme();
   addEventListener("resize", () => drawFront(data));
-  // On a phone the figures come first.
+  // On a phone, collapse the charts so that the tables are visible first.
   if (matchMedia("(max-width:640px)").matches) {
     for (const curves of document.querySelectorAll("details.curves")) curves.removeAttribute("open");
   }

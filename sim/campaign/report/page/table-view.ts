@@ -3,9 +3,9 @@ import { type RunModel, countUpTo } from "./run-model.ts";
 
 const ROWS = 50;
 
-/** The events as a table, page by page: all that the diagram shows, for whoever cannot see it. */
+/** A paged table of the events. It is the accessible alternative to the diagram. */
 export interface TableView {
-  /** Shows the page with this event, or the first one. */
+  /** Shows the table page that contains the selected event, or the first page if the list of events has changed. */
   show(shown: readonly number[], selected: number): void;
 }
 
@@ -37,7 +37,7 @@ export function createTableView(model: RunModel, select: (event: number) => void
     const titles = ["Event", "ms", "Machine", "Operation", "Caused by", "What"].map((title, column) =>
       element("th", { scope: "col", ...(column < 2 && { class: "number" }) }, title),
     );
-    // What is in the table is a part of it, which a screen reader says.
+    // The table holds only one page, so tell screen readers the total number of rows.
     table.setAttribute("aria-rowcount", String(events.length + 1));
     table.replaceChildren(
       element("thead", {}, element("tr", {}, ...titles)),

@@ -1,6 +1,6 @@
 import { byId, onClick } from "./dom.ts";
 
-/** The button changes between light and dark; until then the page is as the system is. */
+/** Makes the theme button toggle between light and dark. Until it is used, the page follows the system setting. */
 export function bindTheme(redraw: () => void = () => undefined): void {
   const { documentElement } = document;
   const systemDark = matchMedia("(prefers-color-scheme: dark)");

@@ -10,17 +10,17 @@ import type { RunModel } from "./run-model.ts";
 import type { Filter, Selection } from "./selection.ts";
 import { panned, showing, usAt, type View, xOf, zoomed } from "./view.ts";
 
-/** The diagram: draws itself when something changes, and says what was clicked. */
+/** The space-time diagram. It redraws itself when something changes, and reports clicks. */
 export interface Timeline {
   redraw(): void;
-  /** The colours of the page are others now. */
+  /** Rereads the page's colours after a theme change. */
   recolour(): void;
   zoom(factor: number): void;
   pan(share: number): void;
   show(fromUs: number, toUs: number): void;
-  /** Moves and zooms as little as it takes to see a machine at a time. */
+  /** Pans and scrolls, if necessary, to bring a machine at a given time into view. */
   reveal(us: number, machine: number, event?: number): void;
-  /** Chooses the axis for a counterexample, unless the reader has chosen one. By event order, it also shows all its events. */
+  /** Picks the best axis for a counterexample, unless the user has chosen one. On the event-order axis, also zooms to its events. */
   focusOn(events: ReadonlySet<number>): void;
   readonly view: View;
 }
@@ -37,7 +37,7 @@ export function createTimeline(run: RunModel, state: () => TimelineState, onSele
   const overview = byId("overview", HTMLCanvasElement);
   const scroller = byId("scroller", HTMLElement);
   const axisList = byId("axis", HTMLSelectElement);
-  // The calls of programs lie between events, so they have no place in the event order.
+  // Programs' calls happen between events, so they cannot be placed on the event-order axis.
   const hasOrder = run.payload.programs === null;
   if (!hasOrder) axisList.closest("label")?.remove();
   let axis = timeAxis(run);
@@ -48,7 +48,7 @@ export function createTimeline(run: RunModel, state: () => TimelineState, onSele
   let layout: Layout = createLayout(model.payload, canvas.clientWidth);
   let view: View = { fromUs: -endUs * 0.02, toUs: endUs * 1.02, left: layout.gutter, right: 800 };
   let isAsked = false;
-  // Asking for a colour makes the browser work out its styles, so it is done once a theme.
+  // Reading a CSS colour forces a style recalculation, so the colours are cached until the theme changes.
   let colours: Colours = readColours();
   let bins = countBins(model, overview.clientWidth);
 
@@ -87,7 +87,7 @@ export function createTimeline(run: RunModel, state: () => TimelineState, onSele
     look(showing(view, axis.positionOf(fromUs), axis.positionOf(toUs), endUs));
   }
 
-  /** Keeps the same part of the run in view. */
+  /** Switches to another axis, keeping the same part of the run in view. */
   function setAxis(kind: Axis["kind"]): void {
     if (kind === "time" && axis.kind === "time") return;
     const [fromUs, toUs] = [axis.timeAt(view.fromUs), axis.timeAt(view.toUs)];
@@ -208,7 +208,7 @@ export function createTimeline(run: RunModel, state: () => TimelineState, onSele
   };
 }
 
-/** The canvas at the size that it has on the screen, in the screen's own pixels. */
+/** Sizes the canvas for the screen's pixel ratio, and returns a context that draws in CSS pixels. */
 function fit(canvas: HTMLCanvasElement, width: number, height: number): CanvasRenderingContext2D {
   const scale = window.devicePixelRatio || 1;
   const [pixelsWide, pixelsHigh] = [Math.round(width * scale), Math.round(height * scale)];

@@ -1,13 +1,13 @@
 import { PAGE_FORMAT, PAGE_VERSION, type PagePayload } from "./payload.ts";
 
-/** A problem that the page shows, in place of the run. */
+/** An error whose message the page shows instead of the run. */
 export class PageProblem extends Error {
   override readonly name = "PageProblem";
 }
 
 const AGAIN = "Write it again with: cache-sim replay PLAN --html FILE.html";
 
-/** The payload of this page, unpacked and looked at. Throws PageProblem. */
+/** Decodes and validates the page's embedded data. Throws a PageProblem if it is unusable. */
 export async function unpackPayload(base64: string): Promise<PagePayload> {
   if (typeof DecompressionStream === "undefined") {
     throw new PageProblem(
@@ -26,7 +26,7 @@ export async function unpackPayload(base64: string): Promise<PagePayload> {
   return payload as PagePayload;
 }
 
-/** Gzip ends with a checksum of its content, so that whatever was changed is seen here. */
+/** Gzip data ends with a checksum, so any corruption makes this throw. */
 async function decode(base64: string): Promise<Partial<PagePayload> | null> {
   const binary = atob(base64);
   const bytes = new Uint8Array(binary.length);

@@ -1,13 +1,13 @@
-/** The stretch of time that is shown, and how it lies on the screen. */
+/** The visible time range, and its position on the screen. */
 export interface View {
   readonly fromUs: number;
   readonly toUs: number;
-  /** Left and right edge of the stretch, in CSS pixels. */
+  /** The left and right edges of the time range, in CSS pixels. */
   readonly left: number;
   readonly right: number;
 }
 
-/** Less than this would show nothing but one event. */
+/** The zoom limit. A shorter time range would show only a single event. */
 const SPAN_US_MIN = 50;
 
 export function xOf({ fromUs, toUs, left, right }: View, us: number): number {
@@ -18,7 +18,7 @@ export function usAt({ fromUs, toUs, left, right }: View, x: number): number {
   return fromUs + ((x - left) / (right - left)) * (toUs - fromUs);
 }
 
-/** The same stretch closer by `factor`, the moment at `x` staying where it is. */
+/** Zooms in by `factor`, keeping the moment under `x` in place. */
 export function zoomed(view: View, factor: number, x: number, endUs: number): View {
   const at = usAt(view, x);
   const span = Math.min(endUs * 1.04, Math.max(SPAN_US_MIN, (view.toUs - view.fromUs) / factor));
@@ -37,7 +37,7 @@ export function showing(view: View, fromUs: number, toUs: number, endUs: number)
   return clamped({ ...view, fromUs: middle - span / 2, toUs: middle + span / 2 }, endUs);
 }
 
-/** Not beyond the run, but for a little air at its ends. */
+/** Keeps the view within the run, apart from a small margin at each end. */
 function clamped(view: View, endUs: number): View {
   const air = endUs * 0.02;
   const span = Math.min(view.toUs - view.fromUs, endUs + 2 * air);
@@ -45,7 +45,7 @@ function clamped(view: View, endUs: number): View {
   return { ...view, fromUs, toUs: fromUs + span };
 }
 
-/** Round steps for the ruler: 1, 2 or 5 of a power of ten, at least `pixels` apart. */
+/** The ruler's step: 1, 2 or 5 times a power of ten, and at least `pixels` wide. */
 export function rulerStepUs(view: View, pixels: number): number {
   const wanted = ((view.toUs - view.fromUs) / (view.right - view.left)) * pixels;
   let step = 1;
@@ -53,7 +53,7 @@ export function rulerStepUs(view: View, pixels: number): number {
   return Math.round(step);
 }
 
-/** "1.2 s", "340 ms", "12.35 ms", with as many digits as the step needs. */
+/** Formats a time with as many digits as the ruler's step needs, as in "1.2 s", "340 ms" or "12.35 ms". */
 export function momentText(us: number, stepUs: number): string {
   if (stepUs >= 100_000) return `${(us / 1_000_000).toFixed(stepUs >= 1_000_000 ? 0 : 1)} s`;
   const digits = stepUs >= 1000 ? 0 : stepUs >= 100 ? 1 : stepUs >= 10 ? 2 : 3;

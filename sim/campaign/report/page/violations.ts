@@ -6,13 +6,13 @@ const CHOICES_MAX = 60;
 const CERTIFICATE_MAX = 12;
 
 export interface ViolationsActions {
-  /** A violation was chosen. */
+  /** Called when the user selects a violation. */
   readonly look: (violation: PageViolation) => void;
-  /** One of the operations of its certificate was. */
+  /** Called when the user selects one of a counterexample's operations. */
   readonly select: (operation: PageOperation, violation: PageViolation) => void;
 }
 
-/** On top of the page, one violation at a time: what is wrong, and the operations that prove it. */
+/** The section at the top of the page that shows one violation at a time, with the operations that prove it. */
 export function createViolationsView(
   model: RunModel,
   actions: ViolationsActions,
@@ -68,7 +68,7 @@ export function createViolationsView(
     return [
       element("h2", {}, nameOf(violation), element("span", { class: "badge" }, badge)),
       element("p", {}, summary),
-      // The notes of a race say what its steps have damaged.
+      // For a race, the notes go right after the steps, because they describe the damage that those steps caused.
       ...(steps === undefined
         ? [...certificate, noteList]
         : [element("pre", { class: "race" }, steps.join("\n")), noteList, ...certificate]),

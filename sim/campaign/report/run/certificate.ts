@@ -20,9 +20,9 @@ export const stepLines = ({ steps = [] }: Violation): string[] =>
   indented(steps.map(visible), INDENT.repeat(2));
 
 /**
- * A violation with what proves it: the operations that cannot all be right, in time order, and the notes.
+ * Renders a violation with its counterexample: the contradictory operations in time order, and the notes.
  *
- * @param whyExpected null when it was not
+ * @param whyExpected the reason why the violation is expected, or null if it is a failure
  */
 export function renderViolation(violation: Violation, whyExpected: string | null, page: Page): string[] {
   const { style } = page;
@@ -52,10 +52,10 @@ export function failuresFirst(
   ];
 }
 
-/** In a window with fewer columns, sentences take the place of a table that does not fit. */
+/** In a terminal narrower than this, a table that does not fit is replaced by sentences. */
 const NARROW = 80;
 
-/** Operations in time order: who, where, when, what, and how it ended. */
+/** Renders operations in time order, each with its id, machine, time, request and result. */
 export function operationLines(operations: readonly Operation[], page: Page): string[] {
   if (operations.length === 0) return [];
   const inOrder = [...operations].sort((a, b) => a.callUs - b.callUs || a.returnUs - b.returnUs);
@@ -83,7 +83,7 @@ export function operationLines(operations: readonly Operation[], page: Page): st
   return hidden === 0 ? lines : [...lines, page.style.faint(`… and ${hidden} more`)];
 }
 
-/** "set k1 = c1:7, ttl 500 ms" */
+/** Formats a request, as in "set k1 = c1:7, ttl 500 ms". */
 export function requestText(request: {
   readonly kind: string;
   readonly key?: string;
@@ -107,7 +107,7 @@ export function requestText(request: {
   return `${visible(kind)} ${visibleAtMost(key, KEY_LENGTH_MAX)}${written}${ttl}`;
 }
 
-/** The same of an operation that is only planned. */
+/** Formats the request of a plan's operation, like `requestText`. */
 export function plannedText({
   f,
   key,
@@ -122,7 +122,7 @@ export function plannedText({
   );
 }
 
-/** "ok, read c1:7", "ok, a miss", "ok, touched", "fail (unavailable)" */
+/** Formats a result, as in "ok, read c1:7", "ok, a miss" or "fail (unavailable)". */
 export function resultText({
   kind,
   result,
@@ -151,7 +151,7 @@ export function resultText({
   return read === null ? `ok, a miss${why}` : `ok, read ${valueText(read)}${why}`;
 }
 
-/** Nothing for null, which says nothing. */
+/** Formats data as JSON after a prefix. Returns "" for null or undefined. */
 function dataText(before: string, data: Data | undefined): string {
   if (data === undefined || data === null) return "";
   return before + visibleAtMost(JSON.stringify(data), VALUE_LENGTH_MAX);
@@ -161,16 +161,16 @@ export function valueText(value: string): string {
   return value === "" ? '""' : visibleAtMost(value, VALUE_LENGTH_MAX);
 }
 
-/** What a built-in check of programs warns of. */
+/** Renders a warning from one of the built-in checks on programs. */
 export function renderWarning(warning: Violation, page: Page): string[] {
   const [, ...lines] = renderViolation({ ...warning, operations: [] }, null, page);
   return [page.style.notable(`Warning: ${warning.invariant}`), ...lines];
 }
 
-/** How many elements to show of a list. The last ones say the most. */
+/** How many elements of a list to show. The last ones are kept, because they are the most informative. */
 const ELEMENTS_SHOWN_MAX = 3;
 
-/** For example "read x, append c1:7 to y". Null if the input is no transaction. */
+/** Formats a transaction, as in "read x, append c1:7 to y". Returns null if the input is not a transaction. */
 function transactionText(input: Data | undefined): string | null {
   if (input === undefined || !isTransaction(input)) return null;
   const parts = transactionOf(input)?.parts ?? [];
@@ -181,7 +181,7 @@ function transactionText(input: Data | undefined): string | null {
     .join(", ");
 }
 
-/** The values that a transaction read: "x = [c1:7 c2:4], y = nil". Null if the output is no transaction. */
+/** Formats the values that a transaction read, as in "x = [c1:7 c2:4], y = nil". Returns null if the output is not a transaction. */
 function readText(output: Data | undefined): string | null {
   if (output === undefined || !isTransaction(output)) return null;
   const parts = transactionOf(output)?.parts ?? [];

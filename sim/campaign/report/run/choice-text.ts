@@ -1,7 +1,7 @@
 import { instant, time } from "../../../engine/text/time-text.ts";
 import type { ChoiceEffect } from "../../explain/choice-effect.ts";
 
-/** What a choice of the world is about, by the name of its place; see `sim/engine/world`. */
+/** A description of each kind of random choice, matched by its site name. The sites are defined in `sim/engine/world`. */
 const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
   [/^net\/(.+)>(.+)\/loss$/, "whether a message from $1 to $2 is lost"],
   [/^net\/(.+)>(.+)\/delay$/, "how long a message from $1 to $2 takes"],
@@ -33,7 +33,7 @@ export function whatIsChosen({ site }: Pick<ChoiceEffect, "site">): string {
   return found === undefined ? site : site.replace(...found);
 }
 
-/** For example "the 3rd message from n1 to n4 (#12) takes 19.000 ms". */
+/** Describes a choice's effect, as in "the 3rd message from n1 to n4 (#12) takes 19.000 ms". */
 export function choiceText(effect: ChoiceEffect): string {
   const { site, timeUs, quantile, message, syncUs } = effect;
   if (message === undefined) {

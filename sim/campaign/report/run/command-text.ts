@@ -1,4 +1,4 @@
-/** Describes the calls of a script that are more than a read or a write of a register. */
+/** Whether a script's command is a plain register read or write. The rest of this file formats the other commands. */
 import type { KeyCommand, Ttl } from "../../../engine/contract/key-command.ts";
 import { exactSpan } from "../text/units.ts";
 
@@ -7,7 +7,7 @@ export function isPlainCommand(command: KeyCommand): boolean {
   return command.type === "set" ? tagsText(command) === "" : command.type === "delete";
 }
 
-/** What follows the name of the method and the key. */
+/** Formats a command's arguments, which follow the method name and the key. */
 export function argumentsText(command: KeyCommand): string {
   const { type } = command;
   if (type === "set") return ` = ${valueText(command.value)}${ttlText(command.ttl)}${tagsText(command)}`;
@@ -20,7 +20,7 @@ export function argumentsText(command: KeyCommand): string {
   return ` = ${valueText(command.value)} if ${condition}${ttlText(command.ttl)}`;
 }
 
-/** The parts of a successful result. */
+/** The phrases that describe a command's successful result. */
 export function outcomeTexts(command: KeyCommand): string[] {
   switch (command.type) {
     case "read":

@@ -9,12 +9,12 @@ import { count, counted } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
 
-/** Of two payloads that have little in common, the first fields tell as much as all of them. */
+/** Show at most this many differing fields. If two payloads have little in common, more would not help. */
 const FIELDS_SHOWN_MAX = 12;
 const PAYLOAD_LENGTH_MAX = 600;
 const CELL_WIDTH_MIN = 12;
 
-/** Where two runs of one plan part: what they have in common until then, and the first event that differs. */
+/** Renders the point at which two runs of one plan diverge: their last common events, and the first event that differs. */
 export function renderDivergence({ commonCount, before, first, second }: Divergence, page: Page): string[] {
   const { style } = page;
   const common =
@@ -36,7 +36,7 @@ export function renderDivergence({ commonCount, before, first, second }: Diverge
   ];
 }
 
-/** The fields of both events beside each other; those of their data only where they differ. */
+/** Shows the two events' fields side by side. Payload fields are shown only if they differ. */
 function comparison(first: TraceEvent | null, second: TraceEvent | null, page: Page): string[] {
   const { style, width } = page;
   const [left, right] = [fieldsOf(first), fieldsOf(second)];
@@ -72,7 +72,7 @@ function fieldsOf(event: TraceEvent | null): Map<string, string> {
   return fields;
 }
 
-/** Plain data as its leaves, each under its path: `data.message.id`. */
+/** Flattens data into its leaf values, keyed by paths such as `data.message.id`. */
 function addLeaves(fields: Map<string, string>, path: string, data: unknown): void {
   if (typeof data !== "object" || data === null) {
     fields.set(path, JSON.stringify(data) ?? "nothing");
@@ -81,7 +81,7 @@ function addLeaves(fields: Map<string, string>, path: string, data: unknown): vo
   for (const [name, value] of Object.entries(data)) addLeaves(fields, `${path}.${name}`, value);
 }
 
-/** Whether two runs of one plan were the same, and if not, from where on. */
+/** Reports whether two runs of one plan were identical and, if not, where they diverged. */
 export function renderTwice({ eventCount, traceHash, mismatch }: RecordedTwice, page: Page): string[] {
   const { style, width } = page;
   if (mismatch === null) {

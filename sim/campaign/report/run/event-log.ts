@@ -10,19 +10,19 @@ import { instant } from "../../../engine/text/time-text.ts";
 import { cut, visible } from "../text/visible.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
 
-/** How many events stand around a violation before some are left out. */
+/** The maximum number of events to print around a violation. */
 export const LOG_EVENTS_MAX = 80;
 
-/** Machines further down the list share the last indentation. */
+/** Machines beyond this many all get the same indentation. */
 const LANES_MAX = 10;
 
-/** What a line says at least, on however narrow a terminal. */
+/** The minimum length of an event's text, however narrow the terminal is. */
 const TEXT_LENGTH_MIN = 40;
 
 /**
- * Events one a line, in time order, indented by machine, so that each machine reads as a column of its own.
+ * Renders one event per line in time order, indented by machine so that each machine forms a column.
  *
- * @param textLengthMin how much of a long event is shown even where the line is full
+ * @param textLengthMin the number of characters of an event to show even if they overflow the line
  */
 export function renderEvents(
   events: readonly TraceEvent[],
@@ -54,8 +54,8 @@ function emphasis(kind: string, style: Page["style"]): (text: string) => string 
 }
 
 /**
- * The events that explain a violation: those of the operations in its certificate, and the faults,
- * crashes, boots and failing processes from the first of them to the last.
+ * Selects the events that explain a violation: those of its counterexample's operations, and the faults, crashes, boots and
+ * process failures during those operations.
  */
 export function eventsAround(events: readonly TraceEvent[], violation: Violation): TraceEvent[] {
   const lastBoots = violation.operations.some(({ machine }) => machine === "none")
@@ -77,7 +77,10 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   });
 }
 
-/** If an operation found no machine up: where the last incarnation of each machine began. Its events show why it ended. */
+/**
+ * For an operation that found no machine running: the index of each stopped machine's last boot. The events after it show why it
+ * stopped.
+ */
 function incarnationStarts(
   events: readonly TraceEvent[],
   { operations }: Violation,
@@ -95,7 +98,10 @@ function incarnationStarts(
   return new Map([...starts].filter(([machine]) => over.has(machine)));
 }
 
-/** The event at which a violation shows: the answer that is wrong, or else the last one in its certificate; null for none. */
+/**
+ * The event at which a violation becomes visible: the wrong response, or else the counterexample's last event. Null if there is
+ * none.
+ */
 export function violationEvent({ events, outcome }: Replay, violation: Violation): number | null {
   const wrong = wrongOperation(violation, expiryAllowanceUs(outcome.record));
   const operations = wrong === null ? operationsOf(events, violation) : new Set([wrong.id]);
@@ -104,7 +110,7 @@ export function violationEvent({ events, outcome }: Replay, violation: Violation
   return own?.index ?? null;
 }
 
-/** A certificate without operations is about a key: then those that wrote it. */
+/** The ids of a violation's operations. If it names only a key, these are the operations that wrote that key. */
 function operationsOf(events: readonly TraceEvent[], { operations, key }: Violation): ReadonlySet<string> {
   if (operations.length > 0) return new Set(operations.map(({ id }) => id));
   const writes = events.filter(({ kind, data }) => {
@@ -120,11 +126,10 @@ function endUsOf({ data }: TraceEvent): number {
 }
 
 /**
- * At most `eventsMax` of the events, the most relevant ones: what clients saw and what happened to machines, then
- * messages that arrived or were lost, then the machines' own journals, then sends. Of the kind for which there is
- * no longer room, the first and the last ones.
+ * Keeps the `eventsMax` most relevant events. In order of priority: client and machine events, delivered or lost messages,
+ * journal entries, and sends. If a category does not fit completely, its first and last events are kept.
  *
- * @param decisive events that rank with those of clients, whatever their kind
+ * @param decisive events that get the highest priority, whatever their kind
  */
 export function mostRelevant(
   events: readonly TraceEvent[],

@@ -9,9 +9,9 @@ import { visible } from "../text/visible.ts";
 type Data = Readonly<Record<string, unknown>>;
 
 /**
- * One event of a trace in words, without its time and place. Any kind is readable, known ones best.
+ * Describes a trace event, without its time and machine. Unknown kinds get a generic description.
  *
- * @param asked the name of the operation that was answered, since an answer alone does not say it
+ * @param asked for a response, the kind of operation that it completes, which the event itself does not record
  */
 export function eventText(
   { kind, data }: Pick<TraceEvent, "kind" | "data">,
@@ -89,7 +89,7 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   },
 };
 
-/** "add s1, remove n2": the lists of a change that are not empty. */
+/** Formats a membership change, as in "add s1, remove n2". */
 function changeText(data: Data): string {
   const words = ["add", "drain", "remove"].flatMap((verb) => {
     const machines = data[verb];
@@ -118,12 +118,12 @@ function text(value: unknown): string {
   return visible(String(value));
 }
 
-/** Data as short as it stays readable: `store key=k1 record={version=3.n1@1 value="x y"}`. */
+/** Formats data compactly, as in `store key=k1 record={version=3.n1@1 value="x y"}`. */
 function dataText(data: unknown): string {
   return visible(plainText(data, 0));
 }
 
-/** Deeper data is not for a line of text. */
+/** Data nested deeper than this is elided, to keep the text on one line. */
 const DEPTH_MAX = 4;
 
 function plainText(data: unknown, depth: number): string {

@@ -19,9 +19,9 @@ const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 
 /**
- * An explanation as a page of text.
+ * Renders a failure's explanation for the terminal.
  *
- * @param describe how the system under test words its own messages and journal entries
+ * @param describe formats the tested system's own messages and journal entries
  */
 export function renderExplanation(
   explanation: FailureExplanation,
@@ -61,7 +61,7 @@ export function renderExplanation(
   ];
 }
 
-/** One line for a terminal. */
+/** The progress line of `explain`. */
 export function explainProgressText(runsDone: number): string {
   return `explaining: ${counted(runsDone, "run")} with choices redrawn or a part left out`;
 }

@@ -6,45 +6,45 @@ import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
 
-/** Why a run fails, in words, for whoever shows it. Plain data. */
+/** A failure's explanation as display text, shared by the report formats. Contains only plain data. */
 export interface Explanation {
-  /** Which violation is explained. */
+  /** The invariant and key of the violation that is explained. */
   readonly invariant: string;
   readonly key: string | null;
-  /** What led to it, in the order of time, each step with the event or call that shows it. */
+  /** The steps that led to the failure, in time order, each with its event or call. */
   readonly story: readonly { readonly text: string; readonly event: number; readonly call?: number }[];
-  /** At most ten steps of `story`, which a report opens with. Without them, it shows the whole story. */
+  /** The ten or fewer most important steps of `story`, which a report shows first. If absent, it shows the whole story. */
   readonly decisive?: readonly DecisiveStep[] | undefined;
   /** How many less important steps the story leaves out. */
   readonly storyLeftOut: number;
   /** How the key and the variables of the policy changed on each replica. */
   readonly replicas?: ReplicaTable | null;
   /**
-   * How likely the failure is if all choices from `fromUs` on (microseconds of virtual time) are drawn anew; null for
-   * the run as it is. In the order of time.
+   * The failure rate when all choices from `fromUs` (virtual microseconds) on are redrawn, in time order. A null `fromUs` is the
+   * unchanged run.
    */
   readonly odds: readonly {
     readonly fromUs: number | null;
     readonly runs: number;
     readonly failures: number;
   }[];
-  /** What decides it, in a sentence or two; also when nothing does. */
+  /** One or two sentences that say which moment or choice determines the failure, or that none does. */
   readonly decision: string;
-  /** Where the odds jump, with the event to look at. Null when they do not. */
+  /** The time at which the failure rate jumps, and the event at that time. Null if there is no such jump. */
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
-  /** Parts of the plan without any one of which it does not fail: places in its lists. */
+  /** The parts that the failure needs, as indices into the plan's lists. Removing any one of them makes the run pass. */
   readonly necessary: {
     readonly faults: readonly number[];
     readonly operations: readonly number[];
     readonly changes: readonly number[];
-    /** Detours and choices made by hand, in words. */
+    /** Descriptions of the necessary detours and fixed choices. */
     readonly others: readonly string[];
   };
-  /** How many other parts there are: without any one of them it still fails. */
+  /** The number of remaining parts, any one of which can be removed without making the run pass. */
   readonly otherParts: number;
 }
 
-/** @param describe how the system under test words its own messages and journal entries */
+/** @param describe formats the tested system's own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
   const { steps, decisive, leftOut } = describeStory(explained.story, plan, describe, explained.incarnations);

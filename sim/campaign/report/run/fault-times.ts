@@ -6,13 +6,13 @@ type Struck = Fault & { readonly machine: string };
 export interface FaultTimes {
   readonly startUs: number;
   readonly endUs: number;
-  /** An aimed fault with the step and the machine that it has hit. */
+  /** For an aimed fault: the step and the machine that it actually hit. */
   readonly hit?: Struck;
 }
 
 /**
- * When a fault happened in a recorded run, which a plan does not say of one that waits for a step. Null if it
- * waited in vain.
+ * Finds when a fault happened in a recorded run. The plan does not give that time for a fault that waits for a trigger. Returns
+ * null if the trigger never occurred.
  */
 export function faultTimes(fault: Fault, events: readonly TraceEvent[]): FaultTimes | null {
   const endUs = fault.endMs * 1000;

@@ -6,7 +6,7 @@ import { choiceText } from "./choice-text.ts";
 import { faultText } from "./plan-summary.ts";
 import { showsKeys } from "./without-keys.ts";
 
-/** A part of a plan in a line; empty when the plan does not have it. */
+/** Describes a part of a plan in one line. Returns "" if the plan has no such part. */
 export function partText({ part, index, effect }: PlanPart, plan: Plan): string {
   switch (part) {
     case "fault": {

@@ -33,9 +33,9 @@ type Ran = Pick<RunRecord, "plan" | "progress">;
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
 
 /**
- * What a plan does, in a few lines: the cluster, the clients, the faults and when they happen.
+ * Summarizes a plan in a few lines: the cluster, the clients, and the faults with their times.
  *
- * @param ran a run of the plan, which knows when the phases ended and which fault was kept
+ * @param ran a run of the plan, which shows when the phases actually ended and which fault stayed active
  */
 export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
   const { clients, network, protocol = CALLS } = plan;
@@ -86,7 +86,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
   return [
     page.style.strong(visible(runName(plan))),
     ...facts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
-    // A trial brings about its own faults.
+    // Trials inject their own faults, so their plans have none to list.
     ...(plan.trials === undefined
       ? factLines("faults", faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept), page)
       : []),
@@ -156,7 +156,7 @@ function programFacts({ cluster, disk }: Plan): Facts {
   ];
 }
 
-/** Only of plans that say something of clocks, or do something to them. */
+/** The summary line about clocks. Empty unless the plan configures or disturbs them. */
 function clockFacts(plan: Plan): Facts {
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
   const isRelative = plan.cluster.ttlMode === "relative";
@@ -171,7 +171,7 @@ function clockFacts(plan: Plan): Facts {
   return words.length === 0 ? [] : [["clocks", [words.join("; ")]]];
 }
 
-/** Only of plans that set the system otherwise than usual. */
+/** The summary line about settings. Empty unless the plan overrides some defaults. */
 function settingFacts({ timing = {}, thresholds = {}, nodeOptions = {} }: Plan): Facts {
   const { limits, ...others } = nodeOptions;
   const words = [
@@ -187,7 +187,7 @@ function factLines(name: string, lines: readonly string[], { style }: Page): str
   return hanging(name.padEnd(FACT_WIDTH), lines.length === 0 ? ["none"] : lines.map(visible), style.faint);
 }
 
-/** @returns one line a fault, in the order of their beginnings */
+/** Formats one line per fault, in order of start time. */
 function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
   const inOrder = [...faults].sort((a, b) => a.startMs - b.startMs);
   const times = intervals(
@@ -199,7 +199,7 @@ function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
   );
 }
 
-/** "at 2 s: add s1, remove n2", a line each, in the order in which they are made. */
+/** Formats one line per membership change, in order, as in "at 2 s: add s1, remove n2". */
 export function changesText(changes: NonNullable<Plan["changes"]>): string[] {
   return changes.map(({ atMs, meanwhile, when, asks, givesUpMs, ...change }) => {
     const start = `${meanwhile === true ? "meanwhile, " : ""}at ${exactSpan(atMs)}`;
@@ -220,7 +220,7 @@ export function faultLabel({ kind, startMs: _start, endMs: _end, ...rest }: Faul
   return visibleAtMost([kind.replaceAll("-", " "), ...values].join(" "), 80);
 }
 
-/** The unit of a quantity is the end of its name. */
+/** Formats a number with the unit that its field name implies. */
 function quantityText(name: string, value: number): string {
   if (name.endsWith("Ms")) return exactSpan(value);
   if (name === "share") return percent(value);
@@ -262,7 +262,7 @@ const TERM_CUTS = {
   link: "one link of the leader is cut",
 };
 
-/** A term as it is planned, before a run has shown who leads. */
+/** Describes a `term` fault as planned, before a run has shown which machine is the leader. */
 function termText({
   cut,
   heals,
@@ -295,7 +295,10 @@ function canLoseDisk(kind: string): boolean {
   return "disk" in (faultKind(kind)?.specShape ?? {});
 }
 
-/** "crash (shop-2), up to 300 ms, when shop sends POST /charges". Only the trace knows the machine. */
+/**
+ * Describes an aimed fault, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". The machine is only known from a
+ * trace.
+ */
 function aimedText({
   effect,
   target,
@@ -337,7 +340,7 @@ function aimedText({
 
 const HAS = { sends: "sent", receives: "received", reaches: "reached" } as const;
 
-/** ", once n2 has sent store-reply 3 times" */
+/** Describes a trigger, as in ", once n2 has sent store-reply 3 times". */
 function whenText(when: Awaited): string {
   const step = stepOf(when);
   if (step === null) return "";
@@ -346,7 +349,7 @@ function whenText(when: Awaited): string {
   return `, once ${machine} has ${HAS[verb]} ${words.join(" or ")}${times}`;
 }
 
-/** Of what a fault lists, the machine and its times: "n2 100 to 250.5". */
+/** Formats an item of a fault's list. An object becomes its machine and times, as in "n2 100 to 250.5". */
 function itemText(item: unknown): string {
   if (typeof item !== "object" || item === null) return String(item);
   const { machine, startMs, endMs } = item as Record<string, unknown>;

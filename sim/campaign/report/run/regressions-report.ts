@@ -6,19 +6,19 @@ import { paragraph, wrap } from "../text/wrap.ts";
 
 export interface RegressionRow {
   readonly name: string;
-  /** Replays it. */
+  /** The command line that replays the regression plan. */
   readonly command: string;
   readonly result: RegressionResult;
 }
 
-/** Of the regressions that pass, although a part of what they aim at is gone. */
+/** Warnings about regression plans that pass, but no longer exercise everything that they were saved for. */
 export function gapRemarks(rows: readonly RegressionRow[]): string[] {
   return rows.flatMap(({ name, result: { isAsExpected, gaps = [] } }) =>
     isAsExpected && gaps.length > 0 ? `${name}: ${gaps.join("; ")}` : [],
   );
 }
 
-/** One line when all is well; more about each regression that did not end as it had to. */
+/** Renders a one-line summary of the regression plans, plus details of each unexpected result. */
 export function renderRegressions(rows: readonly RegressionRow[], total: number, page: Page): string[] {
   const { style, width } = page;
   const wrong = rows.filter(({ result }) => !result.isAsExpected);

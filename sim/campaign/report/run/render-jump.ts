@@ -11,10 +11,10 @@ import { instant } from "../../../engine/text/time-text.ts";
 import { shortIncarnations } from "../page/short-incarnations.ts";
 import { percent } from "../text/units.ts";
 
-/** Of more choices a reader learns no more. */
+/** List at most this many choices, because a longer list would not help the reader. */
 const CHOICES_SHOWN_MAX = 3;
 
-/** What decided that the run fails, in a sentence or two. */
+/** Describes, in a sentence or two, which moment or choice made the failure inevitable. */
 export function describeDecision(
   explained: Pick<
     FailureExplanation,
@@ -46,7 +46,7 @@ function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): 
   return `, #${event.event}${step === null ? "" : `: ${step}`}`;
 }
 
-/** The call of the story that was written to the link of the choice at its moment. */
+/** Names the call whose request or response was sent on the decisive choice's link at that moment. */
 function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
   const isOn = (from: string, to: string): boolean =>
     decisive?.site.startsWith(`net/${from}>${to}/`) === true;

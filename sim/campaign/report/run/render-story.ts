@@ -11,28 +11,28 @@ import { instant } from "../../../engine/text/time-text.ts";
 import type { DecisiveStep } from "../page/payload.ts";
 import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
 
-/** Nobody reads a longer explanation. */
+/** The usual limit on an explanation's length, because longer ones go unread. */
 const STEPS_MAX = 25;
-/** Changes of the replicas and their causes may lengthen it up to this. */
+/** The higher limit for an explanation that also includes the replicas' state changes and their causes. */
 const DATA_STEPS_MAX = 70;
 const EXAMPLES_PER_KIND = 2;
 
-/** A step of the explanation in plain words. */
+/** A step of the explanation, with its description. */
 export interface DescribedStep {
   readonly step: StoryStep;
   readonly text: string;
 }
 
 export interface DescribedStory {
-  /** In time order. */
+  /** All the steps to show, in time order. */
   readonly steps: readonly DescribedStep[];
-  /** The few of `steps` that the explanation opens with, in time order. */
+  /** The few most important steps, which the explanation shows first, in time order. */
   readonly decisive: readonly DecisiveStep[];
   /** The number of less important steps that are left out. */
   readonly leftOut: number;
 }
 
-/** Describes in words what led to a failure, in as many steps as people read. */
+/** Describes the steps that led to a failure, dropping the least important ones if there are too many. */
 export function describeStory(
   story: readonly StoryStep[],
   plan: Plan,
@@ -50,7 +50,10 @@ export function describeStory(
   return { steps, decisive: decisiveSteps(steps), leftOut: described.length - steps.length };
 }
 
-/** Steps without a priority fill the remaining places, unless they are routine or come after all steps that have one. */
+/**
+ * Picks the steps to show first. Ranked steps take precedence, and unranked ones fill any remaining slots unless they are routine
+ * or follow the last ranked step.
+ */
 function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
   const isShort = described.length <= DECISIVE_STEPS_MAX;
@@ -86,7 +89,7 @@ function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
     });
 }
 
-/** A step with the timer that started it, and with what it changed on its machine. */
+/** Describes a step, including whether a timer triggered it and how it changed its machine's state. */
 function withChangesText(
   step: StoryStep,
   plan: Plan,
@@ -113,16 +116,16 @@ function withChangesText(
         : stepText(step, requests, describe);
   if (action === null)
     return result === "" ? null : `${machine} runs a timer or deferred work (${activityText(step)})${result}`;
-  // With CPU costs, a node also acts late because it is busy.
+  // With CPU costs, a delay may just mean that the node was busy, so do not attribute it to a timer.
   return `${isAfterTimer && plan.cpu === undefined ? "on a timer, " : ""}${action}${result}`;
 }
 
-/** The label of a round of background work ends in a hash, which tells a reader nothing. */
+/** Replaces the label of a background task, which ends in a meaningless hash, with a readable name. */
 function activityText({ activity }: StoryStep): string {
   return activity.replace(/^(.+?)(?:\/boot)?~\d+\.[\da-f]+$/, "background work of $1");
 }
 
-/** One step in plain words. Null if it explains nothing. */
+/** Describes one step. Returns null if the step adds nothing to the explanation. */
 export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEvent): string | null {
   if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), describe);
   const { to, message } = dataOf(step);
@@ -132,10 +135,10 @@ export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEven
     : `${step.machine ?? ""} sends to ${String(to)} ${words} (${activityText(step)})`;
 }
 
-/** Two arrivals of a message may be the very reason of a failure, so both keep their places. */
+/** A message delivered up to this many times is shown each time, because a duplicate delivery may be the cause of the failure. */
 const ARRIVALS_SHOWN_MAX = 2;
 
-/** A message that is repeated, and is lost each time or arrives again and again, is mentioned only once. */
+/** Collapses a message that is repeatedly lost or repeatedly delivered into a single step. */
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
   const nameOf = ({ step, text }: DescribedStep): string =>
     step.kind === "net.deliver" ? text + JSON.stringify(dataOf(step)["message"]) : text;
@@ -181,10 +184,10 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
     .map(([, each]) => each);
 }
 
-/** Steps from this rank on only fill a short explanation. */
+/** Steps with this rank or higher are routine, and are only used to fill up a short explanation. */
 const ROUTINE = 7;
 
-/** The lowest rank is kept first. */
+/** A step's importance. Steps with lower ranks are kept first. */
 function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority }: StoryStep): number {
   if (priority !== undefined) return -1;
   if (kind === "machine.boot" && timeUs === 0) return ROUTINE;
@@ -201,7 +204,7 @@ function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority }: StorySt
 
 type Requests = ReadonlyMap<string, string>;
 
-/** The operations of the plan, and the final reads, which no plan lists. */
+/** Maps each operation's id to its kind, including the final reads, which are not in the plan. */
 function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests {
   const requests = new Map(operations.map(({ id, f }) => [id, f]));
   for (const step of story) {
@@ -210,7 +213,7 @@ function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests
   return requests;
 }
 
-/** A step in plain words. Null if it explains nothing. */
+/** Describes a step. Returns null for a send, or for a step that the system does not describe. */
 function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent): string | null {
   const { kind, machine } = step;
   const activity = activityText(step);
@@ -252,16 +255,14 @@ function dataOf({ data }: StoryStep): Readonly<Record<string, unknown>> {
   return (typeof data === "object" && data !== null ? data : {}) as Readonly<Record<string, unknown>>;
 }
 
-/**
- * For example "c2#7 is answered by n2: ok". If the answer says that the time is up, the client has given up.
- */
+/** Describes a response, as in "c2#7 is answered by n2: ok". A timeout is described as the client giving up. */
 function answerText(step: StoryStep, requests: Requests): string {
   const text = eventText(step, requests.get(step.activity));
   const [by, on] = step.machine === null ? ["", ""] : [` by ${step.machine}`, ` on ${step.machine}`];
   return text.replace(" gets a response:", ` is answered${by}:`).replace(" gives up:", `${on} gives up:`);
 }
 
-/** For example "bit 0 flipped" or "bits 0, 17 flipped". */
+/** Formats flipped bits, as in "bit 0 flipped" or "bits 0, 17 flipped". */
 function bitsText(bits: unknown): string {
   const list = Array.isArray(bits) ? bits : [bits];
   return `${list.length === 1 ? "bit" : "bits"} ${list.map(String).join(", ")} flipped`;

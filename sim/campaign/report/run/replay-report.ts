@@ -24,7 +24,7 @@ import { indented, wrap, wrapList } from "../text/wrap.ts";
 
 export type LogKind = "violation" | "all" | "none";
 
-/** How much to show of each event if all are shown. The trace file has all of it. */
+/** With `--log all`, at least this many characters of each event are shown. The trace file has the full text. */
 const WHOLE_TEXT_LENGTH_MIN = 300;
 const FRAMES_SHOWN_MAX = 8;
 const CHOICES_SHOWN_MAX = 10;
@@ -32,11 +32,11 @@ const CHOICES_SHOWN_MAX = 10;
 const VIOLATIONS_SHOWN_MAX = 20;
 
 /**
- * The full output of a replay. Equal replays give equal text.
+ * Renders the full output of `replay`. The text is deterministic for a given run.
  *
- * @param plainDigest the digest of the same plan when it runs without recording; null if it has not
- * @param whyExpected says why a violation is no failure; null if it is one
- * @param isFull shows more violations than the first
+ * @param plainDigest the digest of the same plan run without recording, or null if it was not run that way
+ * @param whyExpected returns the reason why a violation is expected, or null if it is a failure
+ * @param isFull whether to show more than the first violation
  */
 export function renderReplay(
   replay: Replay,
@@ -80,7 +80,7 @@ export function renderReplay(
     ),
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
-    // For programs, the story of their calls takes the place of the events around the violation.
+    // For Node.js programs, the explanation of their calls replaces the event log around the violation.
     ...logLines(
       { ...replay, events },
       replay.calls.length > 0 ? undefined : shown[0],
@@ -100,7 +100,7 @@ function hiddenLines(hidden: readonly Violation[], isFull: boolean, { style, wid
   return ["", ...wrap(visible(text), width).map(style.faint)];
 }
 
-/** A choice that the run never makes is usually misspelled. */
+/** Reports how many of the plan's fixed choices applied. One that never applied is usually misspelled. */
 function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, width }: Page): string[] {
   const total = appliedCount + notApplied.length;
   if (total === 0) return [];
@@ -112,7 +112,7 @@ function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, wid
   return [style.notable(`${text}; not applied:`), ...indented(wrapList(names, width - 2), "  ")];
 }
 
-/** A plan lists the faults that wait for a step, whether that step comes or not. */
+/** Lists the plan's triggered faults that did not happen because their trigger never occurred. */
 function waitedLines({ outcome, events }: Replay, { style, width }: Page): string[] {
   const waiting = outcome.plan.faults.filter((fault) => waitsForStep(fault) || fault.kind === "crash-point");
   const inVain = waiting.filter(
@@ -128,12 +128,12 @@ function notTheSame(plainDigest: string, digest: string): string {
   return `NOT DETERMINISTIC: the same plan gave digest ${plainDigest} without recording, and then ${digest}`;
 }
 
-/** A run that could not be finished. */
+/** Renders the plan and the error of a run that could not finish. */
 export function renderFailedReplay(plan: Plan, error: unknown, page: Page): string[] {
   return [...renderPlan(plan, page), "", ...renderUnfinished(error, page)];
 }
 
-/** The stack is only shown if it may lead into the system under test. */
+/** Renders the error that ended a run. Its stack is shown only if it may point into the system under test. */
 export function renderUnfinished(error: unknown, page: Page): string[] {
   const { name, message, stack = "" } = error instanceof Error ? error : new Error(String(error));
   const isSelfExplaining = [
@@ -207,7 +207,7 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
     [held, "held up"],
   ]);
   const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
-  // Trials restart the programs to begin anew.
+  // Omit the crash count for trials, which restart the programs just to reset them.
   const crashes =
     crashCount === 0 || trials !== undefined
       ? ""

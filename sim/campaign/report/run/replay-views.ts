@@ -15,13 +15,13 @@ import { INDENT, indented, innerPage } from "../text/wrap.ts";
 const AROUND = 20;
 const TEXT_LENGTH_MIN = 300;
 
-/** One line that identifies the run, above all parts of it. */
+/** The heading that identifies the run, printed above the partial views such as `--around`. */
 export function runTitle({ outcome, events, traceHash }: Replay, { style }: Page): string {
   const name = style.strong(visible(runName(outcome.plan)));
   return `${name}  ${style.faint(`${counted(events.length, "event")}, trace hash ${traceHash.slice(0, 16)}…`)}`;
 }
 
-/** The message for an event that the trace does not have. Null if it has it. */
+/** Returns an error message if the event number is outside the trace, and otherwise null. */
 export function eventProblem(place: string, event: number, eventCount: number): string | null {
   if (Number.isSafeInteger(event) && event >= 0 && event < eventCount) return null;
   const range =
@@ -35,7 +35,7 @@ export function renderUntil({ events, outcome }: Replay, event: number, page: Pa
   return [title, ...renderEvents(shown, outcome.plan.cluster.machines, page, TEXT_LENGTH_MIN)];
 }
 
-/** The events before and after one, and its causes. */
+/** Renders the events before and after the given one, followed by its chain of causes. */
 export function renderAround({ events, outcome }: Replay, event: number, page: Page): string[] {
   const { machines } = outcome.plan.cluster;
   const { style } = page;

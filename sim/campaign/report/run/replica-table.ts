@@ -11,7 +11,10 @@ import { wrap } from "../text/wrap.ts";
 const ROWS_MAX = 30;
 const CELL_WIDTH_MIN = 12;
 
-/** One column for each replica and one row for each change. Of too many changes, the latest changes of the key are kept first. */
+/**
+ * Builds a table with one column per replica and one row per change. If there are too many changes, the latest changes of the key
+ * take priority.
+ */
 export function replicaTable(
   key: string | null,
   changes: readonly ReplicaChange[] = [],
@@ -45,7 +48,7 @@ export function replicaTable(
   };
 }
 
-/** Starts with an empty line, unless there is no table. */
+/** Renders the replica table after a blank line. Returns no lines if there is no table. */
 export function renderReplicaTable(table: ReplicaTable | null, { style, width }: Page): string[] {
   if (table === null) return [];
   const { title, machines, rows } = table;

@@ -3,14 +3,14 @@ import { outputText } from "../../../engine/files/output.ts";
 import { visibleAtMost } from "../text/visible.ts";
 
 export interface TimelineRow {
-  /** A `query` goes to the origin, and a `timer` is one that fired late. */
+  /** A `query` is a request to the origin, and a `timer` is a timer that fired late. */
   readonly kind: "call" | "query" | "fault" | "timer" | "end";
   readonly startUs: number;
   readonly endUs?: number;
   readonly what: string;
   readonly result?: string;
   readonly isOk?: boolean;
-  /** `file:line`, or empty. */
+  /** The source location as `file:line`, or "" if it is unknown. */
   readonly source: string;
 }
 
@@ -20,7 +20,7 @@ const ROWS_IN_MESSAGE = 20;
 const TEXT_LENGTH_MAX = 70;
 const LABELS = { call: "", query: "", fault: "FAULT ", timer: "LATE ", end: "" };
 
-/** Secrets are hidden first, because a part of one would not be recognized. */
+/** Redacts secrets before truncating, because a truncated secret would no longer be recognized. */
 export const shortText = (text: string): string => visibleAtMost(outputText(text), TEXT_LENGTH_MAX);
 
 const millis = (us: number): string => (us / 1000).toFixed(1);

@@ -12,7 +12,7 @@ import { amountTexts, count, counted, exactSpan, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 
-/** The result of shrinking. Equal results give equal text, because it contains no real time. */
+/** Renders the result of shrinking. The text is deterministic, because it contains no wall-clock times. */
 export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: Page): string[] {
   const { plan, original, fingerprint, violation, counts, ended } = shrunk;
   const { style, width } = page;
@@ -77,10 +77,7 @@ function countsText(counts: AttemptCounts): string {
   return notRun.length === 0 ? ran : `${ran}; skipped without a run: ${notRun.join(", ")}`;
 }
 
-/**
- * One line for a terminal. Shrinking splits an aimed fault into one fault per hit, so the count can rise above the
- * original one, which the final table shows.
- */
+/** The progress line of `shrink`. An aimed fault is split into one fault per hit, so the fault count can exceed the original count. */
 export function shrinkProgressText(
   { plan, counts, elapsedMs }: ShrinkProgress,
   originalFaultCount: number,
@@ -94,7 +91,7 @@ export function shrinkProgressText(
   );
 }
 
-/** A story for a regression that has none yet. */
+/** The default description of a regression plan: the violation's summary as a sentence. */
 export function plainStory({ summary }: Pick<Violation, "summary">): string {
   return summary.endsWith(".") ? summary : `${summary}.`;
 }

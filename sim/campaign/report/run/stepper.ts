@@ -13,13 +13,13 @@ import { cut, visible } from "../text/visible.ts";
 import { wrapList } from "../text/wrap.ts";
 
 /**
- * Walks through a run, one event at a time: to which event a key leads, and what the screen shows. Pure. The
- * caller handles the terminal.
+ * The state of `replay --step`: maps key presses to events, and renders the screen. It does no I/O, and the caller handles the
+ * terminal.
  */
 export interface Stepper {
-  /** Returns the next screen after a key, or null if the key ends the walk. */
+  /** Returns the state after a key press, or null if the key quits. */
   press(key: string): Stepper | null;
-  /** At most `height` lines. */
+  /** Renders the screen, in at most `height` lines. */
   screen(page: Page, height: number): string[];
   readonly event: number;
 }
@@ -29,7 +29,7 @@ type Target = number | string;
 
 type Move = (walk: Walk, from: number, what: string) => Target;
 
-/** The keys, what the help says of them, and where they lead. A key is a character, or the name of a key without one. */
+/** The key bindings, each with its help text and its move. A key is a character, or a name such as "left". */
 const KEYS: readonly (readonly [keys: readonly string[], what: string, move?: Move])[] = [
   [["n", "right", " "], "next event", nearest(1, () => true)],
   [["p", "left"], "previous event", nearest(-1, () => true)],
@@ -81,10 +81,7 @@ function stepperAt(walk: Walk, place: Place): Stepper {
   };
 }
 
-/**
- * The text is laid out for at least this many columns. On narrower screens without colours, lines are cut
- * off.
- */
+/** The minimum layout width. On a narrower screen, colours are turned off and lines are truncated. */
 const WIDTH_MIN = 64;
 
 function wideEnough(page: Page): Page {
@@ -104,7 +101,7 @@ function after(walk: Walk, place: Place, key: string): Place {
   return typeof target === "number" ? { ...calm, event: target } : { ...calm, note: target };
 }
 
-/** Goes to the nearest event that has the same property. */
+/** Creates a move to the nearest event for which `propertyOf` returns the same value as for the current one. */
 function nearest(step: 1 | -1, propertyOf: (walk: Walk, event: number) => unknown): Move {
   return (walk, from, what) => {
     for (let index = from + step; index >= 0 && index < walk.replay.events.length; index += step) {

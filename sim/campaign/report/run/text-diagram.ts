@@ -7,7 +7,7 @@ export interface TextDiagram {
   readonly head: string;
   /** One line for each step. */
   readonly rows: readonly string[];
-  /** Continues the lanes beside a wrapped text. */
+  /** The lanes without any arrow, for the continuation lines of a wrapped step. */
   readonly idle: string;
 }
 

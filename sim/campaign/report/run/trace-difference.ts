@@ -57,7 +57,7 @@ export function renderTraceDifference(first: NamedTrace, second: NamedTrace, pag
   ];
 }
 
-/** Whether replaying a trace file gave the same trace. If not, the first difference and possible reasons. */
+/** Reports whether replaying a trace file reproduced its trace. If not, shows the first difference and the likely reason. */
 export function renderTraceCheck(
   { name, trace }: NamedTrace,
   replayed: Replay,

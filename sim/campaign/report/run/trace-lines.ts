@@ -6,7 +6,7 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from "../../../engine/trace/trace-format.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 
-/** The program that writes a trace: the versions of cache-sim and of Node, as in `process.version`. */
+/** The versions of cache-sim and Node.js that wrote a trace. `node` has the format of `process.version`. */
 export interface Writer {
   readonly code: string;
   readonly node: string;

@@ -1,4 +1,4 @@
-/** What `verify` prints. The schema is published as docs/schemas/verify.schema.json. */
+/** The output of `verify`. Its JSON schema is published as docs/schemas/verify.schema.json. */
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import { causeSentences } from "../campaign/cause-text.ts";
@@ -9,7 +9,7 @@ import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 
 const text = z.string();
 
-/** The worst first. */
+/** The verdicts, from worst to best. */
 const VERDICTS = ["still-fails", "not-tested", "repaired"] as const;
 
 const findingSchema = z.strictObject({
@@ -90,7 +90,7 @@ export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
   ];
 }
 
-/** The last line. */
+/** The closing line of `verify`, with the overall verdict. */
 export function verifySummary({ verdict, findings }: VerifyResult, { style }: Page): string {
   const count = findings.filter((finding) => finding.verdict === "repaired").length;
   const text = `${count} of ${counted(findings.length, "finding")} repaired`;

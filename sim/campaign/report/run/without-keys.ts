@@ -1,4 +1,4 @@
-/** Every operation of a plan has a key, but most services use none. Reports of those leave it out. */
+/** Whether reports should show operations' keys. Every planned operation has a key, but most services do not use it. */
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";

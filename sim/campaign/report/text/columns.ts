@@ -1,6 +1,6 @@
 import type { Page } from "./page.ts";
 
-/** One cell: its text, and how it is set off once it has its width. */
+/** A table cell: its text, and a style to apply after padding. */
 export interface Cell {
   readonly text: string;
   readonly set?: ((text: string) => string) | undefined;
@@ -31,11 +31,10 @@ export function tableWidth(columns: readonly Column[]): number {
   );
 }
 
-/** Lines of cells, each column as wide as its widest cell. */
 type Row = readonly (Cell | string)[];
 type Aligns = readonly Column["align"][];
 
-/** Lines of cells, each column as wide as its widest cell. Columns without an alignment are on the left. */
+/** Renders rows as a table, with each column as wide as its widest cell. Columns are left-aligned by default. */
 export function alignedLines(rows: readonly Row[], aligns: Aligns = []): string[] {
   const cells = rows.map((row) => row.map((cell) => (typeof cell === "string" ? { text: cell } : cell)));
   const columns = (cells[0] ?? []).map((_, index): Column => ({
@@ -45,7 +44,7 @@ export function alignedLines(rows: readonly Row[], aligns: Aligns = []): string[
   return cells.map((row) => tableLine(row, columns).trimEnd());
 }
 
-/** The same, below a line of titles. */
+/** Like `alignedLines`, with a header row. */
 export function titledLines(
   titles: readonly string[],
   rows: readonly Row[],
@@ -55,7 +54,7 @@ export function titledLines(
   return alignedLines([titles.map((text) => ({ text, set: page.style.faint })), ...rows], aligns);
 }
 
-/** Pairs of a name and a text. */
+/** Renders name and value pairs as a two-column table. */
 export function namedLines(pairs: readonly (readonly string[])[], page: Page, aligns?: Aligns): string[] {
   return alignedLines(
     pairs.map(([name = "", text = ""]) => [{ text: name, set: page.style.faint }, text]),

@@ -4,7 +4,7 @@ import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
 import { containerFlag } from "../../../engine/files/container.ts";
 
-/** A command that can be pasted into sh, PowerShell and cmd.exe, since it may be printed in CI and run on a laptop. */
+/** Quotes a command so that it can be pasted into sh, PowerShell or cmd.exe. It may be printed in CI and then run on a laptop. */
 export function commandLine(words: readonly string[]): string {
   const isOwn = words[0] === "npx" && words[1] === "cache-sim";
   return [...words, ...(isOwn ? containerFlag() : [])].map(shellQuoted).join(" ");
@@ -13,12 +13,12 @@ export function commandLine(words: readonly string[]): string {
 function shellQuoted(word: string): string {
   // PowerShell reads a comma as a list, and a leading @ as a variable. zsh reads a leading = as the path of a command.
   if (/^(?![@=])[\w@%+=:./-]+$/.test(word)) return word;
-  // All three shells have double quotes, within which these signs mean something to one of them.
+  // Double quotes work in all three shells, unless the word contains a character that is special inside them.
   if (!/["$`!\p{C}\p{Zl}\p{Zp}“”„]|\\(?:\\|$)/u.test(word)) return `"${word}"`;
-  // No spelling serves them all. This is PowerShell's.
+  // No quoting works in every shell for this word, so use PowerShell's on Windows.
   if (globalThis.process?.platform === "win32" && !/\p{C}/u.test(word))
     return `'${word.replaceAll(/['‘’‚‛]/g, "$&$&")}'`;
-  // A control character cannot be printed; $'...' says it in letters.
+  // Control characters cannot be printed, so write them as escapes inside $'...'.
   if (/[\p{C}\p{Zl}\p{Zp}]/u.test(word)) {
     const escaped = word.replaceAll(/[\\'\p{C}\p{Zl}\p{Zp}]/gu, (character) =>
       character === "\\" || character === "'"
@@ -32,7 +32,7 @@ function shellQuoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** The one line that runs a seed again. */
+/** The command line that replays one seed of a scenario. */
 export function replayCommand(
   file: string,
   subject: Subject,
@@ -43,13 +43,13 @@ export function replayCommand(
   return commandLine([...words, ...flags]);
 }
 
-/** The words that say what is tested. */
+/** The command-line flags that select the tested policy, or system and variant. */
 export function subjectFlags({ policy, system }: Subject): string[] {
   if (system === undefined) return ["--policy", policy];
   return ["--system", system, ...(policy === system ? [] : ["--variant", subjectName(policy)])];
 }
 
-/** The words that say where releases are, if some machines ran another one. */
+/** The `--release` flags for a run in which some machines used another release. */
 export function releaseFlags(releases: ReleasePaths | undefined): string[] {
   return Object.entries(releases ?? {}).flatMap(([name, path]) => ["--release", `${name}=${path}`]);
 }
@@ -63,7 +63,7 @@ interface SeedWords extends ScenarioOverrides {
   readonly release?: readonly (readonly [name: string, path: string])[] | undefined;
 }
 
-/** The words that name a condition of a study, if there is one. */
+/** The `--under` flag for a study's condition, if there is one. */
 export function underFlag(condition: string | undefined): string[] {
   return condition === undefined ? [] : ["--under", condition];
 }
@@ -72,7 +72,7 @@ export function overrideFlags(overrides: ScenarioOverrides): string[] {
   return Object.entries(overridesOf(overrides)).flatMap(([name, value]) => [`--${name}`, value]);
 }
 
-/** The line that replays what was named: a plan or trace, or a scenario with a subject and a seed. */
+/** The command line that replays a plan or trace file, or a scenario with a policy and a seed. */
 export function replayLine(source: string, words: SeedWords): string {
   const { system, policy, seed, invariant, under, release = [] } = words;
   const flags = [
@@ -88,7 +88,10 @@ export function replayLine(source: string, words: SeedWords): string {
       ]);
 }
 
-/** Verifies the finding with this id, or else all. @param plan of a finding, which lies in the folder of `--reports` */
+/**
+ * The command line that verifies the finding with this id, or all findings. @param plan a finding's plan file, inside the
+ * `--reports` folder
+ */
 export function verifyCommand(plan: string, id?: string): string {
   const reports = dirname(dirname(plan));
   const flags = reports === "reports" ? [] : ["--reports", reports];

@@ -3,7 +3,7 @@ import type { Page } from "./page.ts";
 import { visible, visibleAtMost } from "./visible.ts";
 import { INDENT } from "./wrap.ts";
 
-/** Plain data as an outline: one line for each mapping and each value, values that fit on their line. */
+/** Renders data as an indented outline. A value that fits on one line is not expanded. */
 export function outline(value: unknown, { width, style }: Page, indent = ""): string[] {
   if (typeof value !== "object" || value === null) return [indent + scalar(value, width - indent.length)];
   const entries = Object.entries(value);
@@ -18,7 +18,7 @@ export function outline(value: unknown, { width, style }: Page, indent = ""): st
   });
 }
 
-/** What changed, a line a place: what was there, and what is there now. */
+/** Renders each changed path with its old and new value. */
 export function changeLines(changes: readonly JsonChange[], { width, style }: Page, indent = ""): string[] {
   return changes.flatMap(({ path, before, after }) => {
     const place = visible(path.join(".") || "all of it");

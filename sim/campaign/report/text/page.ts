@@ -1,8 +1,8 @@
 import { plainStyle, type Style } from "./style.ts";
 
-/** What a text is rendered for. */
+/** The output settings for rendering text: line width and colours. */
 export interface Page {
-  /** Characters in a line. */
+  /** The line width, in characters. */
   readonly width: number;
   readonly style: Style;
 }

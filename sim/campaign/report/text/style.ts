@@ -1,20 +1,20 @@
 import { styleText } from "node:util";
 
-/** How text is set off. Every renderer takes one, so that it need not know whether anybody can see colours. */
+/** The text styles. Every renderer takes a Style, so that it need not know whether the output supports colours. */
 export interface Style {
   readonly strong: Setter;
   readonly faint: Setter;
   readonly good: Setter;
   readonly notable: Setter;
   readonly bad: Setter;
-  /** A command to copy. */
+  /** The style of a command that the user can copy. */
   readonly command: Setter;
 }
 
 type Setter = (text: string) => string;
 type Format = Parameters<typeof styleText>[0];
 
-/** Whether to colour is decided by the caller, for each stream; so the check of `styleText` is switched off. */
+/** The caller decides per stream whether to use colours, so `styleText`'s own stream check is disabled. */
 export function createStyle(isColoured: boolean): Style {
   const set =
     (...format: Extract<Format, readonly unknown[]>) =>

@@ -1,18 +1,18 @@
 import { instant } from "../../../engine/text/time-text.ts";
 
-/** "12,345" */
+/** Formats an integer with thousands separators, as in "12,345". */
 export function count(value: number): string {
   return Math.round(value)
     .toString()
     .replaceAll(/\B(?=(\d{3})+$)/g, ",");
 }
 
-/** "1 seed", "1,200 seeds" */
+/** Formats a count with its noun, as in "1 seed" or "1,200 seeds". */
 export function counted(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
-/** "312,000": with the digits that mean something in a measurement. */
+/** Formats a measured rate with at most three significant digits, as in "312,000". */
 export function rate(perSecond: number): string {
   if (!Number.isFinite(perSecond)) return "-";
   if (perSecond < 1000) return count(perSecond);
@@ -26,7 +26,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-/** A length of time in the two units that matter: "850 ms", "12.5 s", "3 m 20 s", "1 h 40 m", "2 d 3 h". */
+/** Formats a duration in at most two units, as in "850 ms", "12.5 s", "3 m 20 s" or "2 d 3 h". */
 export function span(ms: number): string {
   if (ms < SECOND - 0.5) return `${Math.round(ms)} ms`;
   if (ms < MINUTE - 50) return `${(ms / SECOND).toFixed(1)} s`;
@@ -42,7 +42,7 @@ function two(ms: number, large: number, largeUnit: string, small: number, smallU
   return `${Math.floor(smalls / perLarge)} ${largeUnit} ${smalls % perLarge} ${smallUnit}`;
 }
 
-/** Intervals of virtual time, one under the other: "  80.918 to 2407.162". */
+/** Formats intervals of virtual time, padded so that they align, as in "  80.918 to 2407.162". */
 export function intervals(list: readonly { readonly fromUs: number; readonly toUs: number }[]): string[] {
   const fromWidth = Math.max(0, ...list.map(({ fromUs }) => instant(fromUs).length));
   const toWidth = Math.max(0, ...list.map(({ toUs }) => instant(toUs).length));
@@ -51,17 +51,17 @@ export function intervals(list: readonly { readonly fromUs: number; readonly toU
   );
 }
 
-/** Milliseconds as a plan gives them, in the unit of all times of a run: "20 ms", "1500 ms". */
+/** Formats milliseconds without rounding or changing the unit, as in "20 ms" or "1500 ms". */
 export function exactSpan(ms: number): string {
   return `${ms} ms`;
 }
 
-/** "5 %" */
+/** Formats a fraction as a percentage, as in "5 %". */
 export function percent(share: number): string {
   return `${Number((share * 100).toPrecision(3))} %`;
 }
 
-/** For example "3 lost", "1 damaged": the amounts that are not zero. */
+/** Formats the non-zero amounts, as in "3 lost" and "1 damaged". */
 export function amountTexts(amounts: readonly (readonly [amount: number, what: string])[]): string[] {
   return amounts.filter(([amount]) => amount > 0).map(([amount, what]) => `${count(amount)} ${what}`);
 }

@@ -1,6 +1,6 @@
 /**
- * Makes text from a plan safe to print: plans come from strangers, and a control character in a key could move
- * the cursor, change the title of a window, or turn the direction of what follows.
+ * Escapes unprintable characters in untrusted text. A control character in a plan's key could otherwise move the cursor, change
+ * the window title, or reverse the text direction.
  */
 export function visible(text: string): string {
   return text.replaceAll(UNPRINTABLE, (character) => {
@@ -14,12 +14,12 @@ export function visible(text: string): string {
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /**
- * Control and format characters (the bidirectional ones and those without width among them), separators of lines
- * and paragraphs, private and unassigned ones, and halves of surrogate pairs.
+ * Matches control and format characters (including bidirectional and zero-width ones), line and paragraph separators, private-use
+ * and unassigned code points, and lone surrogates.
  */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** The same, cut to a length. */
+/** Like `visible`, but truncated to a maximum length. */
 export function visibleAtMost(text: string, lengthMax: number): string {
   return cut(visible(text), lengthMax);
 }
@@ -27,6 +27,6 @@ export function visibleAtMost(text: string, lengthMax: number): string {
 export function cut(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
   const kept = text.slice(0, Math.max(0, lengthMax - 1));
-  // Half of a surrogate pair is no character.
+  // Do not cut in the middle of a surrogate pair.
   return `${/[\uD800-\uDBFF]$/.test(kept) ? kept.slice(0, -1) : kept}…`;
 }

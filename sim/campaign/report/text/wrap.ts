@@ -2,20 +2,20 @@ import type { Page } from "./page.ts";
 import { visible } from "./visible.ts";
 
 /**
- * Breaks text between words into lines of at most `width`; a longer word stays whole, so that it can be copied. A number
- * keeps its unit.
+ * Wraps text at spaces into lines of at most `width`. A longer word is not split, so that it can be copied, and a number stays
+ * with its unit.
  */
 export function wrap(text: string, width: number): string[] {
   return wrapPhrases(text.split(/ (?!(?:ms|s|%)(?!\w))/), width);
 }
 
-/** Breaks a list between its items, which are separated by commas. */
+/** Joins items with commas, wrapping only between items. */
 export function wrapList(items: readonly string[], width: number): string[] {
   const phrases = items.map((item, index) => (index < items.length - 1 ? `${item},` : item));
   return wrapPhrases(phrases, width);
 }
 
-/** Puts phrases, none of which is broken, into lines of at most `width`, with a space between two of a line. */
+/** Joins phrases with spaces into lines of at most `width`, without splitting any phrase. */
 export function wrapPhrases(phrases: readonly string[], width: number): string[] {
   const lines: string[] = [];
   let line = "";
@@ -30,29 +30,29 @@ export function wrapPhrases(phrases: readonly string[], width: number): string[]
   return line === "" ? lines : [...lines, line];
 }
 
-/** The same text, every line moved to the right. */
+/** Indents every non-empty line. */
 export function indented(lines: readonly string[], indent: string): string[] {
   return lines.map((line) => (line === "" ? "" : indent + line));
 }
 
 export const INDENT = "  ";
 
-/** The room that is left for indented lines. */
+/** The page settings for indented text, with the width reduced by one indent. */
 export function innerPage(page: Page): Page {
   return { ...page, width: page.width - INDENT.length };
 }
 
-/** Text that is safe to print, wrapped and indented. */
+/** Escapes, wraps and indents a paragraph of text. */
 export function paragraph(text: string, { width }: Page): string[] {
   return indented(wrap(visible(text), width - INDENT.length), INDENT);
 }
 
-/** The same as an item of a list. */
+/** Like `paragraph`, as a bulleted list item. */
 export function bulleted(text: string, page: Page): string[] {
   return indented(hanging("- ", wrap(visible(text), page.width - 2 * INDENT.length)), INDENT);
 }
 
-/** The first line behind a head, and the others below that line. */
+/** Renders a hanging indent: `head` precedes the first line, and the other lines align with that line's text. */
 export function hanging(
   head: string,
   [first = "", ...others]: readonly string[],

@@ -22,26 +22,26 @@ import { type Silenced, silencedIn } from "./silenced.ts";
 
 /** A campaign compared with its base: an earlier report, runs of the base commit, or both. */
 export interface BaselineComparison {
-  /** Failures that the base does not have in that place, or has less often or less badly. They fail a build. */
+  /** Failures that the base does not have in the same place, or has less often or less severely. These fail the build. */
   readonly news: readonly Finding[];
-  /** The other failures. */
+  /** Failures that the base has too, at about the same rate. */
   readonly known: readonly Finding[];
   /** Findings of the earlier report that are gone, although their scenario and subject ran again. */
   readonly vanished: readonly Finding[];
   readonly dropped: readonly DroppedCheck[];
-  /** What happened in the runs of the earlier report, and no longer does. */
+  /** Behaviours that occurred in the earlier report's runs, and no longer do. */
   readonly silenced: readonly Silenced[];
-  /** What there is clearly more or less of than in these runs, the clearest first. */
+  /** Per-run quantities that have changed significantly since the earlier report, most significant first. */
   readonly shifts: readonly Shift[];
-  /** Whether the earlier report knows a finding only by its routes, so that it may hide a new cause. */
+  /** Whether the earlier report matched some finding only by its routes, and so may be hiding a new cause on those routes. */
   readonly isKnownByRoute?: boolean;
   /** The earlier report. */
   readonly baseline?: CampaignDocument;
-  /** Whether anything was there to compare with. */
+  /** Whether there was a baseline or base commit to compare with. */
   readonly isCompared?: boolean;
 }
 
-/** @param baseline null if there is none; without an experiment, all findings are then new */
+/** @param baseline the earlier report, or null; if there is also no experiment, all findings count as new */
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
@@ -76,7 +76,8 @@ export function compareWith(
   return {
     news: failures(false),
     known,
-    // A cause has one example, so nothing shows whether the other routes of such a report still fail.
+    // A report that identifies findings by route cannot show that a trial's finding is gone, because each cause now has only one
+    // example route.
     vanished: vanishedIn(document, earlier).filter(({ name }) => !isKnownByRoute || !isTrialCheck(name)),
     dropped: droppedChecks(document, earlier),
     silenced: silencedIn(document, earlier),
@@ -152,14 +153,14 @@ function unexpected(document: CampaignDocument): Finding[] {
   return documentFindings(document).filter(({ isExpected }) => !isExpected);
 }
 
-/** The places in which a report has failures. */
+/** The locations of a baseline's failures, as keys for `isInPlaces`. */
 export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
   return placesOf(baseline === null ? [] : unexpected(baseline));
 }
 
 /**
- * The requests in the certificate of a service change with the seed, so they do not tell its bugs apart. The message of an error
- * does, and so does the cause that a built-in check names.
+ * The identities by which a finding is matched across campaigns. A service's counterexample changes with the seed, so its shape
+ * is ignored, unless it is an error message or a cause named by a built-in check.
  */
 function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string[] {
   const { name, policy, violation } = finding;
@@ -169,13 +170,13 @@ function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string
   return damageIdentities(isIncidental ? { ...finding, shape: null } : finding);
 }
 
-/** The result of a comparison, with one entry for each defect. */
+/** The result of a comparison, with one entry per distinct bug. */
 export interface ComparedGroups {
-  /** Groups with something new. They contain only the new findings. */
+  /** Groups that have at least one new finding. They contain only the new findings. */
   readonly news: readonly FindingGroup[];
-  /** Groups in which everything was known. */
+  /** Groups whose findings were all known. */
   readonly known: readonly FindingGroup[];
-  /** Groups of which nothing is left. */
+  /** Groups whose findings have all disappeared. */
   readonly vanished: readonly FindingGroup[];
 }
 

@@ -1,6 +1,6 @@
 import type { CampaignDocument } from "./document.ts";
 
-/** Stands for the return time of an operation that never returned, because JSON has no infinity. */
+/** Replaces Infinity, which JSON cannot represent, as in the return time of an operation that never returned. */
 const NEVER = "never";
 
 /** Formats the document as the text of a file. Equal documents give equal texts. */

@@ -23,13 +23,13 @@ export interface CampaignDocument {
   readonly kind: typeof DOCUMENT_KIND;
   readonly version: typeof DOCUMENT_VERSION;
   readonly campaign: {
-    /** Equal for campaigns that run the same scenarios under the same subjects with the same seeds. */
+    /** A hash that is equal for campaigns with the same scenarios, policies and seeds. */
     readonly identity: string;
-    /** Says what differs between two campaigns. Earlier reports do not have it. */
+    /** A digest of each job, used to explain how two campaigns differ. Absent in reports from earlier versions. */
     readonly jobs?: readonly JobIdentity[];
     readonly seeds: SeedRange;
     readonly isStrict: boolean;
-    /** Which part of the campaign this is. Null for the whole. */
+    /** The shard that this report covers, or null for the whole campaign. */
     readonly shard: Shard | null;
   };
   readonly isComplete: boolean;
@@ -37,16 +37,16 @@ export interface CampaignDocument {
   /** In a merged report: the shards that have no report. */
   readonly missingShards?: readonly number[] | undefined;
   readonly regressions: RegressionCounts;
-  /** The regressions and plans of the corpus that fail the campaign. */
+  /** The regression and corpus plans that had an unexpected result, which fails the campaign. */
   readonly keptPlans: readonly KeptPlan[];
   readonly rows: readonly DocumentRow[];
-  /** Of the findings and warnings of services. Like timings, they depend on the machine. */
+  /** The diagnoses of findings and warnings in services. Like timings, they vary with the computer's speed. */
   readonly diagnoses?: readonly Diagnosis[] | undefined;
-  /** For programs that read the report. They are computed from the rows whenever a document is written. */
+  /** Summaries for programs that read the report. They are recomputed from the rows each time that a report is written. */
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
   readonly tested?: readonly ListedTested[];
-  /** Everything that depends on the machine and its load. */
+  /** The figures that depend on the computer and its load. */
   readonly timings: {
     readonly workers: number;
     readonly elapsedMs: number;
@@ -55,76 +55,79 @@ export interface CampaignDocument {
 }
 
 export interface DocumentRow extends CampaignRow {
-  /** The path of the scenario, as commands name it. */
+  /** The scenario's path, as it should appear in printed commands. */
   readonly file: string;
-  /** The invariants whose violation is a failure. Violations of all others are measurements. */
+  /** The invariants whose violation is a failure. Violations of other invariants are only counted. */
   readonly mustHold: readonly string[];
-  /** The level of checks, whether a flag, the scenario or the default set it. Absent if the system has no levels. */
+  /** The effective `--monitors` level, whether from a flag, the scenario or the default. Absent if the system has no levels. */
   readonly monitorLevel?: MonitorLevel | undefined;
-  /** For services, whose runs count no checks: the invariants of the system that the scenario selects. */
+  /**
+   * For services, the system's invariants that the scenario selects. They are listed here because services' runs do not count
+   * their checks.
+   */
   readonly invariants?: readonly string[] | undefined;
-  /** Everything that can occur in the runs, as the features of `Behaviour`. */
+  /** Every coverage feature that these runs could reach, named as in `Behaviour`. */
   readonly reachable: readonly string[];
 }
 
-/** One defect, as far as a campaign can tell, with all seeds and scenarios in which it shows. */
+/** One distinct bug, as far as the campaign can tell, with all the scenarios in which it occurs. */
 export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" | "shape" | "seedCount"> {
   readonly id: string;
   readonly scenarios: readonly string[];
-  /** Every route on which trials found it. */
+  /** Every route on which trials found the bug. */
   readonly routes?: readonly string[];
-  /** The example to look at: its scenario, with the lowest seed. */
+  /** The scenario and lowest seed of the example run. */
   readonly scenario: string;
   readonly seed: number;
   readonly summary: string;
   readonly isKnown: boolean;
-  /** Why it is new or known in each scenario. */
+  /** The reason why the finding counts as new or known, for each scenario. */
   readonly comparisons?: readonly string[];
   /** The command that replays the example. */
   readonly replay: string;
-  /** The subjects under which it shows. */
+  /** The policies or system variants under which the bug occurs. */
   readonly policies?: readonly string[];
-  /** The ways in which it shows. */
+  /** The distinct symptoms of the bug. */
   readonly fingerprints?: readonly ListedFingerprint[];
-  /** Its story, and its line. */
+  /** The explanation of the bug, with its source line. */
   readonly diagnosis?: Diagnosis | undefined;
 }
 
-/** What a built-in check of programs warns of. */
+/** A warning from one of the built-in checks on programs. */
 export type ListedWarning = Pick<
   ListedFinding,
   "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay" | "diagnosis"
 >;
 
-/** What a campaign has tested of a system of services, or of one of its variants. */
+/** A summary of what a campaign tested in a system of services, or in one of its variants. */
 export interface ListedTested {
   readonly policy: string;
   /** How many operations there are, and how many of them succeeded at least once. */
   readonly operationCount: number;
   readonly workedCount: number;
-  /** The others, if there are any: those that always failed, and those that no run sent. */
+  /** The operations that never succeeded: those that always failed, and those that no run sent. */
   readonly neverWorked?: readonly string[] | undefined;
   readonly neverSent?: readonly string[] | undefined;
-  /** The same counts of those that were seen to write. */
+  /** The number of operations that were seen to write, and how many of those succeeded at least once. */
   readonly writeCount: number;
   readonly workedWriteCount: number;
-  /** How many writes were in a judged trial, and the labels of the others. Absent if no search ran. */
+  /** The number of writes that were part of a trial with a verdict, and the labels of the other writes. Absent if no trials ran. */
   readonly searchedWriteCount?: number | undefined;
   readonly notSearched?: readonly string[] | undefined;
-  /** Kinds of bugs. */
+  /** The kinds of bug that the runs did and did not check for. */
   readonly lookedFor: readonly string[];
   readonly notLookedFor: readonly string[];
-  /** How many pairs of requests and overlapping orders the search for races has tried, of how many. */
+  /** How many request pairs and interleavings the race search tried, and how many exist. */
   readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
-  /** The same for partial failures: places, faults, and the table of requests against faults. */
+  /** The counts of the partial-failure search: injection points, faults, and the outcomes by request and fault. */
   readonly faults?: Omit<FaultCounts, "ordersExpected"> | undefined;
-  /** The same for scale-out, whose pairs are sequences of requests. */
+  /** The counts of the scale-out search, in which each "pair" is a sequence of requests. */
   readonly scaleOut?: Omit<RaceCounts, "ordersExpected"> | undefined;
-  /** The user's own, which may look for any kind. */
+  /** The user's own invariants, which may detect any kind of bug. */
   readonly invariants: readonly string[];
 }
 
-/** One way in which a defect shows, with the seed whose certificate has the fewest operations. */
+/** One symptom of a bug, with the seed that has the smallest counterexample. */
 export interface ListedFingerprint extends Pick<
   ListedFinding,
   "id" | "name" | "policy" | "shape" | "seedCount" | "scenario" | "seed"
@@ -139,7 +142,7 @@ export interface RegressionCounts {
 /** A plan of an earlier failure whose replay had an unexpected result. */
 export interface KeptPlan {
   readonly from: "regressions" | "corpus";
-  /** The path, as commands name it. */
+  /** The plan file's path, as it should appear in printed commands. */
   readonly file: string;
   readonly summary: string;
 }
@@ -152,12 +155,12 @@ export interface NamedJob extends Job {
 export interface DocumentOptions {
   readonly jobs: readonly NamedJob[];
   readonly isStrict: boolean;
-  /** A hunt has no last seed. Its parts belong together, whatever seeds they have come to. */
+  /** Whether this is a hunt. A hunt has no last seed, so its shards belong together whichever seeds they have reached. */
   readonly isHunt?: boolean;
   readonly shard: Shard | null;
   readonly regressions: RegressionCounts;
   readonly keptPlans: readonly KeptPlan[];
-  /** All known invariants, apart from those of the systems. */
+  /** All registered invariants, except those that belong to a particular system. */
   readonly invariants: readonly Pick<Invariant, "name" | "isInternal">[];
   readonly isExpected: IsExpected;
   readonly systems: readonly System[];
@@ -225,7 +228,7 @@ function plannedChecks(
   };
 }
 
-/** The findings of all rows. Each row says which of them are expected. */
+/** The findings of all rows. Each row's `mustHold` determines which of them are expected. */
 export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument): Finding[] {
   const scope = campaign.shard === null ? "whole" : "runs";
   const found = rows.flatMap((row) => rowFindings(row, expectationIn(row, campaign.isStrict), scope));

@@ -1,4 +1,7 @@
-/** Finds what an earlier report checked and this one does not. Removing a check removes its failures too, but repairs nothing. */
+/**
+ * Finds checks that an earlier report had and this one lacks. Removing a check makes its failures disappear without fixing
+ * anything.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { jobName, pairRows } from "./paired-rows.ts";
@@ -6,7 +9,7 @@ import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 
 export interface DroppedCheck {
   readonly policy: string;
-  /** A `guarantee` is an invariant or a performance bound. A `request` used to succeed, and now never does. */
+  /** A `guarantee` is an invariant or a performance bound. A `request` is one that used to succeed and no longer does. */
   readonly kind: "guarantee" | "scenario" | "request";
   readonly name: string;
 }

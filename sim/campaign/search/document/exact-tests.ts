@@ -6,12 +6,12 @@ export interface Rate {
 }
 
 /**
- * The p-value of Fisher's exact test, one-sided. If all failures were dealt to the runs of both sides at random, this is the
- * probability that `now` would get at least as many as it has.
+ * The one-sided p-value of Fisher's exact test: the probability that `now` would have at least this many failures if all failures
+ * were spread randomly over both sides' runs.
  */
 export function fisherTest(now: Rate, before: Rate): number {
   const [total, runs] = [now.count + before.count, now.runs + before.runs];
-  // Logarithms, because the terms of long campaigns underflow.
+  // Work with logarithms, because the terms underflow for long campaigns.
   let logTerm =
     logChoose(now.runs, now.count) + logChoose(before.runs, before.count) - logChoose(runs, total);
   let sum = 0;
@@ -25,8 +25,8 @@ export function fisherTest(now: Rate, before: Rate): number {
 }
 
 /**
- * The p-value of McNemar's exact test, one-sided, from the numbers of seeds that fail on only one side. An edit that merely
- * changes what seeds do makes each of them a coin toss.
+ * The one-sided p-value of McNemar's exact test, from the numbers of seeds that fail on only one side. If a code change only
+ * perturbs the runs, each such seed is equally likely to fail on either side.
  */
 export function mcNemarTest(onlyNow: number, onlyBefore: number): number {
   const total = onlyNow + onlyBefore;
@@ -36,7 +36,7 @@ export function mcNemarTest(onlyNow: number, onlyBefore: number): number {
   return Math.min(1, sum);
 }
 
-/** Unlike a ratio of rates, this is also large for a rise from 80% to 100%. */
+/** The odds ratio of two rates. Unlike a plain ratio, it is also large for a rise from 80% to 100%. */
 export function oddsRatio(now: Rate, before: Rate): number {
   const [up, down] = [now.count * (before.runs - before.count), before.count * (now.runs - now.count)];
   return up === down ? 1 : up / down;

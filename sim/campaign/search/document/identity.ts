@@ -1,10 +1,10 @@
-/** Tells whether reports belong to the same campaign, and if not, what differs. */
+/** Decides whether reports belong to the same campaign and, if not, describes the difference. */
 import { createHash } from "node:crypto";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { type Scenario, SCENARIO_SETS } from "../../../engine/plan/scenario/scenario.ts";
 import type { Job, SeedRange } from "../../../engine/registry/job.ts";
 
-/** A scenario under a subject, and a digest of everything that the scenario says. */
+/** A scenario and policy, with a digest of the scenario's whole content. */
 export interface JobIdentity {
   readonly scenario: string;
   readonly policy: string;
@@ -29,7 +29,7 @@ export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict
   };
 }
 
-/** The sets that a shipped scenario belongs to do not change its runs, so hunts go on when the sets change. */
+/** Ignores a built-in scenario's set tags. They do not affect its runs, and a hunt should still resume after they change. */
 function contentOf({ isShipped, ...scenario }: Scenario): Scenario {
   if (isShipped !== true) return scenario;
   return { ...scenario, tags: scenario.tags.filter((tag) => !Object.hasOwn(SCENARIO_SETS, tag)) };
@@ -39,14 +39,14 @@ function digestOf(value: unknown, length: number): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, length);
 }
 
-/** As a report describes it. */
+/** The parts of a report that identify its campaign. */
 interface Campaign {
   readonly jobs?: readonly JobIdentity[];
   readonly seeds: SeedRange;
   readonly isStrict: boolean;
 }
 
-/** What the second campaign has otherwise than the first, in a few words. */
+/** Briefly describes how the second campaign differs from the first. */
 export function differenceOf(one: Campaign, other: Campaign): string {
   const difference = jobDifference(one.jobs ?? [], other.jobs ?? []);
   if (difference !== null) return difference;

@@ -1,4 +1,4 @@
-/** A failure is known only if the base fails in the same place, about as often and about as badly. */
+/** Decides whether a failure is known. It is known only if the base fails in the same place, about as often and about as severely. */
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { judgeExpectation } from "../expectations/judge-expectation.ts";
@@ -13,34 +13,34 @@ import { fisherTest, mcNemarTest, oddsRatio, type Rate } from "./exact-tests.ts"
 import type { JobSamples, Sample, SamplePair } from "./samples.ts";
 
 export interface Judgement {
-  /** `absent`: the base has not failed in this place. `worse`: it has, but less often or less badly. */
+  /** `absent`: the base has not failed in this place. `worse`: it has, but less often or less severely. */
   readonly verdict: "known" | "absent" | "worse";
-  /** The evidence, as a clause. */
+  /** The evidence for the verdict, as a phrase for the report. */
   readonly reason: string;
   /** Whether more seeds may change the verdict. */
   readonly needsRuns: boolean;
 }
 
 export interface JudgeContext {
-  /** The samples of all scenarios of the failure's subject. */
+  /** The samples of every scenario that ran under the failure's policy. */
   readonly scenarios: readonly JobSamples[];
   /** Whether the base has the failure's fingerprint in any scenario. */
   readonly hasFingerprint: boolean;
 }
 
-/** The significance level, which the failing scenarios of a subject share (Bonferroni). */
+/** The significance level, which is divided among a policy's failing scenarios (Bonferroni correction). */
 const LEVEL = 0.01;
-/** An experiment that runs out of time must not pass a likely rise, so its level is this many times higher. */
+/** If an experiment runs out of time, its significance level is multiplied by this factor, so that a likely rise does not pass. */
 const UNFINISHED_FACTOR = 5;
-/** The level for a fingerprint that the base has never shown. */
+/** The significance level for a fingerprint that the base has never shown. */
 const NEW_FINGERPRINT_LEVEL = 0.05;
-/** A smaller rise counts as "about the same", however significant: any change of timing moves rates a little. */
+/** A smaller odds ratio counts as unchanged however significant it is, because any timing change shifts failure rates a little. */
 const RATIO_MIN = 1.5;
-/** The same for seeds that fail on only one side. A second bug adds failing seeds, and takes hardly any away. */
+/** The minimum ratio for seeds that fail on only one side. A second bug adds failing seeds, and removes hardly any. */
 const MATCHED_RATIO_MIN = 4;
-/** With fewer runs the test could notice nothing, so it cannot excuse a new fingerprint. */
+/** With fewer runs than this, the test has no power, so a new fingerprint is never treated as known. */
 const RUNS_MIN = 10;
-/** A change that alters the runs gets the first number of them, and one that suggests a rise up to the second. */
+/** A change that affects the runs gets `RUNS_USUAL` of them, and one that suggests a rise gets up to `RUNS_MAX`. */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
 
 export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): Judgement {
@@ -72,7 +72,7 @@ function judgeRates(
   const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
   const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
   const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
-  // Stopping at the first significant result would give chance a try in every round.
+  // Stop only at a ten times stricter level, because testing after every round would otherwise inflate the false alarm rate.
   const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
   if (!isInPlaces(placesOf(samples.baseFailures), failure))
     return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
@@ -112,7 +112,7 @@ function haveSameRuns({ now, before }: SamplePair): boolean {
 
 interface RateTests {
   readonly tests: readonly RateTest[];
-  /** Among them, the tests of all failures in the place, of the failure's own fingerprint, and of matched seeds. */
+  /** Selected entries of `tests`: for all failures in this place, for the failure's own fingerprint, and for matched seeds. */
   readonly overall: RateTest;
   readonly own: RateTest;
   readonly matched: readonly RateTest[];
@@ -186,14 +186,17 @@ function testRates(what: string, now: Rate, before: Rate): RateTest {
   return { ratio: oddsRatio(now, before), p, text };
 }
 
-/** Finds a rare second bug beside a frequent one, if the edit leaves most runs as they were. Empty unless the seeds suggest one. */
+/**
+ * Compares seed by seed, which can reveal a rare second bug next to a frequent one if the change leaves most runs as they were.
+ * Returns no test unless the seeds suggest such a bug.
+ */
 function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
   let [onlyNow, onlyBefore] = [0, 0];
   for (const pair of pairs) {
     const sides = [pair.now, pair.before].map(({ failures }) =>
       failures.filter((other) => isAlike(failure, other)),
     );
-    // A list that is cut off or missing says nothing about later seeds.
+    // Compare only up to the last listed seed, because a truncated or missing list says nothing about later ones.
     const last = Math.min(
       ...sides
         .flat()
@@ -217,7 +220,7 @@ function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly Sampl
   ];
 }
 
-/** Both sides may miss a bound in every run, so the distance from its limit is compared too. */
+/** Compares how far each side is from a bound's limit, because both may miss the bound in every run. */
 function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
   const [now, before] = [samples.now, samples.before].map(({ tally }) => {
     const gate = tally.gates.find(({ bound }) => bound === name);
@@ -231,7 +234,7 @@ function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
     bound: { limit },
     measure: { unit },
   } = now.expectation;
-  // Keeps noise from deciding when the base misses the bound only narrowly.
+  // The margin keeps noise from deciding the verdict when the base misses the bound only narrowly.
   const margin = (unit === "share" ? Math.min(limit, 1 - limit) : limit) / 10;
   if (Math.abs(now.value - limit) <= RATIO_MIN * Math.abs(before.value - limit) + margin) return null;
   return final(
@@ -240,7 +243,7 @@ function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
   );
 }
 
-/** Trials enumerate their cases and draw nothing, so they are compared route by route and need no statistics. */
+/** Trials enumerate their cases without randomness, so they are compared route by route, without statistics. */
 function judgeTrial(failure: Finding, samples: JobSamples): Judgement {
   const { baseFailures } = samples;
   const places = placesOf(baseFailures);
@@ -266,14 +269,17 @@ function judgeTrial(failure: Finding, samples: JobSamples): Judgement {
   return final("known", "the base has the same cause, and no route is newly affected");
 }
 
-/** Lower is worse. */
+/** The severity of a failure on one route, as an index into `SEVERITIES`. Lower is worse. */
 function levelOf(failure: Finding, { damage, impact }: AffectedRoute): number {
   const violation = failure.violation && { ...failure.violation, damage, impact };
   const { name } = severityOf({ findings: [{ ...failure, violation }] });
   return SEVERITIES.findIndex((each) => each.name === name);
 }
 
-/** Earlier reports do not list the routes of a finding, but most count the failed trials of each request. */
+/**
+ * Compares the route's number of failed trials instead, for older reports that count them per request but do not list a finding's
+ * routes.
+ */
 function failsMoreTrials(route: string, samples: SamplePair): boolean {
   const [now = 0, before = Infinity] = [samples.now, samples.before].map(({ tally }) => {
     const table: readonly { request: string; failed: number }[] | undefined = (

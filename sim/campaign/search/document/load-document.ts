@@ -9,10 +9,10 @@ import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
 import { documentSchema } from "./document-schema.ts";
 import { reviveNever } from "./document-text.ts";
 
-/** The file is not the report of a campaign, or cannot be used. The message is one line. */
+/** Thrown for a file that is not a usable campaign report. The message is a single line. */
 export class DocumentError extends Error {
   override readonly name = "DocumentError";
-  /** True for what a lost machine leaves: no file, an empty one, or the beginning of a report. */
+  /** True if the file looks like the remains of a crashed job: it is missing, empty or truncated. */
   readonly isRemnant: boolean;
 
   constructor(message: string, isRemnant = false) {
@@ -27,7 +27,7 @@ const reportFile: FileKind = {
   hint: "`cache-sim run --output json=FILE` writes one",
 };
 
-/** @throws DocumentError with the name of the file */
+/** Reads and validates a campaign report. @throws DocumentError with a message that names the file */
 export function readDocument(file: string): CampaignDocument {
   const text = readTextFile(file, reportFile);
   if (!text.ok) throw documentError(text.problems, isRemnant(file));
@@ -49,9 +49,10 @@ export function readDocument(file: string): CampaignDocument {
     const findings = findingsOf(documentSchema, source.value, checked.error.issues);
     throw documentError(problemsOf(file, source, findings));
   }
-  // This keeps the order of the file, because the result of merging must not depend on the schema.
+  // Use the original data rather than the schema's output, to keep the file's key order. A merged report must not depend on the
+  // schema's order.
   const document = JSON.parse(JSON.stringify(source.value), reviveNever) as CampaignDocument;
-  // The tallies of earlier reports have fewer fields.
+  // Fill in the fields that reports from earlier versions lack.
   const rows = document.rows.map((row) => ({
     ...row,
     tally: { ...emptyTally, ...row.tally },
@@ -60,7 +61,7 @@ export function readDocument(file: string): CampaignDocument {
   return { ...document, keptPlans: document.keptPlans ?? wrongRegressions(document), rows };
 }
 
-/** Earlier reports only have the names of regressions. */
+/** Builds the failed plans for a report from an earlier version, which only lists the names of failed regressions. */
 function wrongRegressions({ regressions }: CampaignDocument): KeptPlan[] {
   return regressions.wrong.map((name) => ({
     from: "regressions",
@@ -73,7 +74,7 @@ function headOf(value: unknown): { kind?: unknown; version?: unknown } {
   return typeof value === "object" && value !== null ? value : {};
 }
 
-/** Whether a file that cannot be read begins as reports do. After a power failure, it may consist of zeros. */
+/** Whether an unreadable file is missing, empty, or starts like a report. After a power failure it may contain only zeros. */
 function isRemnant(file: string): boolean {
   const bytes = readBytes(file, reportFile);
   if (!bytes.ok) return !existsSync(file);
@@ -84,7 +85,7 @@ function isRemnant(file: string): boolean {
 const SPACE = 0x20;
 const BRACE = 0x7b;
 
-/** Reports the first of the problems. */
+/** Builds an error from the first problem in the list. */
 function documentError([problem]: readonly Problem[], wasCutOff = false): DocumentError {
   const message = problem === undefined ? `not ${reportFile.what}` : renderProblem(problem);
   return new DocumentError(message, wasCutOff);

@@ -15,10 +15,10 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   const rows = mergeRows(documents, missing.length > 0);
   const isComplete = missing.length === 0 && documents.every((document) => document.isComplete);
   const reasons = documents.flatMap(({ stoppedBy }) => stoppedBy ?? []);
-  // If a machine left no report, it was lost or its job was ended.
+  // A missing shard counts as an interruption, because its machine crashed or its job was cancelled.
   const wasInterrupted = missing.length > 0 || reasons.includes("signal");
   const ranges = documents.map(({ campaign }) => campaign.seeds);
-  // The parts of a hunt have come to different seeds.
+  // The shards of a hunt may have reached different seeds, so take the range that covers them all.
   const seeds = {
     first: Math.min(...ranges.map((range) => range.first)),
     last: Math.max(...ranges.map((range) => range.last)),
@@ -60,7 +60,7 @@ export function withHunt(campaign: CampaignDocument, hunt: CampaignDocument): Ca
   };
 }
 
-/** Every machine replays the kept plans that it has, and most of these are the same. */
+/** Removes duplicates, because every shard replays its saved plans, and these are mostly the same. */
 function mergeKeptPlans(documents: readonly CampaignDocument[]): KeptPlan[] {
   const plans = new Map<string, KeptPlan>();
   for (const plan of documents.flatMap(({ keptPlans }) => keptPlans)) {
@@ -75,10 +75,7 @@ interface TimedDocumentRow {
   readonly busyMs: number;
 }
 
-/**
- * Merges row by row, in the order of the first part that has each row. A row lacks seeds if a shard is missing, or was stopped
- * before it came to that row.
- */
+/** Merges the shards' rows, in order of first appearance. A row is incomplete if a shard is missing, or stopped before reaching it. */
 function mergeRows(
   documents: readonly CampaignDocument[],
   isShardMissing: boolean,
@@ -101,7 +98,7 @@ function mergeRows(
               row: {
                 ...other.row,
                 ...(hasFewerMonitors(row, other.row) && { monitorLevel: monitorLevelOf(row) }),
-                // Shards may have run with different files of invariants.
+                // Take the union, because shards may have run with different invariant files.
                 mustHold: [...new Set([...other.row.mustHold, ...row.mustHold])],
                 tally: mergeTallies(other.row.tally, row.tally),
                 isComplete: other.row.isComplete && row.isComplete,

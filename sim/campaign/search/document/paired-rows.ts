@@ -2,10 +2,10 @@ import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 
-/** A row of a report, and that of an earlier one with the same scenario, subject and replication. */
+/** A report's row, paired with the earlier report's row for the same scenario, policy and replication factor. */
 export type RowPair = readonly [now: DocumentRow, before: DocumentRow];
 
-/** The rows that both reports have, by subject. */
+/** Pairs up the rows that both reports have, grouped by policy. */
 export function pairRows(
   document: Pick<CampaignDocument, "rows">,
   baseline: Pick<CampaignDocument, "rows">,

@@ -2,7 +2,7 @@
 import type { JudgedFailure } from "./baseline.ts";
 
 const FIRST_ROUND_SEEDS = 32;
-/** A round is planned for this share of the time that is left, because runs vary in length. */
+/** A round is planned to use only this fraction of the remaining time, because run times vary. */
 const TIME_SHARE = 0.7;
 
 /**
@@ -18,7 +18,10 @@ export function nextRoundSize(earlier: readonly number[], affordable: number): n
   return size;
 }
 
-/** The failures that are worth more seeds. Once a subject clearly has a new failure, its known ones cannot change the verdict. */
+/**
+ * The failures that justify running more seeds. Once a policy clearly has a new failure, its known failures cannot change the
+ * verdict.
+ */
 export function unsettledFailures(judged: readonly JudgedFailure[]): JudgedFailure[] {
   const failed = new Set(
     judged

@@ -1,17 +1,17 @@
-/** Which checks the runs of a row really had. `mustHold` says only which violations would have been failures. */
+/** Determines which checks actually ran for a row. `mustHold` only says which violations would have been failures. */
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { MONITOR_LEVELS, type MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import type { DocumentRow } from "./document.ts";
 
-/** Whether the invariant had a chance to fail. Trials and reports of earlier releases do not count their checks. */
+/** Whether the invariant had a chance to fail. Assumed for trials and older reports, which do not count their checks. */
 export function wasChecked({ tally, invariants }: DocumentRow, invariant: string): boolean {
   if (invariants !== undefined) return invariants.includes(invariant) || isInvariantFile(invariant);
   if (tally.evidence === undefined || trialCountsOf(tally) !== undefined) return true;
   return tally.evidence.guarantees.some(({ name, checked }) => name === invariant && checked > 0);
 }
 
-/** Releases that did not record the level sampled the monitors by default. */
+/** A row's monitor level. Older releases did not record it, and their default was `sampled`. */
 export function monitorLevelOf({ monitorLevel, monitors }: DocumentRow): MonitorLevel {
   return monitorLevel ?? monitors ?? "sampled";
 }

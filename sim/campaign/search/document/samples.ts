@@ -9,11 +9,14 @@ import { jobName } from "./paired-rows.ts";
 
 /** The runs that `merge --base` adds to those of the reports. */
 export interface Experiment {
-  /** The base with the campaign's seeds. */
+  /** The base commit's runs with the campaign's seeds. */
   readonly repeated: DocumentRow[];
-  /** The base with single seeds that fail after the change. These are no random sample, so they count in no rate. */
+  /**
+   * The base commit's runs with individual seeds that fail after the change. They are not a random sample, so no rate includes
+   * them.
+   */
   readonly replayed: DocumentRow[];
-  /** Both sides with the same new seeds. */
+  /** The runs of both commits with the same additional seeds. */
   readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };
   /** Why the base could not run a job, by `jobName`. */
   readonly obstacles: Map<string, string>;
@@ -39,7 +42,7 @@ export interface SamplePair {
 export interface JobSamples extends SamplePair {
   /** All failures of the base, including those outside its sample. */
   readonly baseFailures: readonly Finding[];
-  /** Equally many runs of both sides that were not selected for their results, so that scenarios can be added up. */
+  /** Pairs of equally sized, unbiased samples, which can be summed across scenarios. */
   readonly balanced: readonly SamplePair[];
   /** Whether the base commit ran, so that a larger budget would give more runs. */
   readonly isExperiment: boolean;
@@ -69,7 +72,7 @@ export function samplesOf(
     wasStrict === isStrict &&
     baseline?.campaign.seeds.first === seeds.first &&
     baseline.campaign.seeds.last === seeds.last;
-  /** Each round of an experiment has a different number of seeds. */
+  /** Pairs a row with the base's row that has the same seed count. Every round of an experiment has a different count. */
   const match = (now: DocumentRow, candidates: readonly DocumentRow[]): SamplePair[] => {
     const before = candidates.find(
       ({ isComplete, tally }) => isComplete && tally.seedCount === now.tally.seedCount,
@@ -82,7 +85,7 @@ export function samplesOf(
     document.rows.map((row) => {
       const ofReports = { now: sampleOf([row], isStrict), before: sampleOf(stored(row), wasStrict) };
       const added = { now: sampleOf(addedNow(row), isStrict), before: sampleOf(addedBefore(row), isStrict) };
-      // The baseline may have the seeds that the experiment ran, so only one of them counts.
+      // Use either the experiment's runs or the baseline's, because they may have the same seeds, which must not count twice.
       const before =
         repeated(row).length > 0
           ? sampleOf([...repeated(row), ...addedBefore(row)], isStrict)

@@ -1,4 +1,4 @@
-/** Which parts of a campaign there are, whatever order they come in, and however often one was run. */
+/** Works out which shards of a campaign the given reports cover, allowing for any order and for duplicates. */
 import { isDeepStrictEqual } from "node:util";
 import type { CampaignDocument } from "./document.ts";
 import { differenceOf } from "./identity.ts";

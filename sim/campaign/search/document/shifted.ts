@@ -2,32 +2,32 @@ import { typicalAmount } from "../amounts.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { pairRows, type RowPair } from "./paired-rows.ts";
 
-/** Something of which runs have clearly more or less than those of an earlier report. */
+/** A per-run quantity that differs significantly from an earlier report. */
 export interface Shift {
   readonly policy: string;
-  /** As in `AmountTally`: "message/store", "total/bytes sent". */
+  /** The quantity's name in `AmountTally`, such as "message/store" or "total/bytes sent". */
   readonly name: string;
-  /** Where it shows most clearly. */
+  /** The scenario in which the difference is most significant. */
   readonly scenario: string;
-  /** How much a typical run of this scenario has of it. */
+  /** The quantity in a typical run of that scenario, before and now. */
   readonly before: number;
   readonly now: number;
-  /** How clearly: the distance from chance, in standard deviations. */
+  /** The significance of the difference, in standard deviations. */
   readonly deviations: number;
 }
 
 /**
- * Far beyond chance, though a report has thousands of amounts. Equal seeds of equal code do not differ at all, but most
- * changes of the code change the course of many runs.
+ * The significance threshold is high because a report has thousands of quantities. Identical code gives identical runs, but most
+ * code changes perturb many runs.
  */
 const DEVIATIONS_MIN = 6;
 
-/** The parts of a report that say how much there was in which runs. */
+/** The parts of a report that are needed to compare quantities. */
 type Measured = Pick<CampaignDocument, "rows"> & {
   readonly campaign: Pick<CampaignDocument["campaign"], "seeds">;
 };
 
-/** How the amounts have changed, the clearest first. What no longer occurs at all is left to `silencedIn`. */
+/** Lists the quantities that changed, most significant first. `silencedIn` handles those that no longer occur at all. */
 export function shiftsIn(document: Measured, baseline: Measured): readonly Shift[] {
   const [now, before] = [document.campaign.seeds, baseline.campaign.seeds];
   const haveSameSeeds = now.first === before.first && now.last === before.last;
@@ -39,7 +39,7 @@ export function shiftsIn(document: Measured, baseline: Measured): readonly Shift
 function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: boolean): Shift[] {
   const all = new Map<string, { differences: Difference[]; isPresent: boolean }>();
   for (const [now, before] of pairs) {
-    // Reports did not always have amounts.
+    // Reports from earlier versions have no amounts.
     if (now.tally.amounts.length === 0 || before.tally.amounts.length === 0) continue;
     const [present, former] = [amountsOf(now), amountsOf(before)];
     for (const name of new Set([...present.keys(), ...former.keys()])) {
@@ -53,7 +53,8 @@ function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: 
   }
   return [...all].flatMap(([name, { differences, isPresent }]) => {
     const clearest = differences.reduce((a, b) => (distance(b) > distance(a) ? b : a));
-    // A seed draws much the same for all scenarios. So with others, chance has the same direction everywhere.
+    // Pool the scenarios only if both reports used the same seeds. A seed makes similar draws in every scenario, so with
+    // different seeds the noise would be correlated.
     const deviations = Math.max(distance(clearest), haveSameSeeds ? distance(together(differences)) : 0);
     if (!isPresent || deviations < DEVIATIONS_MIN) return [];
     const { scenario, before, now } = clearest;
@@ -81,7 +82,7 @@ function amountsOf({ tally: { amounts, seedCount: runs } }: DocumentRow): Readon
   );
 }
 
-/** The difference of two means, in bars. */
+/** The difference between two means, measured in histogram buckets. */
 interface Difference {
   readonly scenario: string;
   readonly before: number;
@@ -95,7 +96,7 @@ interface Difference {
 
 function differenceOf(scenario: string, now: Sample, before: Sample): Difference {
   const freedom = now.runs + before.runs - 1;
-  // One more bar of spread, since a few equal runs do not show that all are equal.
+  // Add one bucket of spread, because a few identical runs do not prove that there is no variance.
   const spread = (now.spread + before.spread + 1) / freedom;
   return {
     scenario,
@@ -108,7 +109,7 @@ function differenceOf(scenario: string, now: Sample, before: Sample): Difference
   };
 }
 
-/** The weighted mean of all differences: many small ones in the same direction are clear together. */
+/** The weighted mean of the differences. Many small differences in the same direction can be significant together. */
 function together(
   differences: readonly Difference[],
 ): Pick<Difference, "difference" | "variance" | "freedom"> {
@@ -122,7 +123,7 @@ function together(
   return { difference: difference / weights, variance: variance / (weights * weights), freedom };
 }
 
-/** Student's t as the standard normal deviation that is as unlikely (Wallace 1959). */
+/** Converts Student's t to the equally unlikely standard normal deviate (Wallace 1959). */
 function distance({
   difference,
   variance,

@@ -1,24 +1,24 @@
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { pairRows, type RowPair } from "./paired-rows.ts";
 
-/** Something that happened under a subject in the runs of an earlier report, and in none of the present ones. */
+/** A behaviour that occurred under a policy in an earlier report's runs, and in none of the current runs. */
 export interface Silenced {
   readonly policy: string;
-  /** As in `Behaviour`: "probe/hint-sent". */
+  /** The feature's name in `Behaviour`, such as "probe/hint-sent". */
   readonly feature: string;
-  /** How many runs of the earlier report had it. */
+  /** The number of runs in the earlier report that showed the feature. */
   readonly runs: number;
 }
 
-/** What the system does by itself. Faults and detours come from the plan. */
+/** The kinds of feature that the system itself produces. Faults and detours are excluded, because they come from the plan. */
 const KINDS = /^(?:answered|message|probe|state)\//;
 
-/** How likely it may be that something that is as frequent as before is missing by chance. */
+/** A feature is reported only if the chance of missing it at its earlier frequency is below this. */
 const PROBABILITY_MAX = 1e-6;
 
 /**
- * What no longer happens. A change may have switched off a mechanism without breaking any promise: replicas that are no
- * longer repaired in the background, say, may still be repaired by reads.
+ * Finds behaviours that no longer occur. A change can disable a mechanism without violating any guarantee: if background repair
+ * stops, for example, read repair may hide that.
  */
 export function silencedIn(
   document: Pick<CampaignDocument, "rows">,
@@ -34,7 +34,7 @@ function silencedUnder(subject: string, pairs: readonly RowPair[]): Silenced[] {
   for (const [now, before] of pairs) {
     for (const [feature, count] of featuresOf(before)) {
       if (present.has(feature) || !KINDS.test(feature)) continue;
-      // One more, since a few runs do not show that something always happens.
+      // Add one to the run count, because a few runs do not prove that something always happens.
       const rate = count / (before.tally.seedCount + 1);
       runs.set(feature, (runs.get(feature) ?? 0) + count);
       probabilities.set(feature, (probabilities.get(feature) ?? 1) * Math.pow(1 - rate, now.tally.seedCount));

@@ -5,29 +5,25 @@ import type { Outcome } from "../../../engine/run/outcome.ts";
 import { type Bars, barsOf, mergeBars } from "../histogram.ts";
 
 /**
- * The results of many runs for one expectation of their scenario. Counts decide whether it was met, because
- * they can be merged exactly: a quantile is below a limit if enough of the values are. The histogram only
- * provides the value to print.
+ * The results of many runs for one expected bound. Counts decide whether the bound is met, because they merge exactly: a quantile
+ * is below a limit if enough values are. The histogram only supplies the value to print.
  */
 export interface ExpectationTally {
-  /** As the scenario writes it. */
+  /** The bound's text, as written in the scenario. */
   readonly bound: string;
   /** How many runs have a value for the measure, and how many of these exceed the bound on their own. */
   readonly measuredCount: number;
   readonly beyondCount: number;
-  /** For a share or a mean: its numerator and denominator. */
+  /** The numerator and denominator, if the measure is a ratio or a mean. */
   readonly part: number;
   readonly whole: number;
-  /** For a quantile: the number of single values, and how many of them are below the limit or equal to it. */
+  /** For a quantile: the number of samples, how many are below the limit, and how many are at most the limit. */
   readonly valueCount: number;
   readonly lessCount: number;
   readonly atMostCount: number;
   /** The histogram of the values, without failures. Times are in microseconds. */
   readonly bars: Bars;
-  /**
-   * The run that misses the bound by the most, or comes closest to it. Of several, the one with the lowest
-   * seed.
-   */
+  /** The run that misses the bound by the most, or comes closest to missing it. Ties go to the lowest seed. */
   readonly worst: WorstRun | null;
 }
 
@@ -37,7 +33,7 @@ export interface WorstRun {
   readonly value: number | "never";
 }
 
-/** Accurate to 2%. */
+/** The number of histogram buckets per doubling, which makes quantiles accurate to 2%. */
 export const BARS_PER_OCTAVE = 64;
 
 export function tallyExpectations(
@@ -71,7 +67,7 @@ function tallyExpectation(seed: number, outcome: Outcome, { bound, measure }: Ex
   };
 }
 
-/** Both must have the same expectations in the same order, or one must be empty. */
+/** Merges two lists of tallies. Both must have the same bounds in the same order, unless one is empty. */
 export function mergeExpectations(
   a: readonly ExpectationTally[],
   b: readonly ExpectationTally[],

@@ -9,8 +9,8 @@ export interface JudgedExpectation {
   /** `unmeasured`: no run has a value for the measure. Without evidence, the bound is not met. */
   readonly verdict: "met" | "crossed" | "unmeasured";
   /**
-   * Over all runs, in the unit of the measure. Quantiles are accurate to 2%, and `Infinity` among failures. Null if each run has a value of
-   * its own.
+   * The value over all runs, in the measure's unit, or null for a per-run measure. A quantile is accurate to 2%, and is
+   * `Infinity` if it falls among failed operations.
    */
   readonly value: number | null;
 }
@@ -33,7 +33,7 @@ export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
     const isMet = meetsByRank(bound, tally, rankOf(measure.quantile ?? 0.5, tally.valueCount));
     return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, tally, isMet) };
   }
-  // A quantile with evidence but without samples is 0, as the age of stale hits is when all hits were fresh.
+  // A quantile that was measured but has no samples is 0. For example, the age of stale hits is 0 if all hits were fresh.
   const value =
     (tally.whole === 0 ? 0 : tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
   return { expectation, verdict: meets(bound, value) ? "met" : "crossed", value };
@@ -43,7 +43,7 @@ function rankOf(quantile: number, count: number): number {
   return Math.max(1, Math.ceil(quantile * count - 1e-9));
 }
 
-/** The value at the rank is below the limit exactly if enough values are. */
+/** Decides a quantile bound from counts alone: the value at `rank` is below the limit exactly if at least `rank` values are. */
 function meetsByRank(
   { operator }: Bound,
   { lessCount, atMostCount }: ExpectationTally,
@@ -65,7 +65,7 @@ function meetsByRank(
   }
 }
 
-/** The end of the bar that does not contradict the verdict. */
+/** Estimates the quantile from the histogram, choosing the end of its bucket that is consistent with the verdict. */
 function quantileOf(
   { bound, measure }: Expectation,
   { bars, valueCount }: ExpectationTally,

@@ -4,16 +4,13 @@ import type { ProblemKind } from "../tally.ts";
 import type { ExpectationTally, WorstRun } from "./expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "./judge-expectation.ts";
 
-/**
- * Which expectations of a row can be judged now: only those for each run, or also those for all runs
- * together.
- */
+/** Which bounds can be judged: only per-run bounds ("runs"), or also those over all runs together ("whole"). */
 export type JudgedScope = "runs" | "whole";
 
 /**
- * Returns the missed expectations. Each has the run that exceeds the bound most.
+ * Returns the missed bounds, each with the run that exceeds it the most.
  *
- * @param all the number of all runs and their first seed, for what no run has measured
+ * @param all the total run count and first seed, which are reported for a bound that no run measured
  */
 export function missedExpectations(
   expectations: readonly ExpectationTally[],

@@ -4,31 +4,30 @@ import type { SeedRange } from "../../../engine/registry/job.ts";
 import type { BehaviourTally } from "../behaviour-tally.ts";
 
 /**
- * Decides which plans a guided campaign runs in place of those of its seeds. Seeds run in generations. Each
- * generation learns from all earlier ones, and from nothing else. So it does not matter which worker runs
- * which seed, and when.
+ * Chooses the plans that a guided campaign runs instead of each seed's own. Seeds run in generations, and a generation learns
+ * only from earlier ones, so the result does not depend on which worker runs which seed, or when.
  */
 export interface Guide {
   /** Whether the generation of this seed may run. */
   isOpen(seed: number): boolean;
-  /** The last seed of the generation that runs now. */
+  /** The last seed of the current generation. */
   readonly last: number;
-  /** Ends the generation. @param transitions those that all seeds until now have shown */
+  /** Ends the current generation, and starts the next. @param transitions the transitions that all seeds so far have reached */
   learn(transitions: BehaviourTally["transitions"]): void;
   /** The generations to which the seeds belong, for {@link guidedSeed}. */
   generationsOf(seeds: SeedRange): readonly Generation[];
 }
 
-/** Seeds that learn from the same plans. */
+/** A range of seeds that all mutate the same set of earlier plans. */
 export interface Generation {
   readonly seeds: SeedRange;
   /** The seeds of the plans that were the first to show a transition, in the order in which they ran. */
   readonly kept: readonly number[];
 }
 
-/** Each later generation is as long as all before it. */
+/** The number of seeds in the first generation. Each later generation is as long as all the earlier ones together. */
 const FIRST_LENGTH = 16;
-/** The other seeds get a plan of their own, as in other campaigns. */
+/** The fraction of seeds that mutate an earlier plan. The others generate a fresh plan, as in an unguided campaign. */
 const VARIED_SHARE = 0.5;
 
 export function createGuide({ first }: SeedRange): Guide {
@@ -50,7 +49,10 @@ export function createGuide({ first }: SeedRange): Guide {
   };
 }
 
-/** The seed whose plan runs in place of this one's. Late plans are varied more often: what they showed is rare. */
+/**
+ * Returns the seed whose plan runs instead of this seed's. Later plans are mutated more often, because the transitions that they
+ * found are rarer.
+ */
 export function guidedSeed(seed: number, generations: readonly Generation[]): number {
   const kept = generations.find(({ seeds }) => seed <= seeds.last)?.kept ?? [];
   const draw = createDraw(seed).at("guide");

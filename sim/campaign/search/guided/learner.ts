@@ -3,9 +3,9 @@ import type { Behaviour } from "../../../engine/run/behaviour/behaviour.ts";
 import { mergeBehaviours, noBehaviour, tallyBehaviour } from "../behaviour-tally.ts";
 import { createGuide, guidedSeed } from "./guide.ts";
 
-/** Guides seeds that run one after the other. */
+/** The guided strategy for seeds that run sequentially in one thread. */
 export interface Learner {
-  /** The seed whose plan runs in place of this one's. */
+  /** Returns the seed whose plan runs instead of this seed's. */
   seedFor(seed: number): number;
   learn(seed: number, behaviour: Behaviour): void;
 }

@@ -1,8 +1,11 @@
-/** What makes a run of programs new to a guided campaign. Programs have no abstract state, so this takes the place of its transitions. */
+/**
+ * Defines novelty for guided campaigns on Node.js programs. They have no abstract state, so code coverage, calls and assertions
+ * replace state transitions.
+ */
 import { finalize, mixInt, mixString } from "../../../engine/kernel/mix.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
 
-/** As in AFL, code that runs much more or less often is new too. */
+/** As in AFL, hit counts are bucketed, so code that runs much more or less often also counts as new. */
 const bucketOf = (count: number): number => (count === 1 ? 0 : count < 8 ? 1 : 2);
 
 export function withProgramNovelty(outcome: Outcome): Outcome {

@@ -1,7 +1,7 @@
 /** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
 import { escapeHtml } from "../document.ts";
 
-/** `low` and `high` are the ends of the interval of y. `text` is shown on hover, and `label` above the point. */
+/** A data point. `low` and `high` bound the confidence interval of y. `text` is shown on hover, and `label` above the point. */
 export type Point = readonly [
   x: number,
   y: number,
@@ -14,11 +14,11 @@ export interface Chart {
   readonly title: string;
   readonly xLabel: string;
   readonly yLabel: string;
-  /** Null leaves a gap. */
+  /** The data series. A null point leaves a gap in the line. */
   readonly lines: readonly { readonly name: string; readonly points: readonly (Point | null)[] }[];
   /** Draws bars of this width in place of lines. */
   readonly barWidth?: number;
-  /** Along x, how strongly to shade: where faults were. */
+  /** The shading strength of each equal-width band along the x axis, which shows when faults were active. */
   readonly bands?: readonly number[];
   /** Labelled horizontal lines, such as a capacity. */
   readonly limits?: Ticks;
@@ -33,7 +33,7 @@ const RIGHT = 34;
 const BOTTOM = 46;
 const TOP = 32;
 const INNER_WIDTH = WIDTH - LEFT - RIGHT;
-/** In a file: the height of a line of text, and the width of a letter at most. */
+/** For the legend of a standalone SVG file: the height of a text line, and the maximum width of a letter. */
 const LINE = 20;
 const LETTER = 7;
 
@@ -41,7 +41,7 @@ const DASHES = ["none", "6 3", "2 2", "10 3 2 3"];
 const HUES = [220, 10, 150, 40, 280, 190, 330, 90];
 const LOOKS = 2 * HUES.length;
 
-/** Each hue once with each of two kinds of dashes: neighbours differ in both. */
+/** The CSS for one series. Each hue is used with two dash patterns, and consecutive series differ in both hue and dashes. */
 function lookStyle(look: number): string {
   const dashes = DASHES[(look % 2) + 2 * Math.floor(look / HUES.length)] ?? "none";
   return `.look-${look}{color:hsl(${HUES[look % HUES.length] ?? 0} 60% 50%);stroke:currentColor;stroke-dasharray:${dashes}}`;
@@ -52,7 +52,7 @@ const CHART_STYLE = `.x{text-anchor:middle}.y{text-anchor:end;dominant-baseline:
 ${Array.from({ length: LOOKS }, (_, look) => lookStyle(look)).join("\n")}
 g.point{fill:currentColor;stroke-dasharray:none}.point rect{fill-opacity:.65}`;
 
-/** For a page that has `chartFigure`s in an element of the class `charts`. */
+/** The CSS for a page that shows `chartFigure`s inside an element with the class `charts`. */
 export const CHARTS_PAGE_STYLE = `.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:16px}
 .chart{margin:0}.chart>svg{width:100%;height:auto;display:block}
 .chart figcaption{font-weight:600;font-size:13px}
@@ -80,7 +80,7 @@ ${drawing(chart)}
 </figure>`;
 }
 
-/** With its own legend and background, so that Markdown can show it in any theme. */
+/** Renders a standalone SVG file with its own legend and background, so that it is readable in any Markdown theme. */
 export function chartFile(chart: Chart): string {
   let [left, top] = [LINE, HEIGHT + LINE / 2];
   const keys = chart.lines.map(({ name }, index) => {
@@ -136,7 +136,7 @@ function drawing({
     const look = `look-${index % LOOKS}`;
     const marks = points.map((point) => (point === null ? "" : drawMark(point, look, barWidth))).join("");
     if (barWidth !== undefined) return marks;
-    // A point without neighbours is a short dash.
+    // An isolated point is drawn as a short dash.
     const steps = points.map((point, place) =>
       point === null
         ? ""

@@ -4,16 +4,16 @@ import type { Ticks } from "./draw-chart.ts";
 
 export interface Scale {
   readonly label: string;
-  /** From 0 to 1. */
+  /** Maps a value to its position on the axis, from 0 to 1. */
   readonly place: (value: number) => number;
   readonly ticks: Ticks;
 }
 
-/** Values that are further apart than this factor get a logarithmic axis. */
+/** Use a logarithmic axis if the largest value exceeds the smallest by more than this factor. */
 const LINEAR_SPREAD_MAX = 30;
 const STEPS_MAX = 6;
 
-/** A linear axis begins at zero. */
+/** Builds the axis for a measure's values. A linear axis always starts at zero. */
 export function scaleOf(
   measure: string,
   values: readonly number[],
@@ -37,7 +37,7 @@ export function scaleOf(
   };
 }
 
-/** 1, 2 or 5 times a power of ten, not below. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 export function roundStep(width: number): number {
   const power = 10 ** Math.floor(Math.log10(width));
   return ([1, 2, 5].find((each) => each * power >= width) ?? 10) * power;

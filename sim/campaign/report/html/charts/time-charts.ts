@@ -9,7 +9,7 @@ export interface NamedTimeline {
 }
 
 export interface TimeChart extends Chart {
-  /** What it plots, as a part of a file name. */
+  /** An identifier for the plotted quantity, used in file names. */
   readonly id: string;
 }
 
@@ -59,11 +59,11 @@ const QUANTITIES: readonly Quantity[] = [
   },
 ];
 
-/** The share of the axis that numbers get when "failed" is drawn above them. */
+/** The fraction of the y axis used for numbers when a "failed" level is drawn above them. */
 const BELOW_FAILED = 0.85;
 const TIME_TICKS_MAX = 8;
 
-/** Leaves out the charts for which nothing was measured. */
+/** Builds one chart per quantity, skipping those for which nothing was measured. */
 export function timeCharts(timelines: readonly NamedTimeline[]): TimeChart[] {
   return QUANTITIES.flatMap((quantity) => timeChart(quantity, timelines) ?? []);
 }
@@ -75,7 +75,7 @@ function timeChart(
   const measured = timelines
     .map(({ timeline }) => timeline)
     .filter((timeline) => valuesOf(timeline).some((value) => value !== null));
-  // A policy with more retries has a longer run.
+  // Size the time axis for the longest run. A policy that retries more has a longer run.
   const [longest] = measured.toSorted((a, b) => b.intervalMs - a.intervalMs);
   if (longest === undefined) return null;
   const { intervalMs, faults } = longest;
@@ -84,7 +84,7 @@ function timeChart(
     id === "origin-load" ? measured.flatMap(({ origin }) => origin?.capacity ?? []) : [],
   );
   const numbers = values.filter((value) => typeof value === "number");
-  // A capacity far above the load would flatten the lines.
+  // Omit a capacity line that is far above the load, because it would flatten the other lines.
   const limits = [...capacities].filter((capacity) => numbers.some((load) => capacity <= 10 * load));
   const scale = scaleOf(label, [...numbers, ...limits], unit === "ms", unit);
   const hasFailures = values.includes("failed");
@@ -99,7 +99,8 @@ function timeChart(
     lines: timelines.map(({ name, timeline }) => ({
       name,
       points: valuesOf(timeline).map((value, index) =>
-        // An interval without a goodput lies mostly outside the window, and has too few operations to plot.
+        // Skip intervals without a goodput value. They lie mostly outside the measurement window, and have too few operations to
+        // plot.
         value === null || timeline.goodput[index] === null
           ? null
           : [

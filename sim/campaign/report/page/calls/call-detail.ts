@@ -5,7 +5,7 @@ import { LINES_AROUND, type PageCall, type PageFrame } from "./payload.ts";
 export const frameText = (frame: PageFrame | null): string =>
   frame === null ? "" : `${frame.file.split(/[\\/]/).at(-1)}:${frame.line}`;
 
-/** One call: the code that made it, and what was said. */
+/** Renders one call: the code that made it, its request and its response. */
 export function callDetail(payload: PagePayload, call: PageCall): Node[] {
   const { from, to, protocol, group, sentAt, answer } = call;
   const route = `${payload.machines[from]} → ${payload.machines[to] ?? "?"}`;
@@ -40,7 +40,7 @@ export function debugCommand({ command }: PagePayload, where: number | string): 
   );
 }
 
-/** The stack, and the source around the chosen frame. */
+/** Renders the call's stack, and the source code around the selected frame. */
 function sourceView({ programs }: PagePayload, { stack, source }: PageCall): Node[] {
   if (source === null) return [quiet("No line of your code made this call.")];
   const [title, code] = [element("h3"), element("div", { class: "source mono" })];

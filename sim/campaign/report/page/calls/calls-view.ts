@@ -6,7 +6,7 @@ import { nameOfTarget, type Select, type Target } from "./rows.ts";
 import { storyView } from "./story-view.ts";
 import { createWaterfall } from "./waterfall.ts";
 
-/** The section for runs of programs: the story of a violation, a waterfall, and the selected call with its source. */
+/** The page section for runs of Node.js programs: a violation's explanation, a waterfall of calls, and the selected call's source. */
 export interface CallsView {
   showStory(story: PageStory | null): void;
   show(target: Target): void;
@@ -17,7 +17,7 @@ export function createCallsView(model: RunModel, { calls }: PagePrograms, select
   section.hidden = false;
   const choose: Select = (target) => {
     select(target);
-    // On a narrow screen it is not beside the rows.
+    // On a narrow screen the detail panel is not next to the rows, so scroll to it.
     if (getComputedStyle(detail).position !== "sticky") detail.scrollIntoView({ block: "nearest" });
   };
   const waterfall = createWaterfall(model, calls, choose);

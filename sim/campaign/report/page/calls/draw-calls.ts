@@ -6,7 +6,7 @@ import { callArrows } from "./call-arrows.ts";
 
 const RADIUS = 9;
 
-/** Brings out the calls of the story and the selected one, and numbers the steps. */
+/** Highlights the explanation's calls and the selected call, and numbers the steps. */
 export function drawCalls(context: Context, scene: Scene): void {
   const { model, layout, view, colours, selection } = scene;
   const { machines, programs } = model.payload;

@@ -1,13 +1,13 @@
-/** What a page knows of a run of programs, besides its events. Calls are named by their places in `calls`. */
+/** The page data for a run of Node.js programs, in addition to its events. Calls are identified by their index in `calls`. */
 export interface PagePrograms {
   readonly calls: readonly PageCall[];
-  /** By file: the lines around those that made calls, by their numbers. */
+  /** The source lines around each call site, by file and line number. */
   readonly sources: Readonly<Record<string, Readonly<Record<number, string>>>>;
 }
 
 export interface PageMoment {
   readonly timeUs: number;
-  /** The last event before it, or -1. */
+  /** The index of the last event before this moment, or -1 if there is none. */
   readonly event: number;
 }
 
@@ -20,24 +20,24 @@ export interface PageFrame {
 export interface PageCall {
   readonly id: number;
   readonly from: number;
-  /** -1 if no machine has that address. */
+  /** The index of the receiving machine, or -1 if no machine has that address. */
   readonly to: number;
   readonly protocol: string;
-  /** What was asked, and what came of it, in one line each. */
+  /** One-line summaries of the request (`text`) and its result (`outcome`). */
   readonly text: string;
   readonly outcome: string;
-  /** `unanswered`: the caller waited for an answer and read none. */
+  /** `unanswered` means that the caller waited for a response but never read one. */
   readonly result: "ok" | "error" | "unanswered";
   readonly isHousekeeping: boolean;
-  /** A worker has asked for work, and got none. */
+  /** Whether this is an idle poll: a worker asked for work and received none. */
   readonly isIdle: boolean;
-  /** Of a write to a database, from its statement and answer: `orders: 1 row inserted`. */
+  /** For a database write, a summary derived from its statement and response, such as `orders: 1 row inserted`. */
   readonly change: string | null;
-  /** Its operation, or the background work of a machine. */
+  /** The operation that the call belongs to, or a machine's background work. */
   readonly group: string;
-  /** How many calls were waiting for it. */
+  /** The nesting depth: the number of enclosing calls that were waiting for this one. */
   readonly depth: number;
-  /** With headers and body. */
+  /** The full request, with headers and body. */
   readonly request: string;
   readonly answer: string | null;
   readonly calledUs: number;
@@ -52,32 +52,32 @@ export interface PageCall {
 export interface PageStep extends PageMoment {
   readonly machine: string | null;
   readonly operation: string | null;
-  /** Null for a fault or for output. */
+  /** The index of the step's call, or null if the step is a fault or program output. */
   readonly call: number | null;
   readonly text: string;
   readonly outcome: string | null;
   readonly source: PageFrame | null;
-  /** The fault that a trial has aimed at its call, `again` in a retry, or empty. */
+  /** The name of the fault that a trial injected into this call, `again` for a retry, or otherwise "". */
   readonly mark: string;
 }
 
-/** A row that a trial has changed, as its store has it. */
+/** A database row that a trial changed, as read from the database. */
 export interface PageRow {
   readonly table: string;
   readonly change: "inserted" | "updated" | "deleted";
-  /** Such as `id 7`. */
+  /** The row's primary key, such as `id 7`. */
   readonly key: string;
-  /** Those that differ. */
+  /** The fields whose values changed. */
   readonly fields: readonly {
     readonly name: string;
     readonly before: string | null;
     readonly after: string | null;
   }[];
-  /** The calls that have written to its table. */
+  /** The indices of the calls that wrote to this row's table. */
   readonly writers: readonly number[];
 }
 
-/** How the calls came to one violation. */
+/** The sequence of calls that led to one violation. */
 export interface PageStory {
   readonly steps: readonly PageStep[];
   readonly observation: string | null;
@@ -85,18 +85,18 @@ export interface PageStory {
   /** The call to show first. */
   readonly call: number | null;
   readonly race: PageRace | null;
-  /** Null unless it is that of a trial. */
+  /** The rows that changed, or null unless the violation comes from a trial. */
   readonly rows: readonly PageRow[] | null;
 }
 
 export interface PageRace {
   readonly actors: readonly [string, string];
-  /** In the order in which they were answered. */
+  /** The calls of both sides, in the order in which they completed. */
   readonly rows: readonly { readonly call: number; readonly side: 0 | 1 }[];
-  /** The call at which they cross, and how. */
+  /** The call at which the two sides conflict. `note` describes the conflict. */
   readonly crossing: number;
   readonly note: string;
 }
 
-/** On each side of a line that made a call. */
+/** The number of source lines to show before and after a call site. */
 export const LINES_AROUND = 6;

@@ -1,7 +1,7 @@
 import { actionButton, element } from "../dom.ts";
 import type { PageCall } from "./payload.ts";
 
-/** A call, or else an event. */
+/** Something that can be selected: a call, or an event if `call` is null. */
 export interface Target {
   readonly call: number | null;
   readonly event: number;
@@ -17,7 +17,7 @@ export function rowButton(target: Target, select: Select, ...cells: readonly Nod
   return actionButton(() => select(target), { class: "line", "data-target": nameOfTarget(target) }, ...cells);
 }
 
-/** What came of a call, and what it has changed. */
+/** The cells that show a call's result, and the data that it changed. */
 export function outcomeCells({ result, outcome, change }: PageCall): Node[] {
   return [cell(`outcome ${result}`, outcome), ...(change === null ? [] : [cell("change", change)])];
 }

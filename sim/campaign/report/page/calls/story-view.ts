@@ -43,7 +43,7 @@ export function storyView(
   ];
 }
 
-/** Hides the less important rows of a long story, and returns the button that shows them in their places. */
+/** Hides the less important rows of a long explanation, and returns the button that reveals them. */
 function foldControl(steps: readonly PageStep[], items: readonly HTMLElement[]): Node[] {
   const opening = new Set(openingSteps(steps, ({ mark }) => mark !== ""));
   const folded = steps.flatMap((step, index) => (opening.has(step) ? [] : (items[index] ?? [])));

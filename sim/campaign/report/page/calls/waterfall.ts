@@ -5,17 +5,17 @@ import { frameText } from "./call-detail.ts";
 import type { PageCall } from "./payload.ts";
 import { cell, nameOfTarget, outcomeCells, rowButton, type Select, type Target } from "./rows.ts";
 
-/** Background work may make thousands of calls. */
+/** The number of rows shown at a time, because background work may make thousands of calls. */
 const ROWS_MAX = 30;
 const DEPTH_MAX = 6;
 
 interface Row extends Target {
   readonly timeUs: number;
-  /** Idle polls that follow this one, and that its row stands for too. */
+  /** The idle polls that follow this one, and are collapsed into its row. */
   readonly folded?: readonly Row[];
 }
 
-/** Makes one row of each series of idle polls. */
+/** Collapses each run of consecutive idle polls into one row. */
 function withPollsFolded(rows: readonly Row[], isIdle: (row: Row) => boolean): Row[] {
   const series: [Row, ...Row[]][] = [];
   for (const row of rows) {
@@ -90,8 +90,8 @@ export function createWaterfall(
 }
 
 /**
- * A log belongs to the calls that its machine handled at that instant. Its activity only decides if there are none or several:
- * after a wait for a lock or a pool, that is the activity of whoever released it.
+ * Assigns each log line to the operations whose calls its machine handled at that instant. The event's own activity is used only
+ * if there are none or it is among them, because after waiting for a lock or pool it is the activity that released the resource.
  */
 function groupedLogs(
   model: RunModel,
