@@ -1,4 +1,4 @@
-/** How many keys a node holds, in a form that can be compared with other replicas. A large store keeps the counts up to date. */
+/** Counts a node's keys in a form that can be compared between replicas. A large store maintains the counts incrementally. */
 import type { Atom } from "@phyxius/atom";
 import { namedKeyOf, RESERVED } from "../base/key-names.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -9,16 +9,16 @@ import { isPlain, isValue } from "../storage/store/stored-value.ts";
 import { isEndless } from "../storage/ttl/forever.ts";
 import type { Membership } from "./membership/membership.ts";
 
-/** Of the keys that have the same replicas, which are sorted. The digest is the sum of their hashes. */
+/** The number of keys that share one sorted set of replicas. The digest is the sum of their hashes. */
 export type KeyGroup = [owners: readonly string[], count: number, digest: number];
 
 type Ownership = Pick<Membership, "ownerSetOf" | "commonOwners">;
 
-/** The keys of one generation of a namespace. */
+/** Key counts for one generation of a namespace. */
 export class KeyTally {
-  /** How many values have tags or may be stale. Whether a get finds those must be looked up. */
+  /** The number of values that have tags or may be stale. Only a lookup can tell whether a get would find them. */
   uncertain = 0;
-  /** How many have a TTL, and the sum of their ends. In whole seconds that stays exact. */
+  /** The number of values with a TTL. `endSeconds` sums their expiry times, in whole seconds so that the sum stays exact. */
   expiring = 0;
   endSeconds = 0;
   readonly groups = new Map<string, KeyGroup>();
@@ -50,13 +50,16 @@ export class KeyTally {
 }
 
 export interface KeyCounts {
-  /** A copy, with values that have expired and are not freed yet. Null while the keys are counted anew after a change of members. */
+  /**
+   * Returns a copy of the prefix's counts, including expired values not yet freed. Null during a recount after a membership
+   * change.
+   */
   of(prefix: string): KeyTally | null;
-  /** Those with values, in a large store. */
+  /** Returns the key prefixes that have values. Only a large store tracks them. */
   prefixes(): string[];
-  /** The keys of locks and generations, if they are few, and a large store has no other values outside these namespaces. */
+  /** Returns the lock and generation keys of a large store. Null if they are many, or it has values outside the given namespaces. */
   keysBesides(namespaces: readonly (string | undefined)[]): readonly string[] | null;
-  /** The keys that a flush leaves in a large store, if they are few. */
+  /** Returns the keys of a large store that survive a flush, or null if they are too many to track. */
   unflushable(): readonly string[] | null;
   /** Calls back once, when a large store holds a value of any namespace. */
   onFirstNamespace(callback: () => void): void;
@@ -111,7 +114,7 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
   };
 }
 
-/** What stands before the key that the program gave. Null for locks and generations. */
+/** Returns the namespace prefix before the caller's key. Null for lock and generation keys. */
 export function prefixIn(full: string): string | null {
   if (!full.startsWith(RESERVED)) return "";
   const named = namedKeyOf(full);
@@ -120,9 +123,9 @@ export function prefixIn(full: string): string | null {
 
 class Tallies implements Sums {
   readonly byPrefix = new Map<string, KeyTally>();
-  /** The keys without a prefix; null once they were too many. */
+  /** The lock and generation keys, or null once there were too many to track. */
   reserved: Set<string> | null = new Set();
-  /** The same with the keys of namespaces. */
+  /** The lock, generation and namespaced keys, or null once there were too many to track. */
   unflushable: Set<string> | null = new Set();
   private readonly membership: Ownership;
   private readonly reservedMax: number;

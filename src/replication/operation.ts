@@ -10,44 +10,44 @@ import type { OperationKind } from "../base/operation-kind.ts";
 export interface Operation {
   readonly kind: OperationKind;
   readonly key: string;
-  /** Counted from 1 in this incarnation of the node. */
+  /** The operation's number, counted from 1 in each incarnation of the node. */
   readonly number: number;
-  /** `node@incarnation#number`; stands in the audit log, and as "operation" in the context. */
+  /** The id `node@incarnation#number`. It appears in the audit log, and as "operation" in the context. */
   readonly id: string;
-  /** When it started, in milliseconds of the time in which records expire: see `TtlClock`. */
+  /** When the operation started, on the clock by which records expire: see `TtlClock`. */
   readonly startedMs: number;
-  /** The same by the monotonic clock. */
+  /** When the operation started, on the monotonic clock. */
   readonly startedMonoMs: number;
   readonly deadlineMs: number;
-  /** When its deadline passes, by the monotonic clock. */
+  /** When the operation's deadline passes, on the monotonic clock. */
   untilMonoMs: number;
   readonly context: RunContext;
-  /** True from the moment on when a write may take effect, here or anywhere. Set before anything is sent. */
+  /** True once a write may have taken effect on any node. Set it before sending the write. */
   mayHaveHappened: boolean;
-  /** Whether it waits, to its deadline, for replicas that are known to be gone: they may come back. */
+  /** Whether the operation waits until its deadline for replicas that are known to be down, in case they return. */
   waitsForGone: boolean;
-  /** It was cut off before its deadline, since it may not ask replicas any more. See `endTooOld`. */
+  /** True if the operation was ended before its deadline because it is too old to send requests. See `endTooOld`. */
   isTooOld?: boolean;
-  /** The newest version that a get met, live or not; null: none at all, or a policy without versions. */
+  /** The newest version that a get found, even if deleted or expired. Null if there was none, or the policy has no versions. */
   seen: Version | null;
-  /** Of a get that found a value: for how long from then on it may be served; null if the policy does not say. */
+  /** For a get that found a value: how much longer the value may be served. Null if the policy does not report it. */
   remainingMs: number | null;
-  /** The same as a point in the time of `startedMs`. */
+  /** When that value expires, on the same clock as `startedMs`. */
   endMs?: number | undefined;
   /**
-   * Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). A policy with
-   * `fill` must set it in such a get, or an import may bring back a deleted value.
+   * For a get that found no record, and the load that follows: the counter up to which records were forgotten (see `Revisions`).
+   * A policy with `fill` must set it in such a get, or an import may resurrect a deleted value.
    */
   forgotten: number;
-  /** Of a get: a miss leads to a load, which needs `forgotten`. */
+  /** True for a get whose miss leads to a load, which needs `forgotten`. */
   precedesLoad?: boolean | undefined;
-  /** Of a load: the epoch in which its loader was called. */
+  /** For a load: the epoch in which the loader was called. */
   loadedIn?: number;
-  /** What it waits for at the moment, or waited for last. */
+  /** The operation's current or most recent quorum call. */
   gather: QuorumCall | null;
-  /** Sends again what got no answer; runs from the first wait to the end of the operation. */
+  /** The timer that resends unanswered requests. It runs from the first quorum call until the operation ends. */
   retries: Backoff | null;
-  /** @deprecated It is never set. */
+  /** @deprecated The cache no longer sets this field. */
   readonly batch?: OrderedBatch | undefined;
 }
 
@@ -62,8 +62,8 @@ export interface OrderedBatch {
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
 
 /**
- * Ends an operation that has to ask replicas again after a quarter of the grace period. It can never succeed, and would keep those
- * behind it waiting until they are too old as well.
+ * Ends an operation that needs another request although it is older than a quarter of the grace period. It can never succeed, and
+ * would block queued operations until they are too old as well.
  */
 export function endTooOld(operation: Operation): void {
   operation.isTooOld = true;
@@ -71,10 +71,9 @@ export function endTooOld(operation: Operation): void {
 }
 
 /**
- * What the caller is notified of an operation that its deadline or `stop` cut off, or in which the policy threw what is
- * no error of the cache; any other error as it is.
- *
- * @param hint says more of why others were silent
+ * Converts a timeout, a `stop` or an exception from the policy into the error that the caller receives. A `CacheError` is
+ * unchanged.
+ * @param hint extra text that explains why replicas may be silent
  */
 export function explainEnd(operation: Omit<Operation, "context">, error: unknown, hint = ""): unknown {
   if (isPolicyBug(error)) return explainBug(operation, error);
@@ -104,7 +103,7 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
     : new UnavailableError(`${kind} of ${keyText(key)} did not end ${when}${who}; try again later`, answers);
 }
 
-/** Whether an operation failed with what a policy should never throw. */
+/** Whether the error is one that a policy should never throw. */
 export function isPolicyBug(error: unknown): boolean {
   return !(
     error instanceof CacheError ||

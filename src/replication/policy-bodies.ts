@@ -1,10 +1,10 @@
-/** What policies with messages of their own need to write and to check them. */
+/** Helpers for building and validating the bodies of a policy's own messages. */
 import type { CacheRecord } from "../base/record.ts";
 import type { Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { Incarnations } from "./membership/incarnations.ts";
 
-/** @param kit of the node that answers */
+/** Builds the reply to a policy request. The first argument is the responding node's kit. */
 export function replyTo(
   { incarnation, incarnations }: { readonly incarnation: number; readonly incarnations: Incarnations },
   { request, incarnation: requester }: PolicyRequest,
@@ -23,7 +23,7 @@ export function isCount(value: Json | undefined): value is number {
   return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
 }
 
-/** The version of a write, without what may follow from it; null for anything else. */
+/** Parses a version without its revision. Returns null if the body is not a version. */
 export function readWriteVersion(body: Json | undefined): Version | null {
   if (!isObject(body)) return null;
   const { counter, node, incarnation } = body;
@@ -32,7 +32,7 @@ export function readWriteVersion(body: Json | undefined): Version | null {
     : null;
 }
 
-/** Written out, as what a version has besides is nobody's business here. */
+/** Encodes a version without its revision. */
 export function writeWriteVersion(version: Version | null): Json {
   if (version === null) return null;
   return { counter: version.counter, node: version.node, incarnation: version.incarnation };

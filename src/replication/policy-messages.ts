@@ -1,8 +1,8 @@
 /**
  * The messages of a policy's own protocol. They arrive at `PolicyNode.answer` as requests of the type `policy`.
  *
- * The network may lose, repeat and reorder them. A node gets only requests that were sent in its own epoch of the membership, and
- * none from an incarnation that it knows to be over.
+ * The network may lose, duplicate and reorder them. A node receives only requests that were sent in its own membership epoch, and
+ * none from an incarnation that it knows has ended.
  */
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -10,20 +10,23 @@ import type { Outgoing } from "../wire/transport/outgoing.ts";
 import { replyTo } from "./policy-bodies.ts";
 import type { QuorumCallHost } from "./quorum/quorum-call.ts";
 
-/** What a policy sends. Records travel apart from the body, so that relative TTLs are converted to the receiver's clock. */
+/**
+ * A message that a policy sends. Records are separate from the body, so that relative TTLs can be converted to the receiver's
+ * clock.
+ */
 export interface PolicyMessage {
   /** Names the step of the protocol. The node itself uses `barrier`, `question` and those of `load-turns.ts`. */
   readonly kind: string;
   readonly key?: string | undefined;
   readonly body?: Json | undefined;
   readonly record?: CacheRecord | null | undefined;
-  /** A batch. A frame has room for the largest record and 400 kB more. */
+  /** A batch of records. A frame can hold the largest allowed record plus 400 kB. */
   readonly records?: readonly CacheRecord[] | undefined;
 }
 
 /** A request whose replies are awaited until it is closed. */
 export interface PolicyCall {
-  /** Sends it to a node, for the first time or again. It is encoded once. */
+  /** Sends or resends the request to a node. It is encoded only once. */
   send(to: string): void;
   close(): void;
 }
@@ -35,8 +38,8 @@ export interface PolicyMessages {
   /** Opens a request that belongs to no operation. `onReply` gets every reply, duplicates too. Repeating it is up to the policy. */
   open(message: PolicyMessage, onReply: (from: string, reply: PolicyReply) => void): PolicyCall;
   /**
-   * Call it in `answer`, and return null there. The result sends the reply, at once or later. It sends nothing once this node has
-   * entered another epoch or incarnation, since the request would be refused then.
+   * Returns a function that sends the reply, now or later. Call this in `answer`, and return null there. The function does
+   * nothing once this node has entered another epoch or incarnation, in which it would reject the request.
    */
   answerLater(from: string, request: PolicyRequest): (body: Json, record?: CacheRecord | null) => void;
 }
@@ -75,7 +78,7 @@ export class RpcMessages implements PolicyMessages {
       if (from === self) rpc.deliver(self, reply);
       else rpc.send(from, rpc.encode(reply));
     };
-    // `gather` listens only after it has asked this node.
+    // Defer a local reply, because `gather` starts listening only after it has called this node.
     return from === self ? (body, record) => void Promise.resolve().then(() => send(body, record)) : send;
   }
 

@@ -1,26 +1,25 @@
 /**
- * How the members agree on the next configuration: one decree of Paxos for each epoch (L. Lamport, "The Part-Time
- * Parliament", ACM Transactions on Computer Systems, 1998), voted on by the members of the epoch before it.
+ * The members of an epoch agree on the next configuration by single-decree Paxos (L. Lamport, "The Part-Time Parliament", ACM
+ * Transactions on Computer Systems, 1998).
  *
- * This is the voter's side, as pure functions; `reconfiguration.ts` is the proposer's. A voter promises a ballot, and then
- * neither promises nor accepts a lower one. What it has promised and accepted must survive as long as it may vote:
- * it is in the journal where there is one; otherwise a node that restarted takes it over from others, together with
- * their records and under the same rules (see `CatchUpWatch`), before it votes again. As a vote reports the incarnations
- * that the voter knows of, a quorum that counts an incarnation which is over is found out (see `QuorumCall`).
+ * This file has the voter's side, as pure functions; `reconfiguration.ts` has the proposer's. After promising a ballot, a voter
+ * neither promises nor accepts a lower one. Its votes must survive restarts. They are in the write-ahead log if there is one.
+ * Otherwise a restarted node copies them from other nodes, together with their records, before it votes again (`CatchUpWatch`).
+ * Each vote lists the incarnations that the voter knows of, which exposes a quorum that counts an ended one (`QuorumCall`).
  */
 import type { Configuration } from "../../base/configuration.ts";
 import { compareVersions } from "../../base/version.ts";
 import { type Ballot, NO_VOTES, type Votes } from "../../base/votes.ts";
 
-/** A voter's answer to a ballot: whether it was granted, and by what the voter is bound from then on. */
+/** A voter's response to a ballot: whether it was granted, and the voter's state afterwards. */
 export interface Verdict {
   readonly isGranted: boolean;
   readonly votes: Votes;
 }
 
 /**
- * The same votes, not a copy, if nothing changes.
- * @param configuration null asks for a promise only
+ * Applies a ballot to a voter's state. The result has the same `votes` object if nothing changes.
+ * @param configuration the proposal to accept, or null to request only a promise
  */
 export function voteOn(votes: Votes, ballot: Ballot, configuration: Configuration | null): Verdict {
   const { promised, accepted } = votes;
@@ -29,14 +28,14 @@ export function voteOn(votes: Votes, ballot: Ballot, configuration: Configuratio
   if (configuration === null) {
     return { isGranted: true, votes: isBound ? votes : { promised: ballot, accepted } };
   }
-  // The same again.
+  // A duplicate of the accepted proposal changes nothing.
   if (isBound && accepted !== null && compareVersions(accepted.ballot, ballot) === 0) {
     return { isGranted: true, votes };
   }
   return { isGranted: true, votes: { promised: ballot, accepted: { ballot, configuration } } };
 }
 
-/** What a voter is bound by that takes over the votes of another one as well. */
+/** Combines the states of two voters, keeping the highest promise and the highest accepted ballot. */
 export function mergeVotes(a: Votes, b: Votes): Votes {
   if (b.promised === null && b.accepted === null) return a;
   const promised = higher(a.promised, b.promised);
@@ -45,7 +44,7 @@ export function mergeVotes(a: Votes, b: Votes): Votes {
   return { promised, accepted: isOfB ? b.accepted : a.accepted };
 }
 
-/** What a proposer must propose, given the promises of a majority: its own choice only if none of them accepted any. */
+/** Returns the highest proposal accepted among a majority's promises, or the proposer's own if there is none. */
 export function mustPropose(promises: readonly Votes[], own: Configuration): Configuration {
   return promises.reduce(mergeVotes, NO_VOTES).accepted?.configuration ?? own;
 }

@@ -1,24 +1,23 @@
 /**
- * How a node gets its votes that started with an empty memory.
+ * Decides when a node that started with empty memory may vote.
  *
- * It cannot know whether it is new or has forgotten what it confirmed. So it votes on nothing at first, and asks all other
- * members for what they hold. Most of the time that is enough, and it has caught up (see `CatchUpWatch`). Otherwise, when
- * each of them has given all that it has, or is down and holds nothing, waiting is of no use:
+ * The node cannot know whether it is new or has forgotten writes that it acknowledged. So at first it does not vote, and pulls
+ * the records of all other members. Usually that lets it catch up (see `CatchUpWatch`). If it has not caught up although every
+ * member has sent everything or is down, waiting is pointless. There are two cases:
  *
- * - _Nobody remembers an earlier incarnation of it_: there is nothing to catch up with. So it is for a new node, and for all when
- *   a cluster starts, or has lost everything.
- * - _Too few remember._ Of some keys, or of all, a majority of the replicas has forgotten what it confirmed. What is left may
- *   have been replaced, and nobody can tell. When that has lasted for a while, the node deletes what is left of these keys,
- *   by a tombstone that is newer. It then votes on them, and the others catch up with it. Since no majority could vote on
- *   these keys, nobody has written them meanwhile.
+ * - No member remembers an earlier incarnation of the node, so there is nothing to catch up on. This holds for a new node, and
+ * for
+ *   all nodes when a cluster starts or has lost everything.
+ * - A majority of some keys' replicas has lost its data, so the surviving records may be outdated. After a while, the node
+ * deletes
+ *   them with newer tombstones and starts voting, and the others catch up from it. No write can have happened meanwhile, because
+ *   those keys had no voting majority.
  *
- * Silence is no answer: who is cut off may remember. But where everybody else has an empty memory, and too few are silent to
- * vote among themselves, whatever they remember is of no use any more. So after a while their incarnations are declared over: when
- * they are back, they hear of that, forget everything and catch up.
+ * A silent member may be partitioned and still have data. But if all other members are empty, and the silent ones are too few for
+ * a quorum, that data is unusable. After a while their incarnations are declared over. When they return, they discard everything.
  *
- * And an answer is outdated when it comes: while the second member answers, the first may have begun to vote. So a roll
- * call, begun after everybody has answered, must find the same incarnations in the same state; then there was a moment at which
- * all of it was true.
+ * Responses can be outdated: the first member may start voting while the second responds. So a final roll call must find the same
+ * incarnations in the same state, which proves that all responses were true at one moment.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Hooks } from "../../base/hooks.ts";
@@ -32,9 +31,9 @@ import { isSame, RollCall, type Standings } from "./roll-call.ts";
 import { createSilence } from "./silence.ts";
 
 export interface Arrival {
-  /** Asks whoever has not answered. Harmless at any time, and nothing once it may vote on every key. */
+  /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
   ask(): void;
-  /** Begins from nothing, in another incarnation. */
+  /** Restarts the procedure for a new incarnation of this node. */
   startOver(): void;
   stop(): void;
 }
@@ -47,23 +46,26 @@ export interface ArrivalOptions {
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly hooks: Hooks;
-  /** False: it can only catch up. */
+  /** If false, the node can gain its vote only by catching up. */
   readonly isPossible: boolean;
-  /** How many must be there, this node among them, for anybody to be served. */
+  /** The number of nodes, including this one, that must be up to serve any request. */
   readonly quorum: number;
-  /** How many may be silent so that everybody else can go on without them. */
+  /** The largest number of silent members that the rest may go on without. */
   readonly silentMax: number;
   readonly silenceMs: number;
   readonly retryMs: number;
-  /** For how long too few must have remembered: while the node votes on nothing, and while it votes on some keys. */
+  /** How long to wait before giving up on lost data: `blank` if the node can vote on no key, `partial` if it can on some. */
   readonly patienceMs: { readonly blank: number; readonly partial: number };
-  /** Takes over what the peer holds. @param isAgain it may not have heard of it */
+  /**
+   * Copies the peer's records.
+   * @param isAgain whether to resend the request of a pull in progress
+   */
   readonly pull: (peer: string, isAgain: boolean) => void;
-  /** Deletes what is left of keys on which it may not vote. */
+  /** Writes tombstones over the remaining records of the keys on which this node may not vote. */
   readonly bury: () => void;
   /**
-   * Drops what it was given so far of keys on which it may not vote: that may have been replaced by what nobody has any more.
-   * What counts is sent again. Of the others it may have confirmed something already.
+   * Drops the records received so far for keys on which this node may not vote, since lost writes may have replaced them. Valid
+   * records are pulled again. Other keys are kept, because the node may already have acknowledged writes to them.
    */
   readonly clear: () => void;
 }
@@ -82,14 +84,14 @@ export function createArrival(options: ArrivalOptions): Arrival {
   });
   let stuckSinceMs: number | null = null;
 
-  /** Null where it is down. */
+  /** Returns the result of the last pull from the node's current incarnation: null if it is down, undefined if there is none. */
   function giftOf(node: string): Pulled | null | undefined {
     if (incarnations.isDown(node)) return null;
     const gift = catchUp.lastGift(node);
     return gift !== undefined && gift.incarnation < incarnations.latestOf(node) ? undefined : gift;
   }
 
-  /** What each other member gave in its present incarnation, if it has answered. */
+  /** Returns the pull results of all other members that have responded or are down. */
   function giftsOfAll(): Gifts {
     const gifts = new Map<string, Pulled | null>();
     for (const node of membership.others) {
@@ -109,8 +111,8 @@ export function createArrival(options: ArrivalOptions): Arrival {
   }
 
   /**
-   * Whether somebody has restarted since the cluster began: then the others may be empty by chance, and the silent one may
-   * have all that is needed.
+   * Whether any node has restarted since the cluster began. If so, the responding nodes may be empty by coincidence, and a silent
+   * one may have all the data.
    */
   function hasRestarted(): boolean {
     const isKnown = membership.others.some((node) =>
@@ -120,8 +122,8 @@ export function createArrival(options: ArrivalOptions): Arrival {
   }
 
   /**
-   * Declares the incarnations of those over who do not answer the roll call, if it is right to go on without them. Who has answered
-   * may have begun to vote since, or be cut off as well; so all of them are asked once more, and must answer soon.
+   * Declares the incarnations of silent members over, if it is safe to go on without them. The other members may have started
+   * voting or been cut off since they responded, so they must first respond promptly to another roll call.
    */
   function dropSilent({ standings }: RollCall): void {
     const present = [...standings.keys()].filter((node) => !incarnations.isDown(node));
@@ -150,16 +152,16 @@ export function createArrival(options: ArrivalOptions): Arrival {
     }
     const gifts = giftsOfAll();
     if (gifts.size < membership.others.length) {
-      // Who has answered before may be silent now.
+      // A member that responded earlier may be silent by now.
       if (silence.isOverLimit() && !isChanging) askWhetherToBegin(gifts, false);
       return;
     }
     const present = [...gifts].flatMap(([node, gift]) => (gift === null ? [] : [{ node, gift }]));
     const isForgotten = !present.some(({ node, gift }) => remembers(node, gift));
-    // When somebody comes, all will ask again.
+    // Without a quorum, wait. When another node starts, every node pulls again.
     const isAlone = present.length + 1 < options.quorum;
     if (isForgotten) stuckSinceMs = null;
-    // While members change, new ones have yet to take over what they own. That is no reason to delete it.
+    // During a membership change, new members still lack their records, which is no reason to delete them.
     if (isAlone || (!isForgotten && (isChanging || !hasLasted(present)))) return;
     askWhetherToBegin(gifts, isForgotten);
   }
@@ -184,7 +186,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
     call.send();
   }
 
-  /** Of several who are stuck one begins, and the others catch up with it: the first by name, or the next if it does not. */
+  /** Whether this node has been stuck for long enough to give up. Stuck nodes wait in order of their names, so that only one does. */
   function hasLasted(present: readonly { readonly node: string; readonly gift: Pulled }[]): boolean {
     const { monoMs } = clock.now();
     stuckSinceMs ??= monoMs;
@@ -198,7 +200,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
     const voters = [...gifts].flatMap(([node, gift]) =>
       gift === null || gift.missing.includes(node) ? [] : [node],
     );
-    // While members change, it may have reported already that it has taken over what it owns.
+    // Keep the records during a membership change, because this node may already have reported its handover as complete.
     if (!isForgotten) options.bury();
     else if (membership.configuration.previous === null) options.clear();
     if (isForgotten) incarnations.forgetEarlier(voters.length === 0);
@@ -224,7 +226,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
   }
 
   if (options.isPossible) {
-    // It can catch up with the new members, so it has to be stuck for as long again.
+    // The new members may allow this node to catch up, so restart the wait.
     membership.onMove(() => (stuckSinceMs = null));
     catchUp.onProgress(consider);
     incarnations.onChange(() => {
@@ -238,7 +240,7 @@ export function createArrival(options: ArrivalOptions): Arrival {
     stop: () => silence.stop(),
     startOver() {
       silence.end();
-      // Whoever is declared over again and again is on a slow network, and must not do the same to others.
+      // A node that is repeatedly declared over is on a slow network, so it should be more patient with others.
       silence.doubleLimit();
       ask();
     },

@@ -1,11 +1,12 @@
 /**
  * Lets a group of nodes forget records without the absent replicas: see `docs/decisions/0072-fencing.md`.
  *
- * A node that has missed two whole membership changes discards all its records (`kept-keys.ts`). So the group stops telling other nodes
- * anything, and then changes to the same members a few times. From then on, an absent node must discard its records before it can
- * exchange any with the group.
+ * A node that has missed two whole membership changes discards all its records (`kept-keys.ts`). So the group stops sending news
+ * to other nodes, and then runs a few changes that keep the same members. An absent node must then discard its records before it
+ * can exchange any with the group.
  *
- * The fence is only in memory, and ends as soon as an absent node responds. Each barrier therefore checks that the whole group still has it.
+ * The fence is only in memory, and ends as soon as an absent node responds. So each barrier checks that the whole group still has
+ * it.
  */
 import { changesBetween, type Configuration } from "../../base/configuration.ts";
 import type { Membership } from "./membership.ts";
@@ -52,7 +53,7 @@ export class Fence {
     return raised === null || raised.group.includes(node) ? null : raised.since.epoch;
   }
 
-  /** Identifies the group, once enough changes have passed. Otherwise null. */
+  /** Returns an identifier of the group once enough changes have passed to seal the fence, and otherwise null. */
   seal(): string | null {
     const { configuration } = this.membership;
     if (this.raised === null || configuration.previous !== null) return null;

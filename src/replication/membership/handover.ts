@@ -1,15 +1,14 @@
 /**
- * When a change of members may be completed: from then on the old replicas of a key are not asked any more.
+ * Decides when a membership change may complete, after which a key's old replicas are no longer consulted.
  *
- * Whatever was confirmed before the change is held by a majority of the key's old replicas. A new replica that has what a
- * majority of them holds has it too, provided that none of these confirms anything in the old way afterwards: so
- * only what was given by a node that is in the joint configuration, and refuses older requests, counts. (Records are
- * pulled by nodes of the same epoch only.) What is confirmed meanwhile is confirmed by a majority of the new replicas
- * as well.
+ * Every write acknowledged before the change is on a majority of the old replicas. A new replica that has copied from such a
+ * majority has the write too, provided that those nodes acknowledge nothing in the old configuration afterwards. So a copy counts
+ * only if its source is in the joint configuration, which holds because pulls stay within one epoch. Writes during the change are
+ * acknowledged by a majority of the new replicas as well.
  *
- * So when a majority of each key's new replicas have taken over, every majority of them holds, with one member at
- * least, all that was ever confirmed. (Where a policy confirms with other numbers, it says of how many: `Handover`.) Givers must be able to vote themselves, and have been alive together: as for a
- * node that catches up, and for the same reasons (see `CatchUpWatch`).
+ * So once a majority of each key's new replicas have copied, every new majority includes every acknowledged write. A policy with
+ * other quorum sizes declares them in `Handover`. As in catch-up, the sources must be able to vote themselves, and must have been
+ * alive at the same time (see `CatchUpWatch`).
  */
 import { includes } from "../../base/configuration.ts";
 import { type CatchUpWatch, isOutdated } from "../quorum/catch-up.ts";
@@ -19,36 +18,36 @@ import type { Standing, Standings } from "./roll-call.ts";
 import type { Atom } from "@phyxius/atom";
 import type { CacheState } from "../../base/state.ts";
 
-/** How many of a key's N replicas a change of members needs. */
+/** How many of a key's N replicas a membership change needs. */
 export interface Handover {
-  /** Of its old replicas: from so many a new one must have taken over all that they hold. */
+  /** The number of old replicas from which a new replica must copy all records. */
   readonly givers: number;
-  /** Of its new replicas: so many must have done that. */
+  /** The number of new replicas that must have finished copying. */
   readonly takers: number;
   /**
-   * For a policy that would rather go on than wait: whoever gave what it had has given, though it may have forgotten
-   * something itself; and down to majorities nobody waits for a node that is suspected to be gone.
+   * True for a policy that prefers availability. A copy then counts even if its source has lost data, and the change does not
+   * wait for suspected nodes as long as a majority remains.
    */
   readonly isBestEffort?: boolean | undefined;
 }
 
 export interface HandoverWatch {
   /**
-   * Whether a change that begins now can be completed, as far as these answers of the other members show: enough of them are there,
-   * with all that they own. One that began without them would hold up everybody, as nobody could take over what they lack.
+   * Whether these roll call responses show enough members with complete data to finish a change. A change that began without them
+   * would block all nodes, because the missing records could not be copied.
    */
   readonly canBegin: (standings: Standings) => boolean;
-  /** Whether it can be completed without what these members hold. */
+  /** Whether a change can complete without the records of these members. */
   canSpare(members: readonly string[]): boolean;
-  /** True for a new member that has what enough of the old replicas of its keys hold. */
+  /** Whether this node is a new member that has copied from enough old replicas of its keys. */
   hasTakenOver(): boolean;
-  /** Of how many new members it must be known that they have taken over, as things are. */
+  /** The number of new members that must currently confirm that they have finished copying. */
   readonly takersNeeded: () => number;
-  /** How many members must refuse an earlier epoch, so that no read or write can end in it. */
+  /** The number of members that must reject an earlier epoch, so that no read or write can complete in it. */
   readonly fencesNeeded: () => number;
-  /** The same without leaving out those who are suspected to be gone. */
+  /** Like `fencesNeeded`, but without discounting suspected members. */
   readonly fencesWanted: () => number;
-  /** Old members from which this node, a new member, has yet to pull; empty while no change is under way. */
+  /** The old members from which this new member still has to pull. Empty unless a change is in progress. */
   missing(): readonly string[];
   /** Old members that have not handed over their records. Unlike `missing`, it omits those that did so while still catching up. */
   unheard(): readonly string[];
@@ -67,7 +66,7 @@ export function createHandover(
   const majority = majorityOf(replication);
   const { givers, takers, isBestEffort = false } = handover ?? { givers: majority, takers: majority };
 
-  /** @param acceptsReserves from a giver that misses something itself */
+  /** @param acceptsReserves whether to count a pull from a peer that has not caught up itself */
   function missingWith(acceptsReserves: boolean): readonly string[] {
     const { members, previous } = membership.configuration;
     if (previous === null || !includes(members, self)) return NONE;
@@ -81,7 +80,7 @@ export function createHandover(
     });
   }
 
-  /** With no more than so many of the group left out, `needed` of the replicas of any key are not. */
+  /** Returns how many members can be left out while every key keeps `needed` replicas. */
   function spareOf(needed: number, suspects: number): number {
     const spare = replication - needed;
     return isBestEffort ? Math.min(Math.max(spare, suspects), replication - majority) : spare;
@@ -92,7 +91,7 @@ export function createHandover(
     return nodes.filter((id) => known.get(id)?.isSuspected === true).length;
   }
 
-  /** Among so many members are `needed` replicas of every key. */
+  /** Returns how many members it takes to include `needed` replicas of every key. */
   function membersFor(needed: number): number {
     const members = membership.configuration.members.map(({ id }) => id);
     return members.length - spareOf(needed, suspectsAmong(members));
@@ -102,7 +101,7 @@ export function createHandover(
     return members.length <= spareOf(givers, suspectsAmong(members));
   }
 
-  /** Whether what the member holds can be taken over. */
+  /** Whether the member can serve as a source for the handover. */
   function canGive(standing: Standing | null | undefined): boolean {
     return standing ? isBestEffort || standing.missing.length === 0 : false;
   }

@@ -4,55 +4,55 @@ import { type KnownIncarnation, NO_INCARNATIONS } from "../../base/messages.ts";
 import { isEnd } from "./incarnation-numbers.ts";
 
 /**
- * The latest incarnation of each node that this node has heard of. What a former incarnation confirmed may have been lost with
- * its memory, so a quorum counts a node's answer only while no newer incarnation of it is known.
+ * Tracks the latest known incarnation of each node. An earlier incarnation may have lost the writes that it acknowledged, so a
+ * quorum counts a response only while no newer incarnation of its sender is known.
  */
 export interface Incarnations {
-  /** All that are known by another number than 1; what every reply carries. The same array until something is learnt. */
+  /** The nodes whose incarnation is not 1. Every reply carries this list. The array is replaced only when it changes. */
   readonly restarted: readonly KnownIncarnation[];
-  /** 1 for a node of which no other number is known. */
+  /** Returns the node's latest known incarnation, which defaults to 1. */
   latestOf(node: string): number;
-  /** Whether anything was ever heard of the node. */
+  /** Whether any incarnation of the node has been seen. */
   isMet(node: string): boolean;
-  /** The other nodes that were met in two incarnations. */
+  /** Returns the other nodes that have been seen in more than one incarnation. */
   seenRestarted(): readonly string[];
-  /** Its connections were reset. */
+  /** Records that the connections to the node were reset. */
   noteDown(node: string): void;
-  /** It has lost all that it held, or will when it is back; neither it nor anybody else has reported a later incarnation. */
+  /** Whether the node has lost its memory, or will when it returns, and no later incarnation has been reported. */
   isDown(node: string): boolean;
-  /** The node speaks, in that incarnation. False when a later one is known: then it is over, and nobody listens to it. */
+  /** Records a message from this incarnation of the node. Returns false if a later one is known, so the message must be ignored. */
   hear(node: string, incarnation: number): boolean;
-  /** True when it was news. */
+  /** Records an incarnation of the node. Returns true if it is later than the known one. */
   learn(node: string, incarnation: number): boolean;
   learnAll(known: readonly KnownIncarnation[]): void;
   /**
-   * The list for a node that catches up: it does not find itself there if this node is sure that it has no earlier incarnation
-   * than the present one. Whoever votes has asked all others before, and has been heard by them.
+   * Returns the incarnation list for a node that is catching up. The list omits that node if it certainly had no earlier
+   * incarnation. That can be known because a node contacts all others before it votes.
    */
   toldTo(node: string): readonly KnownIncarnation[];
   /**
-   * Whatever nodes were whose incarnations were declared over is as good as never met.
-   * @param isAll nobody remembers anything any more: nor is what all others were before
+   * Treats the nodes that were declared over as never seen.
+   * @param isAll true if all data is lost; then the earlier incarnations of all other nodes are forgotten too
    */
   forgetEarlier(isAll: boolean): void;
-  /** The node is silent, and everybody else goes on without it: if it lives it must begin another incarnation. */
+  /** Declares a silent node's incarnation over. If the node is alive, it must start a new incarnation. */
   declareOver(node: string, end: number): void;
-  /** Called when an incarnation has spoken for the first time, and when a node is down. */
+  /** Sets the callback for when an incarnation is first seen, or a node goes down. */
   onChange(callback: () => void): void;
-  /** Notified of a later incarnation of this node than the present one, which must then take a number above that: see `become`. */
+  /** Sets the callback for when a peer reports a later incarnation of this node, which must then `become` an even later one. */
   onOvertaken(callback: (later: number) => void): void;
   /**
-   * The number of this node's own incarnation from now on. What it declared in the one that is over is taken back: nobody listened, and
-   * the others may have gone on with whom it found silent.
+   * Sets this node's own incarnation. It also withdraws the previous incarnation's `declareOver` calls, since the peers ignored
+   * them and may still work with those nodes.
    */
   become(incarnation: number): void;
-  /** The node has no part in the cluster any more: what was known of it would be kept for ever. */
+  /** Discards all knowledge of a node that has left the cluster, to keep memory bounded. */
   forget(node: string): void;
 }
 
 /**
- * @param self whose own later incarnations `onOvertaken` reports
- * @param isSure false for a node that votes without having asked: so may others, of whom it never hears
+ * @param self this node, whose later incarnations `onOvertaken` reports
+ * @param isSure false if nodes may vote without contacting all others first, so that an earlier incarnation may have gone unseen
  */
 export function createIncarnations(
   state: Atom<CacheState>,
@@ -63,18 +63,18 @@ export function createIncarnations(
   return new IncarnationTable(state, members, self, isSure);
 }
 
-/** A class, since it has a property that changes: as an accessor of a literal that would cost a shape for each node. */
+/** This is a class because a getter in an object literal would cost one V8 hidden class per node. */
 class IncarnationTable implements Incarnations {
   restarted: readonly KnownIncarnation[];
-  /** What was learnt last. */
+  /** The last list passed to `learnAll`, so that a repeat can be skipped. */
   private learnt: readonly KnownIncarnation[] = NO_INCARNATIONS;
   private readonly state: Atom<CacheState>;
   private readonly members: ReadonlySet<string>;
   private readonly self: string | null;
   private readonly isSure: boolean;
-  /** The same as in the state, where looking up takes longer. */
+  /** A copy of the map in the node's state, for faster lookups. */
   private readonly latest: Map<string, number>;
-  /** The incarnation in which each node was met first. */
+  /** The first incarnation seen of each node. */
   private readonly met: Map<string, number>;
   private readonly down = new Set<string>();
   /** The incarnations that this node has declared over, by node. */
@@ -130,7 +130,7 @@ class IncarnationTable implements Incarnations {
   }
 
   learn(node: string, incarnation: number): boolean {
-    // A stranger's name is not remembered: what a node keeps of others must stay bounded.
+    // Ignore non-members, so that the memory used for other nodes stays bounded.
     if (incarnation <= this.latestOf(node) || !this.members.has(node)) return false;
     if (node === this.self && this.overtaken !== null) this.overtaken(incarnation);
     else this.note(node, incarnation);
@@ -168,7 +168,7 @@ class IncarnationTable implements Incarnations {
     this.restarted = list(
       this.state.swap((current) => {
         const { incarnations } = current;
-        // The first of incarnations that are counted is implied by its absence.
+        // Incarnation 1 is the default, and has no entry.
         return withParts(current, {
           incarnations: incarnation === 1 ? incarnations.delete(node) : incarnations.set(node, incarnation),
         });
@@ -198,7 +198,7 @@ class IncarnationTable implements Incarnations {
       if (entry.incarnation > this.latestOf(entry.node))
         isAll = this.learn(entry.node, entry.incarnation) && isAll;
     }
-    // A stranger may be a member when the same list comes again.
+    // Do not skip the list next time if it named a non-member, which may have joined by then.
     if (isAll) this.learnt = known;
   }
 

@@ -1,11 +1,11 @@
 /**
- * Which of its records a node keeps when it moves on to a later configuration: those of keys that it has owned all the time. While it
- * was no replica, the others may have deleted a key and forgotten that, and its old value would come back.
+ * Decides which records a node keeps when it enters a later configuration: only those of keys that it has owned throughout. While
+ * it was not a replica, the others may have deleted a key and collected the tombstone, and its old value would be resurrected.
  *
- * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. No confirmed write is lost by that:
- * a change is complete only when enough new replicas have taken everything over, and this node was not among them.
+ * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. This loses no acknowledged write,
+ * because those changes completed without counting this node.
  *
- * A flush changes no replicas, and ends the keys that it deletes.
+ * A flush keeps the replicas, and drops the keys that it deletes.
  */
 import {
   type Configuration,
@@ -25,7 +25,7 @@ export function hasMissedChanges(from: Configuration, to: Configuration): boolea
 /** @param hasFixedOwners false for a policy in which any node may hold any key */
 export function createKeptKeys(replication: number, hasFixedOwners: boolean): KeptKeys {
   const keptKeys: KeptKeys = (self, from, to) => {
-    // The first and the last configuration on the way in which no change is under way.
+    // The first and last stable (non-joint) configurations between `from` and `to`.
     const first = {
       epoch: from.epoch + (from.previous === null ? 0 : 1),
       members: from.members,
@@ -43,7 +43,7 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     }
     if (hasMissedChanges(from, to)) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
-    // It owns every key.
+    // This node was a replica of every key throughout, so it keeps all records.
     if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;
     const placements = between.map((each) => createReplicaSets(each, replication));
     return (key) => placements.every((replicasOf) => replicasOf(key).includes(self));

@@ -1,4 +1,4 @@
-/** How a node answers requests about who belongs to the cluster. Each may come twice, late, or out of order. */
+/** Handles membership requests from peers. A request may be duplicated, delayed or reordered. */
 import type { Atom } from "@phyxius/atom";
 import { voteOn } from "./agreement.ts";
 import type { CatchUpWatch } from "../quorum/catch-up.ts";
@@ -17,15 +17,15 @@ export interface MemberAnswersOptions {
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly handover: HandoverWatch;
-  /** Somebody waits for this node to take over what it lacks. */
+  /** Called when a peer is waiting for this node to finish its handover. */
   readonly onAwaited: () => void;
-  /** See `PolicyNode.mayAcceptChange`. */
+  /** Lets the policy delay this node's vote. See `PolicyNode.mayAcceptChange`. */
   readonly mayAccept?: (next: Configuration) => boolean;
-  /** See `PolicyNode.mayCompleteChange`. */
+  /** Lets the policy delay the end of the handover. See `PolicyNode.mayCompleteChange`. */
   readonly mayComplete?: () => boolean;
 }
 
-/** What it gives must not leave the node before what it rests on is kept; null says nothing. */
+/** Returns the request handler, whose result is null for no response. Persist its state changes before sending a response. */
 export function createMemberAnswers(
   options: MemberAnswersOptions,
 ): (request: MembershipRequest) => MembershipReply | null {
@@ -42,7 +42,7 @@ export function createMemberAnswers(
   function vote(request: VoteRequest): MembershipReply | null {
     const { ballot, configuration } = request;
     const { members, previous } = membership.configuration;
-    // What follows a joint configuration is not a matter of votes, and of a stable one its members decide.
+    // Only the members of a stable configuration vote. The successor of a joint configuration needs no vote.
     if (previous !== null || !includes(members, self) || !catchUp.mayVoteOnMembers()) return null;
     if (configuration !== null && !beginsAfter(membership.configuration, configuration)) return null;
     if (configuration !== null && options.mayAccept?.(configuration) === false) return null;
@@ -59,7 +59,7 @@ export function createMemberAnswers(
       return replyTo(request);
     }
     if (request.epoch < membership.epoch) return replyTo(request);
-    // Whoever asks is ahead: this node is about to learn of it.
+    // The sender is in a later epoch, which this node is about to learn of.
     if (request.epoch > membership.epoch) return null;
     if (request.type === "vote") return vote(request);
     if (handover.hasTakenOver() && options.mayComplete?.() !== false) return replyTo(request);

@@ -19,48 +19,44 @@ import type { Steps } from "../../base/steps.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
 /**
- * The configuration in which this node is, and the placement that follows from it.
+ * This node's current configuration, and the resulting placement.
  *
- * A node is in one configuration at a time and only moves on to newer ones. From then on it refuses whatever belongs
- * to an older one, and that is what the safety of a change rests on; so whoever acts on the configuration learns of
- * the move before anything else is handled.
+ * A node is in one configuration at a time, and only moves to newer ones. The safety of a change depends on it rejecting requests
+ * from older ones from then on. So all listeners are notified of a move before anything else is handled.
  */
 export interface Membership extends Placement {
   readonly configuration: Configuration;
   readonly epoch: number;
-  /** The replicas of every key, in no order, if all keys have the same; otherwise null. */
+  /** The replicas, in no particular order, if all keys have the same ones; otherwise null. */
   readonly commonOwners: readonly string[] | null;
   /** The replicas sorted by name. Unlike `ownersOf`, it is fast for keys that were not used lately. */
   ownerSetOf(key: string): readonly string[];
   /** Whether this node owns the key, or any node may hold any key. */
   mayHold(key: string): boolean;
-  /** The other nodes that have a part in the configuration, in the order of the transport, which may not know all. */
+  /** The other nodes of the configuration, in the transport's order, followed by any that the transport does not know. */
   readonly others: readonly string[];
-  /** Which keys this node keeps when it moves on to that configuration; null if it keeps all. */
+  /** Returns a filter for the keys that this node keeps in the next configuration, or null if it keeps all. */
   keptIn(next: Configuration): ReturnType<KeptKeys>;
   /** Whether this node has missed so many changes before that configuration that the others may have fenced it: see `Fence`. */
   mayBeFencedIn(next: Configuration): boolean;
   /**
-   * Whether a flush has deleted the key after that epoch, or this node may have been fenced since. What was read or sent until then must
-   * not be stored any more.
+   * Whether a flush has deleted the key since that epoch, or this node may have been fenced since. If so, records that were read
+   * or sent in that epoch must not be stored.
    */
   isFlushed(key: string, sinceEpoch: number): boolean;
-  /** Reports a move across a flush, before `onLeave`. */
+  /** Registers a callback for moves across a flush. It runs before the `onLeave` callbacks. */
   onFlush(callback: () => void): void;
-  /** Moves on to a configuration that was decided. False when it is no newer. */
+  /** Moves to a decided configuration. Returns false if it is not newer than the current one. */
   adopt(configuration: Configuration): boolean;
-  /**
-   * This node goes on in another incarnation: what it has begun must begin anew, in the same configuration. Reports it as of a
-   * move.
-   */
+  /** Runs the `onMove` callbacks without changing the configuration, so that a new incarnation restarts all work in progress. */
   renew(): void;
-  /** Reports every move, in the order of asking. */
+  /** Registers a callback for every move. Callbacks run in the order of registration. */
   onMove(callback: (configuration: Configuration) => void): void;
   /** Calls back just before every move, with the next configuration. */
   onLeave(callback: (next: Configuration) => void): void;
   /**
-   * Calls back with the records that a move has dropped, because others own them now. Readers miss them at once. A small store frees them before it
-   * reports the move, and a large one in steps afterwards.
+   * Registers a callback for the records that a move drops because other nodes own them now. Readers stop seeing them at once. A
+   * small store frees them before it reports the move, and a large one in steps afterwards.
    */
   onDropped(callback: (records: readonly CacheRecord[]) => void): void;
 }
@@ -82,14 +78,14 @@ export function createMembership(options: MembershipOptions): Membership {
   return new MovingMembership(options);
 }
 
-/** A class, since it has properties that change: as accessors of a literal they would cost a shape for each node. */
+/** This is a class because getters in an object literal would cost one V8 hidden class per node. */
 class MovingMembership implements Membership {
   readonly replication: number;
   configuration: Configuration;
   epoch: number;
   others: readonly string[];
   commonOwners: readonly string[] | null;
-  /** The epoch in which this incarnation learned of a flush last. */
+  /** The epoch in which this incarnation last learned of a flush. */
   private flushedIn = 0;
   private fencedIn = 0;
   private readonly flushCallbacks: (() => void)[] = [];
@@ -157,7 +153,7 @@ class MovingMembership implements Membership {
       withParts(current, {
         membership: { configuration, votes: NO_VOTES },
         records,
-        // What was given in another configuration was given by others, of other keys.
+        // Pulls from the previous configuration covered other peers and keys, so they no longer count.
         catchUp: { isDone: current.catchUp.isDone, pulledFrom: Map() },
       }),
     );
@@ -195,7 +191,7 @@ class MovingMembership implements Membership {
     this.dropCallbacks.push(callback);
   }
 
-  /** Returns whether there is more to do. */
+  /** Frees one batch of dropped records. Returns whether more remain. */
   private sweep(): boolean {
     const { state, steps } = this.options;
     const { swept, dropped } = recordsOf(state).sweep(steps.recordsMax);
@@ -217,7 +213,7 @@ function commonReplicasOf(configuration: Configuration, replication: number): re
   return Math.max(members.length, previous?.length ?? 0) <= replication ? nodesOf(configuration) : null;
 }
 
-/** Whether the node is one of those who decide in the configuration, alone or with others. */
+/** Whether the node is a member of the configuration, counting both the old and new members of a joint one. */
 export function hasPart({ members, previous }: Configuration, node: string): boolean {
   return includes(members, node) || includes(previous, node);
 }

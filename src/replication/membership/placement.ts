@@ -11,41 +11,38 @@ import { describe, requireOptions } from "../../base/names.ts";
 import { SIZES } from "../../base/sizes.ts";
 
 /**
- * Which nodes own a key: rendezvous hashing (Thaler and Ravishankar, 1998). Every node gets a score for the
- * key; the replicas are the N highest, best first. All nodes compute the same list without talking, it depends on
- * no one's view of who is healthy, and a node that joins n others takes over about 1/(n+1) of the keys while
- * no other key moves.
+ * Assigns keys to nodes by rendezvous hashing (Thaler and Ravishankar, 1998). Every node gets a score for the key, and the N
+ * highest are its replicas, best first. All nodes compute the same list without communication, regardless of health. A node that
+ * joins n others takes over about 1/(n+1) of the keys, and no other key moves.
  *
- * Where nodes have zones, the replicas are the best of each zone, and after that the best of the rest: they lie in as
- * many zones as there are, and if nobody says where nodes are they are the N highest. A node that comes or goes
- * then moves hardly more keys than without zones, though some of them between others.
+ * With zones, the best node of each zone comes first, then the best of the rest, so the replicas span as many zones as possible.
+ * A membership change then moves only slightly more keys, though some move between nodes that stay.
  */
 export interface Placement {
   /** How many replicas each key has: the replication, or all nodes when there are fewer. */
   readonly replication: number;
-  /** The key's replicas in order of preference. O(nodes) the first time, then from a bounded memo, which ends with the configuration. */
+  /** The key's replicas in order of preference. O(nodes) the first time, then served from a bounded cache for this configuration. */
   ownersOf(key: string): readonly string[];
-  /** The same nodes, and how they count. */
+  /** The key's replicas, and the groups among them that each need a quorum. */
   quorumsOf(key: string): Owners;
 }
 
 export interface PlacementOptions {
   readonly nodes: readonly string[];
-  /** 3 by default. */
+  /** The number of replicas per key. Default: 3. */
   readonly replication?: number | undefined;
   /** The zone of each node that has one. */
   readonly zones?: ReadonlyMap<string, string> | undefined;
 }
 
-/** Replicas of each key, where nothing is said. */
 export const DEFAULT_REPLICATION = 3;
 
-/** Any two sets of so many of them share one. */
+/** Returns the smallest subset size at which any two subsets of `count` nodes overlap. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The placement of a cluster whose members stay. Throws `InvalidArgumentError` without nodes. */
+/** Creates the placement of a cluster with fixed members. Throws `InvalidArgumentError` if there are no nodes. */
 export function createPlacement(options: PlacementOptions): Placement {
   requireOptions("", options, ["nodes", "replication", "zones"]);
   const { nodes, replication = DEFAULT_REPLICATION, zones } = options ?? {};
@@ -58,9 +55,8 @@ export function createPlacement(options: PlacementOptions): Placement {
 }
 
 /**
- * The placement of one configuration.
- *
- * @param keysMax the memo of `ownersOf` starts anew at this many keys: recomputing costs less than remembering them all
+ * Creates the placement of one configuration.
+ * @param keysMax the cache of `ownersOf` is cleared at this size, since recomputing is cheaper than remembering every key
  */
 export function createConfiguredPlacement(
   { members, previous }: Configuration,
@@ -96,8 +92,8 @@ export function createConfiguredPlacement(
 }
 
 /**
- * The replicas of a key, sorted by name, for work on all keys. It remembers no keys, and mostly allocates nothing: keys with the same
- * replicas share one array.
+ * Returns a lookup of a key's replicas, sorted by name, for scans of all keys. It caches no keys and rarely allocates, because
+ * keys with the same replicas share one array.
  */
 export function createReplicaSets(
   configuration: Configuration,
@@ -126,10 +122,10 @@ export function createReplicaSets(
   };
 }
 
-/** So many nodes have few enough subsets to remember. */
+/** Up to this many nodes, replica sets are represented as bit masks and cached. */
 const MASK_BITS = 16;
 
-/** The members of each zone, with a bit for each of the names. Without zones, all are in one. */
+/** Returns a bit mask of each zone's members, with one bit per name. Without zones, there is one mask for all members. */
 function zoneMasksOf(members: readonly Member[], names: readonly string[]): number[] {
   const zones = zonesOf(members);
   const masks: number[] = [];
@@ -140,7 +136,7 @@ function zoneMasksOf(members: readonly Member[], names: readonly string[]): numb
   return masks;
 }
 
-/** What `bestWithZones` chooses, as a mask. */
+/** Makes the same choice as `bestWithZones`, and returns it as a bit mask. */
 function bestAcross(scores: Uint32Array, zones: readonly number[], count: number): number {
   let all = 0;
   let firsts = 0;
@@ -152,7 +148,7 @@ function bestAcross(scores: Uint32Array, zones: readonly number[], count: number
   return firsts | bestAmong(scores, all ^ firsts, count - zones.length);
 }
 
-/** Candidates and result have a bit for each index. Of equal scores the lowest index wins, as in `Top`. */
+/** Picks the `count` best candidates. Input and result are bit masks. On a tie the lowest index wins, as in `Top`. */
 function bestAmong(scores: Uint32Array, candidates: number, count: number): number {
   let left = candidates;
   for (let place = 0; place < count && left !== 0; place++) {
@@ -174,9 +170,9 @@ function score(scores: Uint32Array, nodeHashes: readonly number[], key: string):
   }
 }
 
-/** Finds a key's replicas among the members in one pass over their scores, and no sorting of all. O(members). */
+/** Returns a function that finds a key's replicas in one pass over the members' scores, in O(members). */
 function createRanking(members: readonly Member[], replication: number): (key: string) => readonly string[] {
-  // Sorted, so that the order in which a node lists its peers makes no difference, not even in a tie.
+  // Sort the members, so that the order in which a node lists its peers cannot affect ties.
   const isSorted = members.every(({ id }, place) => place === 0 || (members[place - 1] as Member).id < id);
   const nodes = isSorted ? members : members.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const nodeHashes = nodes.map(({ id }) => hashText(id));
@@ -193,7 +189,7 @@ function createRanking(members: readonly Member[], replication: number): (key: s
   };
 }
 
-/** A number for the zone of each node, from 0; null if no node says where it is. A node that does not is one by itself. */
+/** Returns each node's zone number, from 0, or null if no node has a zone. A node without a zone gets its own number. */
 function zonesOf(nodes: readonly Member[]): readonly number[] | null {
   if (nodes.every(({ zone }) => zone === null)) return null;
   const numbers = new Map<string, number>();
@@ -205,7 +201,7 @@ function zonesOf(nodes: readonly Member[]): readonly number[] | null {
   });
 }
 
-/** First the best of each zone, then the best of the rest. */
+/** Picks the best node of each zone first, then the best of the remaining nodes. */
 function bestWithZones(scores: Uint32Array, zones: readonly number[], count: number): Top {
   const firsts: number[] = [];
   for (let index = 0; index < zones.length; index++) {
@@ -224,7 +220,7 @@ function bestWithZones(scores: Uint32Array, zones: readonly number[], count: num
   return best;
 }
 
-/** The indexes with the highest scores among those that were added, the best first; of equal ones the lowest. */
+/** Keeps the indexes with the highest scores among those added, best first. On a tie the lowest index wins. */
 class Top {
   readonly indexes: number[] = [];
   private readonly scores: Uint32Array;

@@ -1,9 +1,9 @@
 /**
- * How a change of members is carried out, by any node: wait until it can be completed, let a majority of the members agree on the
- * joint configuration, wait until the new members have taken over, complete it, and notify everybody.
+ * Carries out membership changes. The steps are: wait until the change can complete, let a majority agree on the joint
+ * configuration, wait for the new members to copy their records, move to the final configuration, and notify all nodes.
  *
- * Every step may be done by several nodes at once, or again by another one when the first is gone: the joint
- * configuration of an epoch is decided once (`agreement.ts`), and what completes it follows from it.
+ * Any node may run any step, concurrently or after another has failed. That is safe because each epoch's joint configuration is
+ * decided only once (`agreement.ts`), and determines the final one.
  */
 import type { Clock } from "@phyxius/clock";
 import type { RunContext } from "@phyxius/effect";
@@ -35,27 +35,27 @@ import type { MembershipRequest } from "../../base/messages.ts";
 
 export interface Reconfiguration {
   /**
-   * Makes these the members, and resolves when a majority of them knows, and all of the drained.
+   * Changes the members. Resolves when a majority of the new members and all drained nodes know of the change.
    * @throws ConflictingChangeError
    */
   change(context: RunContext, change: PlannedChange): Promise<Configuration>;
-  /** Resolves to true when no operation can find the flushed keys any more. `finish` does the rest. */
+  /** Flushes the keys. Resolves to true once no operation can find them, or to false if `prepare` gives up. */
   flush(context: RunContext, steps: FlushSteps): Promise<boolean>;
-  /** Completes what somebody else has begun. */
+  /** Completes a change that another node has begun. */
   finish(context: RunContext): Promise<void>;
-  /** Whether something was begun that is not complete. */
+  /** Whether a change has begun and is not complete. */
   isPending(): boolean;
 }
 
 export interface FlushSteps {
-  /** Asked before each attempt. False gives up. */
+  /** Called before each attempt. Returning false cancels the flush. */
   readonly prepare: () => Promise<boolean>;
-  /** From now on the flush may happen, whatever becomes of this node. */
+  /** Called when the flush is proposed. From then on it may take effect even if this node fails. */
   readonly onProposed: () => void;
 }
 
 export interface PlannedChange {
-  /** The members that are to be changed. */
+  /** The members that the change expects to start from. */
   readonly from: readonly Member[];
   readonly to: readonly Member[];
   readonly drained: readonly string[];
@@ -78,12 +78,12 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   const { self, incarnation, clock, retryMs, retryMsMax, random, state, membership, handover, host } =
     options;
   const { rpc, hooks } = host;
-  /** The highest number of a ballot that was issued here or heard of. */
+  /** The highest ballot counter that this node has issued or seen. */
   let lastBallot = 0;
 
   /**
-   * Asks again and again until it is decided.
-   * @param needed may change while it is asked
+   * Sends the request, and retries with backoff until the call ends.
+   * @param needed returns the number of responses needed, which may change between retries
    */
   async function ask(
     context: RunContext,
@@ -106,7 +106,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     return { end, quorumCall };
   }
 
-  /** Of two that propose at once, one should get ahead. Never resolves once the context has ended. */
+  /** Waits for a random time, so that one of two competing proposers gets ahead. Never resolves once the context has ended. */
   function backOff(context: RunContext): Promise<void> {
     hooks.sometimes("refused-vote");
     const waitMs = 1 + Math.floor(random() * 2 * retryMs);
@@ -128,9 +128,9 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /**
-   * Returns when this node is in a newer configuration: this one, or another that was decided instead.
-   * @param isNew nobody has voted for it yet, so it can still wait
-   * @param onProposed called before votes for `own` are asked for
+   * Runs Paxos until this node is in a newer configuration: `own`, or another one that was decided instead.
+   * @param isNew true if no node has voted for `own` yet, so that the proposal can still be delayed
+   * @param onProposed called before the voters are asked to accept `own`
    */
   async function agree(
     context: RunContext,
@@ -169,7 +169,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     }
   }
 
-  /** What a majority has voted for must be what this node is in, unless it has moved on. */
+  /** Asserts that this node has the members that a majority has voted for, unless it is already in a later epoch. */
   function requireDecided({ epoch, members }: Configuration): void {
     const own = membership.configuration;
     host.failStop.holds(own.epoch > epoch || haveSameMembers(own.members, members), () => {
@@ -183,7 +183,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     lastBallot = Math.max(lastBallot, promised?.counter ?? 0);
   }
 
-  /** Returns when this node is in a newer configuration. */
+  /** Waits for the new members' handover, then moves to the final configuration. Returns early if this node moves meanwhile. */
   async function complete(context: RunContext, joint: Configuration): Promise<void> {
     const { epoch, members } = joint;
     const targets = members.map(({ id }) => id);
@@ -199,21 +199,21 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /**
-   * Notifies the others first: once this node has moved, it asks them in the new configuration, and a node that does not know it
-   * keeps silent.
+   * Announces the configuration before adopting it. Adopting it resends open requests in the new epoch, which peers ignore until
+   * they know it.
    */
   function adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {
     if (configuration.epoch > membership.epoch) announce(configuration, nodes);
     membership.adopt(configuration);
   }
 
-  /** Once, to whom it concerns. Whoever misses it learns of it from the next message of anybody. */
+  /** Sends the configuration once. A node that misses it learns of it from the next message that it exchanges. */
   function announce(configuration: Configuration, nodes = nodesOf(configuration)): void {
     const frame = rpc.encode({ type: "inform", ...head(), configuration });
     for (const node of nodes) if (node !== self) rpc.send(node, frame);
   }
 
-  /** Waits until so many of them are in this configuration, or in a newer one. Asks anew when this node moves on to that. */
+  /** Waits until enough of the nodes are in this node's configuration or a newer one. Starts again if this node moves on. */
   async function inform(
     context: RunContext,
     whom: () => readonly string[],
@@ -239,7 +239,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     );
   }
 
-  /** Whether enough members say within that time that they have all that they own. */
+  /** Whether enough members confirm within `waitMs` that they have all their records. */
   function areWhole(context: RunContext, waitMs: number): Promise<boolean> {
     const others = membership.configuration.members.flatMap(({ id }) => (id === self ? [] : [id]));
     return new Promise((resolve) => {
@@ -257,8 +257,8 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /**
-   * Returns when a change that begins now can be completed, or when somebody else has begun one. Nobody need be asked while no more
-   * have restarted than can be spared.
+   * Waits until a new change could complete, or another node has begun one. No roll call is needed if the change could complete
+   * without all the nodes that have restarted.
    */
   async function untilWhole(context: RunContext, epoch: number): Promise<void> {
     const restarted = host.incarnations.seenRestarted();
@@ -279,14 +279,14 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
       const current = membership.configuration;
       if (current.previous !== null) await complete(context, current);
       else if (own === null) {
-        // While this node completed what others had begun, they may have gone on: their members must stay.
+        // Another change may have finished while this node was completing one, and must not be overwritten.
         requireMembers(from);
         await untilWhole(context, current.epoch);
         if (membership.epoch !== current.epoch) continue;
         own = jointOf(current, to);
         await agree(context, current, own, true);
       } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
-        // A change that seals a fence was decided first.
+        // A fencing change, which keeps the same members, was decided first. Propose again.
         own = null;
       } else break;
     }
@@ -301,7 +301,7 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   async function flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
-    // A flush that this node only hears of may be older than the call. One that follows its own proposal is not.
+    // A flush that this node merely learns of may predate this call. Only one that follows its own proposal counts.
     const proposed: { in: Configuration | null } = { in: null };
     while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
       const current = membership.configuration;

@@ -2,17 +2,17 @@ import type { Outgoing } from "../../wire/transport/outgoing.ts";
 import type { PendingCall, Rpc } from "../../wire/transport/rpc.ts";
 import type { KnownIncarnation, ReplyMessage } from "../../base/messages.ts";
 
-/** Where another member stands. */
+/** A member's catch-up status, as reported in a roll call. */
 export interface Standing {
   readonly incarnation: number;
-  /** From whom it misses something; itself too while it may vote on nothing. */
+  /** The peers that the member has not caught up with. Includes the member itself while it may vote on no key. */
   readonly missing: readonly string[];
 }
 
-/** Of each other member; null for one that is down. */
+/** The status of each other member, or null for one that is down. */
 export type Standings = ReadonlyMap<string, Standing | null>;
 
-/** A range in which there is no key. */
+/** An empty key range. */
 const NO_KEYS = { after: null, upTo: "" };
 
 export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean {
@@ -20,10 +20,10 @@ export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean 
 }
 
 /**
- * Asks every other member where it stands, until each has answered or is known to be down. Silence is no answer, however
- * long it lasts. It travels as a pull of no keys, which nodes of any release answer.
+ * Requests the status of other members until each has responded or is known to be down. Silence never counts as a response. The
+ * request is a pull of no keys, which nodes of every release understand.
  *
- * Members whose incarnations were declared over are not asked. Instead, an answer counts only if whoever gives it knows that.
+ * Members that were declared over are not called. Instead, a response counts only if its sender knows of those declarations.
  */
 export class RollCall implements PendingCall {
   isOver = false;
@@ -36,7 +36,7 @@ export class RollCall implements PendingCall {
   private readonly onEnd: (standings: Standings) => void;
   private readonly isEnough: (standings: Standings) => boolean;
 
-  /** @param isEnough whether these answers settle the question, so that the others need not be waited for */
+  /** @param isEnough whether the responses so far suffice, so that the call can end early */
   constructor(
     rpc: Rpc,
     others: readonly string[],
@@ -55,7 +55,7 @@ export class RollCall implements PendingCall {
     rpc.expect(this.request, this);
   }
 
-  /** Asks those who have not answered, for the first time or again. */
+  /** Sends the request to the members that have not responded. */
   send(): void {
     for (const other of this.others) {
       if (this.found.has(other)) continue;
@@ -64,7 +64,7 @@ export class RollCall implements PendingCall {
     }
   }
 
-  /** Of those who have answered so far. */
+  /** The statuses received so far. */
   get standings(): Standings {
     return this.found;
   }
@@ -98,7 +98,7 @@ export class RollCall implements PendingCall {
   }
 }
 
-/** Whether the same incarnations were found, each voting on as much as before. */
+/** Whether both statuses show the same incarnation, missing the same peers. */
 export function isSame(before: Standing | null | undefined, after: Standing | null): boolean {
   if (before === undefined || before === null || after === null) return before === after;
   const { incarnation, missing } = after;

@@ -1,18 +1,17 @@
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** How long others have not answered a question. */
+/** Measures how long peers have left a request unanswered. */
 export interface Silence {
-  /** For how long they must have kept silent to count as silent. */
+  /** How long a peer must fail to respond before it counts as silent. */
   readonly limitMs: number;
-  /** They are asked something. */
+  /** Starts the measurement, when a request is sent. */
   begin(): void;
-  /** They are asked the same again. */
+  /** Records that the request was sent again. */
   noteAsked(): void;
-  /** Somebody was heard, or there is nothing to wait for. */
+  /** Ends the measurement, because a peer has responded or nothing is awaited any more. */
   end(): void;
   hasLasted(durationMs: number): boolean;
   isOverLimit(): boolean;
-  /** From now on, twice as long. */
   doubleLimit(): void;
   stop(): void;
 }
@@ -21,16 +20,16 @@ export interface SilenceOptions {
   readonly clock: Clock;
   readonly limitMs: number;
   readonly retryMs: number;
-  /** Asks again, and stops where there is nothing to ask any more. */
+  /** Resends the request, or calls `stop` if it is no longer needed. */
   readonly ask: () => void;
 }
 
-/** Afterwards others see to it that the question is asked again. */
+/** The number of quick retries. After these, the repair process resends the request. */
 const TICKS_MAX = 20;
-/** A process that stood still has not heard the answers that have come meanwhile, however long that was. */
+/** The minimum number of resends before a peer counts as silent. Time alone is not enough, since this process may have been paused. */
 const ASKED_AGAIN_MIN = 2;
 
-/** Asks again often while somebody is silent. */
+/** Creates a silence timer, which also retries frequently while a peer is not responding. */
 export function createSilence({ clock, retryMs, ask, ...options }: SilenceOptions): Silence {
   let since: { readonly monoMs: number; again: number } | null = null;
   let ticks: TimerHandle | null = null;

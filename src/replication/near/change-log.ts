@@ -1,8 +1,8 @@
 /**
- * Which keys have changed at this node, for programs anywhere in the cluster that follow them (see `follow-changes.ts`).
+ * A log of the keys that have changed on this node, for followers anywhere in the cluster (see `follow-changes.ts`).
  *
- * Changes are numbered, and whoever follows says how many it has heard of. So nothing has to be known of followers, and whoever
- * has missed something is told so. Nothing is kept while nobody asks.
+ * Changes are numbered, and a follower sends its position with each request. So the log keeps no state for followers, and can
+ * tell one that it has missed changes. Nothing is recorded while there is no follower.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
@@ -12,40 +12,40 @@ import { authorOf, lastChange } from "../../base/record-changes.ts";
 import { after } from "../../base/timers.ts";
 import type { Json } from "../../base/messages.ts";
 
-/** The key as the cache has it, the version that is there now, the operation that wrote it, and whether there is a value. */
+/** The stored key, its current version, the id of the operation that wrote it, and whether it has a value. */
 export type RecordChange = readonly [key: string, version: string, operation: string, hasValue: boolean];
 
 export interface ChangeLog {
-  /** Whether anybody wants to hear of changes. */
+  /** Whether a follower has recently requested changes. */
   readonly isFollowed: boolean;
-  /** What is held of a key is another record now, or none. */
+  /** Records that a key's record was added, replaced or removed. */
   note(before: CacheRecord | undefined, now: CacheRecord | undefined): void;
-  /** Every key may have changed. */
+  /** Records that any key may have changed, so that all followers resynchronize. */
   noteAll(): void;
-  /** Answers a follower with what came after the position that it was given last, as soon as there is something. */
+  /** Resolves with the changes after the follower's position, as soon as there are any. */
   readonly answer: (position: Json) => Promise<Json>;
   readonly stop: () => void;
 }
 
-/** Twice as many characters of keys are kept at most. */
+/** The limit on key characters in each of the log's two segments. */
 const CHARACTERS_MAX = 4_000_000;
-/** An answer has room for so many, however small values must be. */
+/** A response may hold this many key characters, however low the value size limit is. */
 const ANSWERED_CHARACTERS_MIN = 8192;
-/** An answer comes after that time even if there is nothing to report, since silence means something else. */
+/** An empty response is sent after this time, because a follower takes silence for a failure. */
 const HOLD_MS = 1000;
-/** Followers ask all the time. */
+/** Followers poll continuously, so after this long without a request the log stops recording. */
 const SILENCE_MS_MAX = 30_000;
 
-/** @param incarnationNumber of this node */
+/** @param incarnationNumber this node's incarnation */
 export function createChangeLog(
   clock: Clock,
   incarnationNumber: number,
   valueBytesMax: number,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): ChangeLog {
-  /** Twice as many are kept at most. */
+  /** The limit on changes in each of the log's two segments. */
   const changesMax = sizeOf(hooks, "changesTold");
-  /** So many go into one answer. */
+  /** The limit on changes in one response. */
   const answeredMax = sizeOf(hooks, "changesPerAnswer");
   const answeredCharactersMax = Math.min(
     CHARACTERS_MAX,
@@ -55,7 +55,7 @@ export function createChangeLog(
   let older: RecordChange[] = [];
   let newer: RecordChange[] = [];
   let characters = 0;
-  /** The number of the oldest that is kept. */
+  /** The position of the oldest change that is kept. */
   let first = 1;
   const waiting = new Map<() => void, TimerHandle>();
   hooks.holds?.("followers that wait for changes", () => waiting.size);
@@ -77,7 +77,7 @@ export function createChangeLog(
     characters = 0;
     if (clock.now().monoMs - askedMs < SILENCE_MS_MAX) return;
     log.isFollowed = false;
-    // One number is left out, so nobody takes what comes later for the continuation.
+    // Skip one position, so that a returning follower notices the gap.
     first = next() + 1;
     older = [];
   }
@@ -102,7 +102,7 @@ export function createChangeLog(
       const change = lastChange(record);
       const hasValue = (now?.value ?? null) !== null;
       const hadValue = (before?.value ?? null) !== null;
-      // It was confirmed once more, or is given up without having been anything.
+      // Nothing visible has changed: the same write was stored again, or a record without a value was dropped.
       if (before !== undefined && hasValue === hadValue && compareVersions(lastChange(before), change) === 0)
         return;
       const { node, incarnation } = authorOf(record);

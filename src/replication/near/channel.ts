@@ -1,9 +1,6 @@
-/**
- * What a node that has near copies knows of one replica: whether it has heard of all that changed there, and until
- * when it may rely on that.
- */
+/** The position of a replica's invalidation stream. With it, a node that has near copies detects missed invalidations. */
 export interface ChannelState {
-  /** The incarnation of the replica, and the number that it has given the channel. */
+  /** The replica's incarnation. `channel` is the id that this incarnation has given the stream. */
   readonly incarnation: number;
   readonly channel: number;
   /** How many invalidations the replica has sent. */
@@ -11,21 +8,21 @@ export interface ChannelState {
 }
 
 export class ReplicaChannel {
-  /** Whatever was backed in an earlier epoch is not backed any more. */
+  /** Increases whenever invalidations may have been missed. Copies backed in an earlier epoch are no longer backed. */
   epoch = 0;
-  /** Its word may be relied on before then, by the monotonic clock, in milliseconds. */
+  /** When the replica's lease on this node's copies expires, on the monotonic clock. */
   validUntilMs = Number.NEGATIVE_INFINITY;
   private heard: ChannelState | null = null;
   private readonly onLost: () => void;
 
-  /** @param onLost called whenever what was backed until now is not backed any more */
+  /** @param onLost called whenever the replica's backing of existing copies becomes invalid */
   constructor(onLost: () => void = () => {}) {
     this.onLost = onLost;
   }
 
   /**
-   * The replica answered a request that may be relied on until `validUntilMs`: a time after its *sending*, since the
-   * answer may be as old as that. False when the answer is older than what was heard since.
+   * Handles a replica's response, and returns false if it is outdated.
+   * @param validUntilMs the end of the lease, counted from when the request was sent, since the response may be that old
    */
   answered(now: ChannelState, validUntilMs: number): boolean {
     const { heard } = this;
@@ -38,7 +35,7 @@ export class ReplicaChannel {
     return true;
   }
 
-  /** An invalidation came: true when none before it is missing. */
+  /** Handles an invalidation. Returns true if no earlier one is missing. */
   noteInvalidation(now: ChannelState): boolean {
     const { heard } = this;
     if (heard === null || heard.incarnation !== now.incarnation || heard.channel !== now.channel)
@@ -50,7 +47,7 @@ export class ReplicaChannel {
     return isNext;
   }
 
-  /** Something was missed, so everything may have changed. */
+  /** Invalidates all backing from this replica, because an invalidation may have been missed. */
   lose(): void {
     this.epoch++;
     this.validUntilMs = Number.NEGATIVE_INFINITY;

@@ -1,22 +1,19 @@
 /**
- * Local copies of values that other nodes own, for reading without asking anybody.
+ * Local copies of values that other nodes own, which can be read without any message.
  *
- * A copy may be served while
- * - its time is not over: the replica says how long that is from now, and it counts from the *sending* of the question,
- *   by the monotonic clock, so clocks need not agree; and
- * - enough of its replicas back it: each has said, within the last `staleMsMax` (again counted from the sending), that
- *   it has sent so many invalidations, which is how many have come.
+ * A copy may be served while both of these hold:
+ * - It has not expired. A replica reports the remaining TTL, which is counted on the monotonic clock from when the request was
+ *   sent, so clocks need not agree.
+ * - Enough replicas back it. Each must have confirmed, in response to a request sent within the last `staleMsMax`, that this node
+ *   has received all its invalidations.
  *
- * Why no copy is served more than `staleMsMax` after a write that replaced it was acknowledged: enough are so many that
- * one of them, o, is among those that held the write by then. When o took it, it sent an invalidation, or had never
- * agreed to back the older version. Whatever o answered to a question that was sent later counts that invalidation, so
- * either it has come, or it is noticed as missing; and an answer to a question sent before has no more effect.
- * (Leases: Gray and Cheriton, SOSP 1989.)
+ * So no copy is served more than `staleMsMax` after a newer write was acknowledged. At least one backing replica held that write,
+ * and either sent an invalidation or never backed the older version. Its responses to later requests count the invalidation, so
+ * this node has received it or notices the gap. Responses to earlier requests have expired. (Leases: Gray and Cheriton, SOSP
+ * 1989.)
  *
- * What this node itself writes or takes over as a replica drops the copy at once.
- *
- * The monotonic clock may stand still while the machine sleeps. So when the wall has moved forward against it, nothing
- * that was known before counts any more.
+ * A write on this node, as coordinator or replica, drops the copy at once. All copies are dropped when the wall clock jumps ahead
+ * of the monotonic clock, which may stop while the machine sleeps.
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
@@ -36,24 +33,24 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 export interface NearCopies {
-  /** What the copy says, if it may be served now. O(replicas). */
+  /** Returns the copy's value if it may be served now. O(replicas). */
   read<T>(key: string): Hit<T> | undefined;
-  /** The copy, and until when it may be served if nothing is lost. */
+  /** Returns the copy's version, and until when it may be served if it is not invalidated. */
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined;
-  /** A value that was read just now: asks its replicas to back a copy of it. */
+  /** Offers a value that was just read, and asks its replicas to back a copy of it. */
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void;
-  /** The key is being written here, or was: neither a copy nor one in the making outlives that. */
+  /** Drops the key's copy, even a pending one. Called when this node writes the key. */
   drop(key: string): void;
-  /** The replicas of keys have changed: who backs the copies is not asked any more. */
+  /** Drops all copies. Called when the membership changes, since their replicas may no longer see writes. */
   dropAll(): void;
-  /** This node has met the version, or holds it as a replica: no older copy is served from now on. */
+  /** Drops the key's copy if it is older than a version that this node has seen or stored. */
   noteNewer(key: string, version: Version): void;
   onInvalidate(from: string, message: InvalidateMessage): void;
   report(): NearReport;
   stop(): void;
 }
 
-/** What the near copies of a node come to. Their hits are in the hit rate, and not in `hits`: they are no operations. */
+/** Statistics of a node's near copies. Their hits count towards the hit rate, but not `hits`, since they are not operations. */
 export interface NearReport {
   readonly copies: number;
   readonly hits: number;
@@ -67,24 +64,24 @@ export interface NearCopiesParts {
   readonly rpc: Rpc;
   readonly placement: Placement;
   readonly store: Store;
-  /** Whether this node knows all that it may have confirmed of the key. */
+  /** Whether this node has caught up on the key, and so knows every write of it that it has acknowledged. */
   readonly mayVote: (key: string) => boolean;
   readonly recordsMax: number;
   readonly staleMsMax: number;
   /** How many replicas hold a write when it is acknowledged. */
   readonly acknowledgedBy: number;
-  /** @param onLost called whenever the word of the replica is lost */
+  /** @param onLost called whenever the replica's backing becomes invalid */
   readonly createChannel: (onLost: () => void) => ReplicaChannel;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
 
-/** Longer sleeps are noticed. */
+/** A machine sleep longer than this is detected. */
 const SLEEP_MS_MAX = 10;
 
-/** The objects of a copy, besides what a record has. */
+/** The memory overhead of a copy, in addition to that of a record. */
 const COPY_BYTES = 400;
 
-/** An estimate. A shared hit has the value once more. */
+/** Estimates a copy's heap size. A shared hit holds the value a second time. */
 function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
   return COPY_BYTES + heapBytesOf({ key, value: json }) * (shared === null ? 1 : 2);
 }
@@ -102,16 +99,15 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
   let copyBytes = 0;
   let watchBytes = 0;
   /**
-   * By slot of the copy, close together, since this is all that most reads look at: until when it may be served if
-   * nothing is lost, found when it is first asked for and again when it is over; and what a read gives, if that is the
-   * same for all.
+   * For each slot, the cached time until which its copy may be served. It is recomputed once it has passed. This array and
+   * `sharedHits` are dense, because they are all that most reads touch.
    */
   let servedUntilMs = new Float64Array(sizeOf(options.hooks, "nearSlots"));
   const sharedHits: (Hit<unknown> | null)[] = [];
   let renewing: TimerHandle | null = null;
   let renewal: number | null = null;
 
-  /** The monotonic time, once everything from before a sleep is forgotten. */
+  /** Returns the monotonic time. If the machine has slept, first drops all copies and leases. */
   function awakeMs(): number {
     const now = clock.now();
     if (wall.step(now) > 0) {
@@ -158,7 +154,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
-  /** Until when a copy may be served if nothing is lost: to its end, and as long as enough replicas back it. */
+  /** Returns when a copy expires or stops being backed by enough replicas, whichever is earlier. */
   function findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
     const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);
@@ -175,7 +171,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     renewing = null;
   }
 
-  /** Asks all replicas anew how much they have sent. A round that was not answered by the next one is given up. */
+  /** Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is still open. */
   function renew(): void {
     const monoMs = awakeMs();
     for (const [key, { sentMs }] of watches) if (monoMs - sentMs >= staleMsMax) endWatch(key);
@@ -240,21 +236,21 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
     peek(key) {
       const copy = copies.peek(key);
       if (copy === undefined) return undefined;
-      // A read looks again when what it knows is over.
+      // A read trusts the cached time and recomputes it only afterwards, so the later of the two applies.
       const knownMs = servedUntilMs[copies.slotOf(key) as number] ?? 0;
       return { version: copy.version, untilMs: Math.max(knownMs, findServedUntil(copy)) };
     },
 
     offer(key, json, version, versionName, staleMs) {
       const monoMs = awakeMs();
-      // Some of its replicas were silent then.
+      // Give up an old watch, which some replicas never responded to.
       if (monoMs - (watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) endWatch(key);
       const known = copies.peek(key) ?? watches.get(key);
       if (known !== undefined && compareVersions(known.version, version) >= 0) return;
-      // A replica backs one version only, and what was newer once must not be older again.
+      // Drop the older copy now, because a replica backs only one version and reads must not go back in time.
       drop(key);
       const { nodes: replicas, groups } = placement.quorumsOf(key);
-      // While members change, who holds a write is another question; soon it is the usual one again.
+      // Make no copies during a membership change, when write quorums differ.
       if (groups.length > 1) return;
       const others = replicas.filter((replica) => replica !== self);
       const isReplicaHere = others.length < replicas.length && mayVote(key);
@@ -300,7 +296,7 @@ export function createNearCopies(options: NearCopiesParts): NearCopies {
       for (const replica of others) rpc.send(replica, frame);
       watch.settle();
       if (others.length === 0) endWatch(key);
-      // It may get no answer, and no copy may ever come of it. Then it must be given up all the same.
+      // The renewal timer also cleans up this watch if it never gets a response.
       else startRenewing();
     },
 

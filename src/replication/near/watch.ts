@@ -4,7 +4,7 @@ import type { Values } from "../../storage/store/serializer.ts";
 import type { Version } from "../../base/version.ts";
 import type { ReplicaChannel } from "./channel.ts";
 
-/** A replica's word that it will report whatever replaces the copy. */
+/** A replica's commitment to send an invalidation when the copy is replaced. */
 interface Backing {
   readonly channel: ReplicaChannel;
   readonly epoch: number;
@@ -13,12 +13,12 @@ interface Backing {
 export interface NearCopy {
   readonly json: string;
   readonly version: Version;
-  /** What programs know it by. A policy may store a value again under a newer version. */
+  /** The version that callers see. It can differ from `version`, since a policy may store the same value again. */
   readonly versionName: string | null;
   readonly staleMsMax: number;
-  /** What a read gives, when nobody can change it; else each read gets a value of its own. */
+  /** The result that all reads share, if the value is immutable. If null, each read decodes its own value. */
   readonly shared: Hit<unknown> | null;
-  /** By the monotonic clock, in milliseconds; not served from then on. */
+  /** When the copy expires, on the monotonic clock. */
   deadlineMs: number;
   readonly backing: Backing[];
   /** This node is one of the replicas, and backs the copy itself. */
@@ -32,18 +32,18 @@ export interface WatchOptions {
   readonly values: Values;
   readonly version: Version;
   readonly versionName: string | null;
-  /** For how long before its end the record is stale. */
+  /** How long before its expiry the value becomes stale. */
   readonly staleMs: number;
   readonly needed: number;
   readonly isReplicaHere: boolean;
   readonly staleMsMax: number;
   readonly channelTo: (replica: string) => ReplicaChannel;
   readonly onBacked: (copy: NearCopy) => void;
-  /** The copy's time ends earlier than was known. */
+  /** Called when the copy's deadline may have moved earlier. */
   readonly onShorter: () => void;
 }
 
-/** A copy in the making: its replicas have been asked to back it. */
+/** A pending near copy, whose replicas have been asked to back it. */
 export class Watch {
   readonly request: number;
   readonly sentMs: number;
@@ -65,7 +65,7 @@ export class Watch {
     this.copy = { ...head, shared, deadlineMs: Number.POSITIVE_INFINITY, backing: [] };
   }
 
-  /** What is left of the record's time according to one who holds it: the shortest counts. */
+  /** Records the remaining TTL that a replica has reported. The shortest one counts. */
   noteRemaining(remainingMs: number): void {
     const deadlineMs = this.sentMs + remainingMs - this.options.staleMs;
     this.copy.deadlineMs = Math.min(this.copy.deadlineMs, deadlineMs);
@@ -85,7 +85,7 @@ export class Watch {
     this.settle();
   }
 
-  /** Hands the copy over once enough back it and its time is known; whoever backs it later still counts. */
+  /** Installs the copy once enough replicas back it and its deadline is known. Later backers still count. */
   settle(): void {
     const { copy, options } = this;
     const backed = copy.backing.length + (copy.isReplicaHere ? 1 : 0);
@@ -103,7 +103,7 @@ export function hitOf<T>(
   return { status: "hit", value, source: "local", version: versionName, staleMsMax };
 }
 
-/** A text, a number, true, false or null as JSON. What else there is may be changed by whoever reads it. */
+/** Whether the JSON is a string, number, boolean or null. Other values are mutable, so readers cannot share them. */
 function isPrimitive(json: string): boolean {
   return /^["\-\dtfn]/.test(json);
 }

@@ -1,9 +1,8 @@
 /**
- * The replica's side of near copies: who is to be notified when a key changes here.
+ * The replica's side of near copies: tracks which peers to notify when a key changes.
  *
- * Each peer that watches keys has a channel. Notifications are numbered within the channel, so that it notices what
- * it has missed; a channel that was forgotten here, or belongs to another incarnation of either end, has another number. So
- * anything may be lost or forgotten at any time, and it will be noticed.
+ * Each watching peer has a channel with numbered invalidations, so it notices any that it misses. A channel gets a new id if it
+ * was discarded or either node has restarted. So messages and state can be lost at any time without causing stale reads.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
@@ -20,14 +19,14 @@ import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 export interface Watches {
   answerWatch(from: string, request: WatchRequest): WatchReply | null;
   answerRenew(from: string, request: RenewRequest): RenewReply;
-  /** The record is held here now. Notifies the watchers of an older version of it. O(channels). */
+  /** Called when a record is stored. Notifies the peers that watch an older version of it. O(channels). */
   noteHeld(record: CacheRecord): void;
   /**
-   * No copy of the key depends on this node any more. Copies of others need the place. O(channels).
-   * @param upTo only copies of this version or an older one have ended. A replica also backs versions that it has missed.
+   * Removes the watches of a key whose copies no longer depend on this node, to free their capacity. O(channels).
+   * @param upTo remove only watches up to this version, since a replica can also back a version that it has not received
    */
   forget(key: string, upTo?: Version): void;
-  /** Peers notice it, and give up their copies. */
+  /** Discards all channels. Peers notice the new channel ids, and drop their copies. */
   forgetAll(): void;
 }
 
@@ -39,16 +38,16 @@ export interface WatchesOptions {
   readonly store: () => Store;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  /** How many keys one peer may watch. Beyond that, a new one takes the place of the oldest. */
+  /** The limit on keys that one peer may watch. Beyond it, a new watch evicts the oldest. */
   readonly watchesMax: number;
   readonly hooks?: Pick<Hooks, "holds" | "sizes" | "witness">;
 }
 
-/** Of all peers together, at about 256 bytes each. */
+/** The limit on watches across all peers, at about 256 bytes each. */
 const WATCHES_MAX = COPIES_HEAP_BYTES / 256;
 
 interface Channel {
-  /** Unique in this incarnation of the replica. */
+  /** The channel's id, which is unique within this incarnation of the replica. */
   readonly id: number;
   /** The incarnation of the peer. */
   readonly holder: number;
@@ -56,14 +55,14 @@ interface Channel {
   sequence: number;
   /** By key, the version that the peer has a copy of. */
   readonly watched: Map<string, Version>;
-  /** When the peer was heard of last, by the monotonic clock, in milliseconds. */
+  /** When the peer last sent a request, on the monotonic clock. */
   heardMs: number;
 }
 
 export function createWatches(options: WatchesOptions): Watches {
   const { clock, ttl, incarnation, incarnations, catchUp, watchesMax } = options;
   const channels = new Map<string, Channel>();
-  /** A peer that has been silent for longer is not notified any more. */
+  /** A peer that has been silent for longer than this is no longer notified. */
   const silenceMsMax = sizeOf(options.hooks ?? {}, "watcherSilenceMs");
   let lastId = 0;
   options.hooks?.holds?.("near copies of others that were replaced", countReplaced);
@@ -104,7 +103,7 @@ export function createWatches(options: WatchesOptions): Watches {
     return { incarnation, request, requester, known: incarnations.restarted };
   }
 
-  /** The peer has a copy no more when it hears of this, or notices that it has missed something. */
+  /** Sends an invalidation. The peer drops its copy when it receives this message or notices that it is missing. */
   function callBack(peer: string, channel: Channel, key: string): void {
     channel.watched.delete(key);
     channel.sequence++;
@@ -118,7 +117,7 @@ export function createWatches(options: WatchesOptions): Watches {
   return {
     answerWatch(from, request) {
       const { key, version } = request;
-      // A former incarnation may have confirmed what this one does not know yet.
+      // An earlier incarnation may have acknowledged a write that this one does not have yet.
       if (!catchUp.mayVote(key)) return null;
       const record = options.store().get(key);
       const order = record === undefined ? -1 : compareVersions(record.version, version);
@@ -127,7 +126,7 @@ export function createWatches(options: WatchesOptions): Watches {
       const isWatched = order <= 0;
       if (isWatched) {
         watched.delete(key);
-        // The peer gives up copies without a word, so the oldest one is the least likely to be there.
+        // Peers drop copies without telling the replica, so the oldest watch is the least likely to be in use.
         const [oldest] =
           watched.size >= Math.min(watchesMax, WATCHES_MAX / channels.size) ? watched.keys() : [];
         if (oldest !== undefined) callBack(from, channel, oldest);

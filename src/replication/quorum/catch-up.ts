@@ -1,37 +1,30 @@
 /**
- * When a replica that came back with an empty memory may vote again.
+ * Decides when a replica that restarted with empty memory may vote again. Until then it stores records, but neither serves reads
+ * nor acknowledges writes.
  *
- * Its former incarnation may have confirmed writes that it no longer has. Such a write is held by the rest of its write
- * quorum: at least `majority - 1` of the key's N - 1 other replicas. Whoever has all that `ceil(N / 2)` of those
- * hold has it too, since `ceil(N / 2) + (majority - 1) > N - 1`: the two sets share a replica. (With N = 3 that
- * is both others.) Until then the replica keeps what it is given but neither answers reads nor confirms stores.
+ * A write that its earlier incarnation acknowledged is on at least `majority - 1` of the key's N - 1 other replicas. Pulling from
+ * any `ceil(N / 2)` of them recovers it, since `ceil(N / 2) + (majority - 1) > N - 1`. With N = 3 that means both others. For
+ * write quorums of size W, the number is N - W + 1. With W = 1 no other replica need hold the write, so it cannot be guaranteed.
  *
- * With write quorums of another size W the same count says: all but N - W of the others, and one more, so N - W + 1.
- * (Where W is 1, no other replica need hold the write, and none can be counted on: a policy must not promise it then.)
+ * A pull counts only if its source may vote on the key itself. Each source therefore reports the peers that it still misses, and
+ * the decision is made per key. Two nodes that restart together block only the keys that both own.
  *
- * It may only rely on givers that may vote on the key themselves. So a giver says from whom it still misses
- * something, and the question is answered key by key: two nodes that restart together leave the keys that both
- * own without a vote, as they must, and no other.
+ * The sources must also have been alive at the same time: a pull from y does not count alongside a pull from u that shows a later
+ * incarnation of y. Otherwise, with N = 5, y could recover before u learns of this node's restart, and complete a write quorum
+ * with this node's earlier incarnation that neither pull contains. If no source knows of y's next incarnation, y learns of this
+ * node's restart while it recovers, and reports it in every acknowledgement. These are the crash-consistent quorums of
+ * `QuorumCall`, applied to recovery. Later restarts do not undo a completed catch-up.
  *
- * And the givers must have been alive together: what y gave in one incarnation does not count beside what u gave
- * knowing of y's next incarnation. (Otherwise, with N = 5, y could have recovered before u heard of this node's restart,
- * and confirm together with this node's former incarnation what neither u nor y's former incarnation had to give.) If no giver
- * knew of y's next incarnation, then y heard of this node's restart while it recovered, and says so in all it confirms.
- * These are the crash-consistent quorums of `QuorumCall` again, for recovery. Later restarts take nothing back.
+ * That rule is unnecessary if all other replicas are needed, as with N = 3. A restarted y then cannot vote until it has pulled
+ * from this node, which counts only once this node has recovered. So two nodes that restart in quick succession both recover.
  *
- * Where a node needs all other replicas, as with N = 3, they need not have been alive together: what y gave before its own
- * restart still counts. After that restart y cannot vote until this node has given it everything, and this node gives as a
- * voter only once it has recovered itself. So two nodes that restart shortly after each other both recover.
+ * Votes on the next configuration (`agreement.ts`) are recovered in the same way, from all members. If the earlier incarnation
+ * was in a newer configuration than the sources, a majority of them has accepted it. One of them reports that, and this node
+ * waits for the decision and starts again. During a membership change, it must catch up with each replica group that it belongs
+ * to.
  *
- * The same goes for what binds it as a voter on the next configuration (`agreement.ts`), with all members in the place
- * of the key's owners. That also settles which configuration its former life was in. If it was in a newer one than
- * those who gave, a majority of them had accepted that one, so one of the givers tells of it, and the replica waits
- * until that is decided and then begins anew. While a change of members is under way, it must catch up with every
- * group of owners that it is one of.
- *
- * A key with a single owner cannot be recovered, so its owner votes at once: with N = 1 a crash loses data.
- *
- * Where there is nobody left to catch up with, or never was, a node votes all the same: see `arrival.ts`.
+ * A key with a single replica cannot be recovered, so that replica votes at once: with N = 1 a crash loses data. `arrival.ts`
+ * covers the cases in which there is no node to catch up with.
  */
 import type { Atom } from "@phyxius/atom";
 import { Map } from "immutable";
@@ -49,31 +42,28 @@ export interface CatchUpWatch {
   mayVote(key: string): boolean;
   /** True when this node may vote on the next configuration. */
   mayVoteOnMembers(): boolean;
-  /** Peers from which this node has not yet all that both own, without reserve. Empty when it is done. */
+  /** The peers from which this node has no complete, valid pull yet. Empty once it has caught up. */
   missing(): readonly string[];
-  /** Those of them that have given already, which no longer counts: somebody gave since who knew of a later incarnation. */
+  /** The peers whose pull no longer counts, because another pull has shown a later incarnation of them. */
   outdated(): readonly string[];
-  /** True while it may vote on nothing, nor could with what it was given so far. */
+  /** True while this node has too few valid pulls to vote on any key. */
   isBlank(): boolean;
-  /** What others must know of this node when they catch up with it: `missing`, and itself while it is blank. */
+  /** The list that this node reports to peers that pull from it: `missing`, or all nodes including itself while it is blank. */
   reserves(): readonly string[];
-  /** What the peer gave last, whether it counts or not. */
+  /** The result of the last pull from the peer, whether or not it counts. */
   lastGift(peer: string): Pulled | undefined;
   /**
-   * Votes on every key from now on, though it has not caught up.
-   * @param isFirst nobody remembers anything that this node may have forgotten
+   * Lets this node vote on every key, although it has not caught up.
+   * @param isFirst true if no peer remembers an earlier incarnation of this node
    */
   begin(isFirst: boolean): void;
-  /** Whether it may vote, and nobody remembers an earlier incarnation of it. */
+  /** Whether this node may vote, and no peer remembers an earlier incarnation of it. */
   isFirst(): boolean;
-  /** Called whenever it was given something, and when it begins. */
+  /** Registers a callback for each completed pull, and for `begin`. */
   onProgress(callback: () => void): void;
-  /** Whatever was given counts no more, and it votes on nothing. */
+  /** Discards all pull results, so that this node may vote on nothing. */
   startOver(): void;
-  /**
-   * The peer, in that incarnation, has given all that both own, except for what it itself misses from others; and what
-   * binds it as a voter.
-   */
+  /** Records a completed pull of all keys that this node shares with the peer, together with the peer's membership votes. */
   notePulled(peer: string, pulled: Pulled, votes: Votes): void;
 }
 
@@ -87,12 +77,12 @@ export function createCatchUp(
   needed = neededOf(membership.replication),
 ): CatchUpWatch {
   const { replication } = membership;
-  /** With no more than this many peers missing, every set of N - 1 other replicas has `needed` that are not. */
+  /** With at most this many peers missing, every key still has `needed` other replicas that are not missing. */
   const spare = replication - 1 - needed;
 
   /**
-   * Whether what the peer gave no longer counts, since one of the others gave knowing of a later incarnation of it.
-   * @param isAllNeeded all others have to give: then it counts for good
+   * Whether the pull from the peer no longer counts, because another pull has shown a later incarnation of it.
+   * @param isAllNeeded true if all other replicas are needed, in which case pulls do not expire
    */
   function hasExpired(
     peer: string,
@@ -141,7 +131,7 @@ export function createCatchUp(
     });
   }
 
-  /** Whether enough of the group have given, each of which could vote itself. */
+  /** Whether this node has valid pulls from enough members of the group, each of which could vote itself. */
   function relies(group: readonly string[], enough: number, pulledFrom: Map<string, Pulled>): boolean {
     const isAllNeeded = enough >= group.length - 1;
     let relied = 0;
@@ -166,8 +156,8 @@ export function createCatchUp(
   }
 
   /**
-   * Whoever is no member owns nothing, and has nothing to catch up with, unless there is a newer configuration that
-   * its former incarnation was in: a majority of the members would have accepted that one, or have moved on.
+   * Whether this node is certainly not a member, and so has nothing to catch up on. Its earlier incarnation could only have been
+   * in a newer configuration if a majority of the members had accepted that one, or moved to it.
    */
   function isKnownToBeOut({ catchUp }: CacheState): boolean {
     const { members, previous } = membership.configuration;
@@ -186,7 +176,7 @@ export function createCatchUp(
     return relied < Math.max(1, needed);
   }
 
-  /** Whether the peer knows of an earlier incarnation of this node, as far as that is known. */
+  /** Whether the peer may know of an earlier incarnation of this node. */
   function mayRemember(peer: string): boolean {
     const gift = gifts.get(peer);
     return gift === undefined || gift.known.some(({ node }) => node === self);
@@ -201,7 +191,8 @@ export function createCatchUp(
     if (isDone && membership.configuration.previous === null) return;
     if (pulled.incarnation < incarnations.latestOf(peer)) return;
     const before = pulledFrom.get(peer);
-    // What was given with fewer reserves stays: a later gift knows of later restarts and would outdate others.
+    // Keep the earlier pull unless the new one is more complete. A later pull shows later restarts, which would expire other
+    // pulls.
     if (
       before !== undefined &&
       before.missing.length <= pulled.missing.length &&
@@ -221,9 +212,9 @@ export function createCatchUp(
     });
   }
 
-  // What was given in another configuration was given by others, of other keys. All must be asked again.
+  // Pulls from the previous configuration covered other peers and keys, so they must be repeated.
   membership.onMove(() => gifts.clear());
-  // Alone, or the only replica of everything: there is nobody to wait for.
+  // A node that is the only replica of all its keys is caught up from the start.
   state.swap(completed);
 
   return {
@@ -270,12 +261,12 @@ export function createCatchUp(
   };
 }
 
-/** Of a group in which majorities confirm: from how many others a member must have taken over all. */
+/** Returns how many other members a node must pull from, in a group whose writes need a majority. */
 export function neededOf(groupSize: number): number {
   return Math.min(Math.ceil(groupSize / 2), groupSize - 1);
 }
 
-/** Whether a giver could vote, with this group, when it gave. */
+/** Whether the source of a pull could itself vote in this group at the time. */
 function isReliable(giver: string, { missing }: Pulled, group: readonly string[], enough: number): boolean {
   if (missing.length === 0) return true;
   let relied = 0;
@@ -283,7 +274,7 @@ function isReliable(giver: string, { missing }: Pulled, group: readonly string[]
   return relied >= enough;
 }
 
-/** True when one of the others gave knowing of a newer incarnation of this giver. */
+/** Whether a pull from one of the other peers has shown a newer incarnation of this source. */
 export function isOutdated(
   giver: string,
   { incarnation }: Pulled,

@@ -1,7 +1,7 @@
 /**
- * Asking no more replicas than it takes, and the others only if that takes too long: J. Dean, L. Barroso, "The tail
- * at scale" (Communications of the ACM 56(2), 2013). A hedged read costs as many messages as it needs answers, and
- * its latency is bounded by the slowest of the fastest replicas or by the delay and another round trip.
+ * Hedged reads: contact only as many replicas as needed, and the others only if those are slow (J. Dean, L. Barroso, "The tail at
+ * scale", Communications of the ACM 56(2), 2013). Latency is bounded by the slowest chosen replica, or by the hedging delay plus
+ * one round trip.
  */
 import type { Atom } from "@phyxius/atom";
 import type { Clock, TimerHandle } from "@phyxius/clock";
@@ -11,7 +11,7 @@ import type { PolicyParameter } from "../../base/policy-parameters.ts";
 import type { CacheState, NodeInfo, NodeStatus } from "../../base/state.ts";
 import { after } from "../../base/timers.ts";
 
-/** For policies whose reads may be hedged. */
+/** The parameter of policies whose reads can be hedged. */
 export const HEDGE: PolicyParameter = {
   name: "hedge",
   summary:
@@ -24,23 +24,23 @@ export const HEDGE: PolicyParameter = {
 
 export interface Hedging {
   /**
-   * The places of `targets` in the order in which to ask them: healthy nodes first, then degraded, then unhealthy ones,
-   * each by their measured latency, those never measured first; then as they stand.
+   * Returns the indexes of `targets` in the order in which to contact them: by health status, then by latency (unmeasured first),
+   * then by index.
    */
   order(targets: readonly string[]): readonly number[];
   nowMs(): number;
-  /** A replica took so long to answer a read. */
+  /** Records the latency of a replica's read response. */
   note(latencyMs: number): void;
-  /** Calls back once, when it is time to ask the others too. */
+  /** Calls back once, when it is time to contact the remaining replicas. */
   later(widen: () => void): TimerHandle;
 }
 
 export interface HedgingOptions {
   readonly state: Atom<CacheState>;
   readonly clock: Clock;
-  /** Above 0, at most 100. */
+  /** The latency percentile after which to hedge: above 0, and at most 100. */
   readonly percentile: number;
-  /** How long to wait as long as nothing was measured. */
+  /** The hedging delay to use until a latency has been measured. */
   readonly usualMs: number;
   readonly hooks: Pick<Hooks, "sizes">;
 }
@@ -65,7 +65,7 @@ export function createHedging({ state, clock, percentile, usualMs, hooks }: Hedg
   };
 }
 
-/** This node itself has no entry, and is the nearest. */
+/** Orders nodes by health and latency. This node has no `NodeInfo`, and counts as the nearest. */
 function compareNodes(a: NodeInfo | undefined, b: NodeInfo | undefined): number {
   const ranks = (a === undefined ? 0 : RANK[a.status]) - (b === undefined ? 0 : RANK[b.status]);
   return ranks !== 0 ? ranks : (a?.avgLatencyMs ?? 0) - (b?.avgLatencyMs ?? 0);

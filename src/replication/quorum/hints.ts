@@ -5,30 +5,30 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
 /**
- * Records that a replica of theirs did not confirm, kept for it until it is back. (Hinted handoff: G. DeCandia et al.,
- * "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007.) A hint saves the replica from being stale until
- * repair finds it out, and nothing else: it is no replica, nobody reads it, and no quorum may count it.
+ * Hinted handoff: records kept for a replica that did not acknowledge them, until it returns (G. DeCandia et al., "Dynamo:
+ * Amazon's Highly Available Key-value Store", SOSP 2007). A hint only speeds up repair. It is never read, and no quorum may count
+ * it.
  */
 export interface Hints {
   readonly size: number;
   /**
-   * False when there is no room: repair has to find out then.
+   * Returns false if there is no capacity for the hint, which leaves the record to background repair.
    * @param writtenMs monotonic time at which the write began
    */
   add(replica: string, record: CacheRecord, writtenMs: number): boolean;
-  /** For whom there is something. */
+  /** Returns the replicas that have hints waiting. */
   owners(): readonly string[];
-  /** What waits for the replica, the oldest first, at most that many. */
+  /** Returns up to `countMax` records that wait for the replica, oldest first. */
   for(replica: string, countMax: number): readonly CacheRecord[];
-  /** When the first of the writes began whose records wait; Infinity for none. */
+  /** When the write of the oldest hint began, or Infinity if there is none. */
   oldestMs(): number;
-  /** How many were written then or later. */
+  /** Counts the hints written at or after `sinceMs`. */
   countSince(sinceMs: number): number;
-  /** Gives up what was written before that. */
+  /** Drops the hints written before `oldestMs`. */
   dropOlder(oldestMs: number): void;
-  /** Gives up what is for others than the replicas of its key, as after a change of members. */
+  /** Drops the hints for nodes that are no longer replicas of the key, for example after a membership change. */
   keepFor(isReplica: (node: string, key: string) => boolean): void;
-  /** The replica holds this record, or a newer one. */
+  /** Drops the hint, because the replica now holds this record or a newer one. */
   settle(replica: string, record: CacheRecord): void;
 }
 
@@ -41,7 +41,7 @@ interface Hint {
   readonly writtenMs: number;
 }
 
-/** A class: each literal with an accessor has a shape of its own, and nodes are looked at after every operation. */
+/** This is a class so that all nodes share one V8 hidden class. The simulator reads `size` after every operation. */
 class HintsByReplica implements Hints {
   size = 0;
   private bytesLeft: number;

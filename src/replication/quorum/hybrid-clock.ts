@@ -1,21 +1,20 @@
 /**
- * Stamps that follow the wall clock and never contradict what caused what.
+ * A hybrid logical clock: timestamps that follow the wall clock and respect causality.
  *
- * S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone, "Logical physical clocks" (OPODIS 2014). A stamp has a
- * physical part, the highest wall time that its maker had seen on its own clock or in a stamp, and a logical part,
- * which tells stamps of one such time apart. As the paper suggests both share one number: milliseconds times 1024
- * plus the logical part, which carries over into the next millisecond. So stamps compare as numbers, are exact until
- * the year 2248, and serve as the counter of a `Version`, whose node and incarnation break ties.
+ * S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone, "Logical physical clocks" (OPODIS 2014). The physical part is the
+ * highest wall time that the node has seen, and the logical part orders timestamps within it. As the paper suggests, both share
+ * one number: milliseconds times 1024 plus the logical part, which overflows into the next millisecond. Timestamps are exact
+ * until the year 2248, and serve as the counter of a `Version`, whose node and incarnation break ties.
  */
 
 const STAMPS_PER_MS = 1024;
 
 export interface HybridClock {
-  /** A stamp above all that this clock has given or seen, and at least that of the wall clock. */
+  /** Returns a timestamp above all that this clock has issued or seen, and no earlier than the wall clock. */
   next(): number;
   /**
-   * Takes note of a stamp made elsewhere. False when it is further ahead of the wall clock than any right clock
-   * can be: then it is not taken over, since one wrong clock would drag all others along for good.
+   * Advances the clock to a remote timestamp. Returns false and ignores it if it is implausibly far ahead of the wall clock,
+   * since one wrong clock would otherwise drag all others along forever.
    */
   observe(stamp: number): boolean;
 }
@@ -23,8 +22,8 @@ export interface HybridClock {
 export interface HybridClockOptions {
   readonly nowMs: () => number;
   /**
-   * What the wall clock would show if it had never been set back: stamps from before such a step are still followed.
-   * `nowMs` by default.
+   * Returns what the wall clock would show had it never been set back, so that timestamps from before such a step are still
+   * accepted. Default: `nowMs`.
    */
   readonly latestMs?: (() => number) | undefined;
   /** How far ahead of this node's wall clock a stamp may be, in milliseconds. */

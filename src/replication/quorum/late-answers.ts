@@ -4,29 +4,29 @@ import type { QuorumCall } from "./quorum-call.ts";
 import type { PendingCall, Rpc } from "../../wire/transport/rpc.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
-/** What becomes of the answers that a quorum call had asked for and no longer needed. */
+/** Receives the responses that arrive after a quorum call has completed. */
 export interface LateListener {
   onLate(from: string, reply: ReplyMessage): void;
-  /** They have not answered, and nobody listens any longer. */
+  /** Called with the targets that never responded, when the wait ends. */
   onSilent(targets: readonly string[]): void;
 }
 
-/** Goes on listening when a quorum call that lingers is complete, in its place. */
+/** Takes over the listening from completed quorum calls that have `lingers` set. */
 export interface LateAnswers {
   size(): number;
-  /** @param sinceMs when the operation began that asked, by monotonic time */
+  /** @param sinceMs when the call's operation began, on the monotonic clock */
   add(quorumCall: QuorumCall, listener: LateListener, sinceMs: number): void;
-  /** The first of these; Infinity for none. */
+  /** The earliest `sinceMs` among the calls still awaited, or Infinity if there is none. */
   oldestMs(): number;
   stop(): void;
 }
 
 export interface LateAnswersOptions {
-  /** How long to listen, at least; at most twice as long. */
+  /** The minimum time to wait for late responses. The maximum is twice this. */
   readonly patienceMs: number;
-  /** Later answers are not listened to in any case. */
+  /** Responses that are later than this are always ignored. */
   readonly lateMsMax: number;
-  /** If there are more at a time, the oldest is given up. */
+  /** The limit on awaited calls. Beyond it, the oldest is given up. */
   readonly waitingMax: number;
   /** Nodes outside this fence are not awaited. */
   readonly fence?: { excludes(node: string): boolean } | undefined;
@@ -37,7 +37,7 @@ export function createLateAnswers(
   clock: Clock,
   { patienceMs, lateMsMax, waitingMax, fence }: LateAnswersOptions,
 ): LateAnswers {
-  /** The oldest first. */
+  /** The awaited calls, oldest first. */
   const waiting = new Set<Waiting>();
   const isFenced = (node: string): boolean => fence?.excludes(node) === true;
   let timer: TimerHandle | null = null;
@@ -121,7 +121,7 @@ class Waiting implements PendingCall {
   }
 
   onReply(from: string, reply: ReplyMessage): void {
-    // The timer may be long, and after a pause this may come before it. What was read has been forgotten by now, perhaps.
+    // After a process pause, a very late response can arrive before the timer fires. Its record may have been collected by now.
     if (!this.silent.includes(from) || this.isTooLate()) return;
     this.silent = this.silent.filter((target) => target !== from);
     if (this.silent.length === 0) this.end();
@@ -129,7 +129,7 @@ class Waiting implements PendingCall {
   }
 
   onReset(): void {
-    // It may be back before the patience is over; and if not, it is silent.
+    // The peer may return in time. Otherwise it is reported as silent.
   }
 
   giveUp(): void {

@@ -1,15 +1,13 @@
 /**
- * Which keys differ between two replicas, found without naming them all.
+ * A Merkle tree that finds the keys on which two replicas differ, without listing them all.
  *
- * R. Merkle, "A digital signature based on a conventional encryption function" (CRYPTO '87), as Dynamo uses it for
- * anti-entropy: a tree over the keys in the order of their hashes, in which every node has a digest of all that is
- * below. Two replicas compare digests from the root down and only follow what differs: with one difference among n
- * records, log n comparisons (to base 16) and one leaf.
+ * R. Merkle, "A digital signature based on a conventional encryption function" (CRYPTO '87), as Dynamo uses it for anti-entropy.
+ * The tree covers the keys in hash order, and each node has a digest of everything below it. Replicas compare digests from the
+ * root down, so one difference among n records takes log16(n) comparisons and one leaf.
  *
- * A digest is the sum, modulo 2^53, of one of each key and version. So it does not depend on how a replica has cut
- * its tree, a change costs one addition at its leaf, and any range can be asked for. Sums can be forged by whoever
- * may write; between replicas that trust each other, two ranges that differ look alike once in 10^16 times, and then
- * only until the next change.
+ * A digest is the sum, modulo 2^53, of a hash of each key and version. So it is independent of the tree's depth, a change costs
+ * one addition, and any range can be queried. A malicious writer could forge a sum. Between trusted replicas, different ranges
+ * collide about once in 10^16 comparisons, and only until the next change.
  */
 import { hashText, mix32 } from "../../base/hash.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -23,13 +21,13 @@ const BRANCH_BITS = 4;
 const HIGH_MASK = 0x1f_ffff;
 const LOW_VALUES = 4_294_967_296;
 
-/** In two numbers, of 21 and 32 bits. */
+/** A 53-bit digest, split into 21 high and 32 low bits. */
 interface Digest {
   readonly high: number;
   readonly low: number;
 }
 
-/** The sixteen ranges that one is made of. */
+/** Returns the sixteen subranges of a range. */
 export function childPaths({ depth, bits }: TreePath): TreePath[] {
   const paths: TreePath[] = [];
   for (let branch = 0; branch < BRANCHES; branch++)
@@ -37,25 +35,25 @@ export function childPaths({ depth, bits }: TreePath): TreePath[] {
   return paths;
 }
 
-/** A range has three sums: of the records, and of the two parts of their digests. */
+/** Each range has three sums: the record count, and the high and low parts of the digest. */
 const STRIDE = 3;
 
 /**
- * Keeps the sums of all ranges down to a depth. Smaller ranges are summed up from the records when they are asked for. A write changes
- * only its leaf. The ranges above it are updated when they are next read, once for all writes since the last read.
+ * Stores the sums of all ranges down to a fixed depth, and computes smaller ranges from the records on demand. A write updates
+ * only its leaf. The ranges above it are updated lazily, when they are next read.
  */
 export class MerkleTree {
   private readonly depth: number;
   private readonly records: () => RecordMap;
   private readonly includes: ((key: string) => boolean) | undefined;
-  /** Level by level. They wrap around. */
+  /** The sums of all ranges, level by level. They wrap around on overflow. */
   private readonly sums: Uint32Array;
   /** 1 for each range above the leaves whose sums are out of date. Its ancestors are then out of date too. */
   private readonly stale: Uint8Array;
-  /** The writer of the last record, which most records of a batch share. */
+  /** Caches the digest of the last record's writer, which most records in a batch share. */
   private readonly writer = { node: "", incarnation: NaN, digest: 0 };
 
-  /** The tree must be notified of each of the records that it includes, which are all by default. */
+  /** The caller must pass every change of an included record to `replace`. By default all records are included. */
   constructor(depth: number, records: () => RecordMap, includes?: (key: string) => boolean) {
     this.depth = depth;
     this.records = records;
@@ -64,13 +62,13 @@ export class MerkleTree {
     this.stale = new Uint8Array(indexOf(depth, 0));
   }
 
-  /** @param hash of their key */
+  /** @param hash the hash of the record's key */
   replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void {
     if (before !== undefined) this.add(before, hash, -1);
     if (after !== undefined) this.add(after, hash, 1);
   }
 
-  /** Of all records below; 0 where there is none. */
+  /** Returns the digest of all records in the range, or 0 if it is empty. */
   digestAt(path: TreePath): number {
     if (path.depth > this.depth) {
       const range = new MerkleTree(0, this.records);
@@ -91,7 +89,7 @@ export class MerkleTree {
     const { depth, bits } = path;
     const { includes } = this;
     if (depth <= this.depth && this.countAt(path) === 0) return [];
-    // The tree may include few of many records. Its sums tell where they are.
+    // The tree may include only a few of the store's records, so use its counts to skip empty ranges.
     if (depth < this.depth && includes !== undefined) {
       const found: CacheRecord[] = [];
       for (let child = bits * BRANCHES; child < (bits + 1) * BRANCHES; child++) {
@@ -114,7 +112,7 @@ export class MerkleTree {
       this.writer.digest = mix32(hashText(node) ^ mix32(incarnation));
     }
     const { high, low } = digestOf(version, this.writer.digest, hash);
-    // A shift by 32 bits would be none at all.
+    // Depth 0 is a special case, because JavaScript treats a shift by 32 as a shift by 0.
     let index = indexOf(depth, depth === 0 ? 0 : hash >>> (BRANCH_BITS * (DEPTH_MAX - depth)));
     const place = STRIDE * index;
     sums[place] = (sums[place] as number) + sign;
@@ -127,7 +125,7 @@ export class MerkleTree {
     }
   }
 
-  /** Brings the sums of a range and of all below it up to date, and returns their place. */
+  /** Updates the sums of a range and its subranges, and returns the range's offset in `sums`. */
   private refresh(depth: number, bits: number): number {
     const { sums, stale } = this;
     const index = indexOf(depth, bits);
@@ -156,7 +154,7 @@ function placeOf(depth: number, bits: number): number {
   return STRIDE * indexOf(depth, bits);
 }
 
-/** @param hash that of its key */
+/** @param hash the hash of the record's key */
 function digestOf({ counter, revision }: Version, incarnationNumber: number, hash: number): Digest {
   const writer =
     revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));
@@ -165,7 +163,7 @@ function digestOf({ counter, revision }: Version, incarnationNumber: number, has
   return { low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };
 }
 
-/** The same in all releases, or their trees would differ where they hold the same. */
+/** This must give the same result in all releases, or replicas with equal records would have different trees. */
 function digestOfRevision(revision: Revision): number {
   const { number, node, incarnation } = plainRevision(revision);
   return mix32(mix32(hashText(node) + incarnation) + number);

@@ -10,24 +10,24 @@ import { canHaveQuorum, hasQuorum, isBlocked, leastOf, verdictOf } from "./tally
 import { formatVersion } from "../../base/version.ts";
 import type { DataRequest, MembershipRequest, PolicyReply, ReplyMessage } from "../../base/messages.ts";
 
-/** After so many answers of former incarnations, a replica is asked again only with the next repetition. */
+/** After this many responses from ended incarnations, a request is resent only by the retry timer. */
 const OUTDATED_MAX = 8;
 
-/** What all quorum calls of a node share. */
+/** The dependencies that all quorum calls of a node share. */
 export interface QuorumCallHost extends SendingHost {
   readonly incarnations: Incarnations;
   readonly failStop: FailStop;
   readonly membership: Membership;
-  /** This node's own answer, without a message. Null while it may not vote. */
+  /** Returns this node's own response without sending a message, or null while it may not vote. */
   readonly answerLocally: (request: QuorumRequest) => ReplyMessage | null;
 }
 
 export type QuorumRequest = DataRequest | MembershipRequest;
 
-/** Answers that count already, and the configuration in which they were given. */
+/** Responses from an earlier call that still count, and the epoch in which they were given. */
 export interface Granted {
   readonly epoch: number;
-  /** By index of the target. */
+  /** The responses, indexed like the call's targets. */
   readonly replies: readonly (ReplyMessage | null)[];
 }
 
@@ -39,31 +39,32 @@ export interface QuorumCallOptions {
   /** How many must answer. During a change of members, each of the two groups of replicas needs this many. */
   readonly needed: number;
   readonly request: QuorumRequest;
-  /** From an earlier quorum call for the same key. */
+  /** Responses that count from the start, taken from an earlier quorum call for the same key. */
   readonly granted?: Granted | undefined;
-  /** Continues to accept answers after it is complete, until it is abandoned or another listener takes over. */
+  /** If true, the call accepts responses after it completes, until it is abandoned or another listener takes over. */
   readonly lingers?: boolean;
-  /** The request stems from nothing that was read, and may be repeated after a flush. */
+  /** True if the request does not depend on anything that was read, and so may be resent after a flush. */
   readonly outlivesFlush?: boolean;
-  /** Which answers are refusals. By default those that every policy treats as one. */
+  /** Identifies the responses that are rejections. By default, these are failed stores and denied votes. */
   readonly refuses?: ((reply: ReplyMessage) => boolean) | undefined;
-  /** What the answer to a request of the policy's own says, for the details of errors. */
+  /** Summarizes a response to one of the policy's own requests, for error details. */
   readonly says?: ((reply: PolicyReply) => ReplicaAnswer["said"]) | undefined;
 }
 
-/** Knows more of replicas that have no answer to give, or cannot give it because of others. */
+/** Improves timeout errors where a healthy replica may not respond, because it need not or is waiting for other nodes. */
 export interface Diagnosis {
-  /** The request is being repeated. */
+  /** Called when the request is resent. */
   onResend?(): void;
   /** Whether a replica without a reply responds at all; null if that is not known. */
   responds(node: string): boolean | null;
-  /** What a call waits for if no replica is silent. */
+  /** Text for a timeout error, explaining what the call may be waiting for if no replica is silent. */
   readonly hint?: string;
 }
 
 /**
- * `complete`: enough replicas answered. `refused`: so many refused that it can never complete. `superseded`:
- * it concerned a configuration that is no longer the present one.
+ * - `complete`: enough replicas responded.
+ * - `refused`: so many replicas rejected the request that the call can never complete.
+ * - `superseded`: the request concerned a configuration that is no longer current.
  */
 export type QuorumCallEnd = "complete" | "refused" | "superseded";
 
@@ -95,25 +96,25 @@ export class QuorumCall implements PendingCall {
   targets: readonly string[];
   needed: number;
   request: QuorumRequest;
-  /** The configuration in which it asks. */
+  /** The membership epoch in which the request is sent. */
   epoch: number;
   /** The counted answer of each target, by its index in `targets`. */
   replies: (ReplyMessage | null)[];
   readonly ended: Promise<QuorumCallEnd>;
   private readonly host: QuorumCallHost;
-  /** Indices in `targets`. Enough of every group must answer. */
+  /** Groups of indexes into `targets`. Each group needs its own quorum. */
   groups: Owners["groups"];
   private readonly hasOwnTargets: boolean;
   /** True if enough replicas have answered. */
   isComplete = false;
-  /** False once the answers have decided it, and for a round that began shortly before the deadline and was not repeated. */
+  /** Whether silent replicas have had time to respond. False once the call has ended, or if it began just before the deadline. */
   hasWaited = true;
   diagnosis: Diagnosis | null = null;
-  /** True if a flush has ended it. */
+  /** True if a flush has ended the call. */
   isFlushed = false;
   /** Called when the connection to a peer breaks while answers are missing. */
   whenReset: ((peer: string) => void) | null = null;
-  /** Called when it starts again in another configuration. */
+  /** Called when the call restarts in another configuration. */
   whenMoved: (() => void) | null = null;
   /** If a flush deletes the key, the call does not start again, and the operation with this context ends. */
   endsWithFlush: RunContext | null = null;
@@ -121,9 +122,9 @@ export class QuorumCall implements PendingCall {
   private readonly lingers: boolean;
   private readonly refuses: (reply: ReplyMessage) => boolean;
   private readonly says: QuorumCallOptions["says"];
-  /** Whether answers to the request arrive here. */
+  /** Whether the RPC layer delivers the request's responses to this call. */
   private isListening = false;
-  /** Since the last repetition. */
+  /** The number of responses from ended incarnations since the last resend. */
   private outdatedAnswers = 0;
   private sending: Sending;
   private resolve: ((end: QuorumCallEnd) => void) | null = null;
@@ -152,7 +153,7 @@ export class QuorumCall implements PendingCall {
     });
   }
 
-  /** Asks this node first. If that is not enough, it asks all others at once. */
+  /** Handles the request locally first. If that is not a quorum, sends it to the other replicas. */
   start(): void {
     const { hooks } = this.host;
     if (!hooks.maybe("skip-own-vote")) this.askSelf();
@@ -187,7 +188,7 @@ export class QuorumCall implements PendingCall {
     if (this.resolve !== null) this.sendToSilent();
   }
 
-  /** Stops listening. `ended` never resolves then. It may be called at any time. */
+  /** Stops listening, after which `ended` never resolves. Safe to call at any time. */
   abandon(): void {
     this.resolve = null;
     this.sending.cancel();
@@ -195,26 +196,26 @@ export class QuorumCall implements PendingCall {
     this.isListening = false;
   }
 
-  /** Cuts the operation off, as its deadline would. */
+  /** Ends the operation as if its deadline had passed, because a flush has deleted its key. */
   endByFlush(context: RunContext): void {
     this.isFlushed = true;
     this.abandon();
     context.timeout(0);
   }
 
-  /** Another listener receives the answers from now on. */
+  /** Hands the remaining responses over to another listener. */
   leave(): void {
     this.isListening = false;
   }
 
-  /** True if it no longer waits for answers. */
+  /** True if the call no longer waits for responses. */
   get isOver(): boolean {
     return this.resolve === null;
   }
 
   /**
-   * The other nodes that were asked and have not answered. If this node could confirm a write alone, nobody was asked, and all
-   * others still lack the record.
+   * Returns the peers that were sent the request and have not responded. If this node completed a write alone, that includes all
+   * other replicas, since they lack the record.
    */
   unanswered(): string[] {
     if (!this.sending.hasBegun && this.request.type === "read") return [];
@@ -245,7 +246,7 @@ export class QuorumCall implements PendingCall {
     };
   }
 
-  /** The same for a time-out: a replica is silent only if it is known to be gone, or was asked and waited for. */
+  /** Like `answers`, but for a timeout error: a replica counts as silent only if it is down, or has had time to respond. */
   awaitedAnswers(): ReplicaAnswers {
     const answers = this.answers();
     const isToBlame = (node: string): boolean =>
@@ -259,18 +260,18 @@ export class QuorumCall implements PendingCall {
     return { ...answers, replicas, silent };
   }
 
-  /** The answers that meet the condition, for another quorum call for the same key. */
+  /** Returns the responses that meet the condition, for reuse in another quorum call for the same key. */
   grant(counts: (reply: ReplyMessage) => boolean): Granted {
     const replies = this.replies.map((reply) => (reply !== null && counts(reply) ? reply : null));
     return { epoch: this.epoch, replies };
   }
 
-  /** The smallest number among the answers of each group, and of these the largest. */
+  /** Takes the minimum of `numberOf` over each group's responses, and returns the largest of those minimums. */
   leastOf(numberOf: (reply: ReplyMessage) => number): number {
     return leastOf(this, numberOf);
   }
 
-  /** Whether so many answers are useless by this condition that some group can no longer have enough others. */
+  /** Whether so many responses meet `isUseless` that the rest of some group cannot form a quorum. */
   isBlockedBy(isUseless: (reply: ReplyMessage) => boolean): boolean {
     return isBlocked(this, isUseless);
   }
@@ -310,7 +311,7 @@ export class QuorumCall implements PendingCall {
   }
 
   onReply(from: string, reply: ReplyMessage): void {
-    // This is a refusal of an outdated configuration. The node has already learned the new one from it.
+    // The peer rejected an outdated epoch. This node has already learned the new configuration from the reply.
     if (reply.type === "configuration" && !isAboutMembers(this.request)) return;
     const place = this.targets.indexOf(from);
     if (place < 0 || this.replies[place] !== null) return;
@@ -325,13 +326,12 @@ export class QuorumCall implements PendingCall {
   onOutdated(from: string): void {
     if (this.replies[this.targets.indexOf(from)] !== null) return;
     this.host.hooks.sometimes("outdated-answer");
-    // An incarnation that was declared over may go on answering until it hears of that.
+    // Limit immediate retries, because an incarnation that was declared over keeps responding until it learns of that.
     if (++this.outdatedAnswers <= OUTDATED_MAX) this.sending.to(from);
   }
 
   onReset(peer: string): void {
-    // The peer may return within the deadline, with a new incarnation. The next repetition finds this out. The other
-    // replicas are up.
+    // The peer may restart within the deadline, and the next resend will reach it. Meanwhile, try the spared replicas.
     if (this.sending.isSparing && this.unanswered().includes(peer)) this.sending.toSpared(this.isSilent);
     if (!this.isOver) this.whenReset?.(peer);
   }
@@ -351,7 +351,7 @@ export class QuorumCall implements PendingCall {
     }
   }
 
-  /** Ends the call if the answers decide it. */
+  /** Ends the call if the responses so far decide it. */
   private settle(): void {
     const verdict = verdictOf(this, this.refuses);
     if (verdict !== null) this.end(verdict);
@@ -388,7 +388,7 @@ export class QuorumCall implements PendingCall {
     resolve?.(end);
   }
 
-  /** Whether enough replicas of every group have confirmed, each in its latest known incarnation. */
+  /** Whether enough replicas of every group have acknowledged, each in its latest known incarnation. */
   private isQuorum(): boolean {
     const { incarnations } = this.host;
     const isLatest = ({ incarnation }: ReplyMessage, place: number): boolean =>
@@ -413,7 +413,7 @@ export class QuorumCall implements PendingCall {
   }
 }
 
-/** Not `map`: V8 makes another kind of array once it has optimized that, and discards all code that has read the first kind. */
+/** Avoids `map`, whose optimized form returns a different V8 elements kind and so deoptimizes all code that reads the array. */
 function noReplies({ length }: readonly string[]): (ReplyMessage | null)[] {
   const replies: (ReplyMessage | null)[] = [];
   while (replies.length < length) replies.push(null);

@@ -4,17 +4,14 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
-/**
- * Brings the replicas that answered a read to the newest record that any of them reported, those that answer when the
- * read is long over included.
- */
+/** Sends the newest record of a read to each responding replica that lacks it, including replicas that respond late. */
 export class ReadRepair implements LateListener {
   private newest: CacheRecord | null;
-  /** What each replica that answered holds, as far as is known. */
+  /** The last known version on each replica that has responded. */
   private readonly held = new Map<string, Version | null>();
   private readonly handOver: (to: string, record: CacheRecord) => void;
 
-  /** @param newest of the answers that the quorum call counted; past its grace counts as none */
+  /** @param newest the newest record among the responses that the quorum call counted, or null if there was none */
   constructor(
     { targets, replies }: QuorumCall,
     newest: CacheRecord | null,
@@ -41,7 +38,7 @@ export class ReadRepair implements LateListener {
   }
 
   onSilent(): void {
-    // Whoever does not answer is left to the hints of writers, and to the repair in the background.
+    // Silent replicas are left to hinted handoff and background repair.
   }
 
   private repair(): void {

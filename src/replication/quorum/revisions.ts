@@ -1,25 +1,18 @@
 /**
- * Versions of what follows from a write that was met: a touch, or a value that was loaded in its place.
+ * Revisions are versions derived from a write that was read: a touch of it, or a value loaded in its place.
  *
- * They keep the write's place in the order. Were they only above its counter, one that follows a write could come
- * after another write of the same counter by another node, which was acknowledged meanwhile, and bring back what that
- * one had replaced.
+ * A revision keeps that write's position in the order. With a higher counter, it could sort after a concurrent acknowledged write
+ * and resurrect what that write replaced. Among the revisions of one write:
  *
- * What was loaded is a value of its own, and others may be loaded in the place of the same write at the same time. So a
- * touch keeps the place of the load that it has met, in the same way and for the same reason: it comes before every other
- * load that is newer.
+ * - Several loads may compete. A touch of a loaded value keeps that load's position, and sorts before every newer load.
+ * - A fill sorts after every touch of the expired value, so that a delayed touch cannot bring that value back.
+ * - A burial, the tombstone of an expired or evicted value, sorts after every touch too, but before every load. No client has
+ *   requested it, so it must not remove a loaded value.
+ * - A miss, the tombstone that a read writes for an evicted value, sorts just before burials, so the eviction is still announced.
  *
- * Whoever fills has met a value that is over, or none. So a fill comes above every touch of that value: one that was
- * still under way when the value ended must not bring it back.
- *
- * The tombstone of a value that has expired or was evicted (a burial) comes above every touch of that value too, but before every load. No
- * client has asked for it, so it must not remove what one has loaded meanwhile.
- * A read that misses an evicted value writes such a tombstone too. It comes just before the burials, so that the eviction is still announced.
- *
- * Where a fill has met nothing, one replica may still hold what the others have forgotten (see `tombstone-collection.ts`), and not have
- * been asked. The fill must come after that, or it is lost. Every replica that has forgotten it knows of a counter as high;
- * so the least that any of those who were asked knows of is high enough. And it is not too high: a write that begins
- * later hears of a higher one from one of them.
+ * If a fill found no record, a replica outside its quorum may still hold one that the others have forgotten (see
+ * `tombstone-collection.ts`). The fill must sort after it, so it exceeds the lowest forgotten counter among the responses. That
+ * is not too high, because any later write learns an equal or higher counter from one of those replicas.
  */
 import { compareVersions, type Revision, type Version } from "../../base/version.ts";
 
@@ -27,41 +20,41 @@ export type Reason = "touch" | "fill" | "burial" | "miss";
 
 export interface Revisions {
   /**
-   * A version that no other revision has, newer than `seen` and older than every other write that is; and if it is a
-   * touch or a burial, older than every other load that is.
-   * @param seen null where nothing was met
-   * @param forgotten where nothing was met: the counter that every replica that was asked knows to be forgotten
+   * Returns a unique version that sorts after `seen` and before every later write. A touch or burial also precedes every later
+   * load.
+   * @param seen the version that was read, or null if there was no record
+   * @param forgotten if there was no record, the counter up to which all responding replicas have forgotten
    */
   after(seen: Version | null, reason: Reason, forgotten?: number): Version;
 }
 
-/** The number of a fill is this or more, that of a touch is less. */
+/** Fills have revision numbers from this value up, and touches have lower ones. */
 const FILL_STEP = 4_294_967_296;
 /**
- * A node that is busy for weeks uses up the numbers of touches. The touches that come then are touches of this one, as if it were a
- * load: there are numbers enough for those. Nobody makes it, and it comes before all others of its number.
+ * The last touch number, which a node reaches after weeks of load. Further touches nest under this placeholder revision, as they
+ * would under a load. The placeholder sorts before all real revisions with its number.
  */
 const LAST_TOUCH = FILL_STEP - 1;
 /**
- * A node's numbers jump to those that it meets, so high ones would soon wrap round to one that its own fill had. From here on, a
- * node counts its fills one by one.
+ * From this number on, a node numbers its fills with a separate counter. Its main counter jumps to the numbers that it sees, so
+ * it could wrap around to the number of one of its own fills.
  */
 const HIGH_NUMBER = FILL_STEP / 2;
 /**
- * After so many in the place of one write, the next fill takes the place after it. More would have numbers that are not exact. A
- * concurrent write of the same counter comes after that fill, as it must.
+ * After this many fills on top of one write, revision numbers would be inexact, so the next fill takes the next counter. It still
+ * sorts before a concurrent write with that counter.
  */
 const FILLS_MAX = 2_097_150;
 
-/** Above the number of every touch. */
+/** Burial numbers start here, above the number of every touch. */
 const BURIAL = 4_503_599_627_370_496;
-/** The numbers from here to `BURIAL` are those of misses. */
+/** Misses use the numbers from here up to `BURIAL`. */
 const MISS = BURIAL / 2;
 
-/** Comes before every node. */
+/** A placeholder author that sorts before every node. */
 const NOBODY = { node: "", incarnation: 1 };
 
-/** A write that was not loaded gets a load that nobody makes, before all others. */
+/** Returns the load that a revision belongs to. For a value that was not loaded, returns a placeholder that precedes all loads. */
 function loadOf(met: Revision | undefined): Revision {
   return met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
 }
@@ -74,7 +67,7 @@ export function isMissOf(version: Version | null, evicted: Version): boolean {
 }
 
 export function createRevisions(self: string, incarnation: number): Revisions {
-  /** Of all keys together, so that two for the same write never have the same number. */
+  /** The last revision number used for any key, so that two revisions of one write never get the same number. */
   let last = 0;
   let highFills = 0;
 
@@ -99,7 +92,7 @@ export function createRevisions(self: string, incarnation: number): Revisions {
     return number < LAST_TOUCH ? touch : { number: LAST_TOUCH, ...NOBODY, touch };
   }
 
-  /** The last touch of a load. */
+  /** A burial is encoded as a touch that sorts after all real touches of the load. */
   function burialAfter(met: Revision | undefined, first = BURIAL): Revision {
     return { ...loadOf(met), touch: { number: first + numberAfter(0), node: self, incarnation } };
   }

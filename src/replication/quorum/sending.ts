@@ -9,18 +9,18 @@ export interface SendingHost {
   readonly self: string;
   readonly rpc: Rpc;
   readonly hooks: Hooks;
-  /** Delays requests that a read may not need. Null asks all replicas at once. */
+  /** Delays requests that a read may not need. If null, all replicas are contacted at once. */
   readonly hedging: Hedging | null;
 }
 
-/** Sends one request to replicas: to all of them at once, or to the nearest and to the others if these take long. */
+/** Sends one request to replicas: to all at once, or to the nearest first and to the others if those are slow. */
 export class Sending {
   private readonly host: SendingHost;
   private readonly request: RequestMessage;
   private readonly targets: readonly string[];
-  /** Null until another node is asked. */
+  /** The encoded request. Null until it is first sent to a peer. */
   private frame: Outgoing | null = null;
-  /** When each target was asked. Null if all were asked at once. */
+  /** When the request was sent to each target. Null if it is not hedged. */
   private askedMs: (number | null)[] | null = null;
   private hedge: TimerHandle | null = null;
 
@@ -30,22 +30,22 @@ export class Sending {
     this.targets = targets;
   }
 
-  /** Whether another node was asked. */
+  /** Whether the request has been sent to any peer. */
   get hasBegun(): boolean {
     return this.frame !== null;
   }
 
-  /** Whether some replicas are spared as long as the others do not take long. */
+  /** Whether a hedged request is still being held back from some replicas. */
   get isSparing(): boolean {
     return this.hedge !== null;
   }
 
-  /** Whether this replica is spared. */
+  /** Whether the hedged request has been held back from the replica with this index. */
   spares(place: number): boolean {
     return this.askedMs?.[place] === null;
   }
 
-  /** This node is no target. */
+  /** Sends the request to the target, unless that is this node. */
   to(target: string): void {
     const { self, hedging, rpc } = this.host;
     if (target === self) return;
@@ -57,7 +57,7 @@ export class Sending {
     rpc.send(target, this.frame);
   }
 
-  /** Asks so many of the silent ones, and the others if these do not answer soon. */
+  /** Sends the request to the `count` nearest replicas that have not responded, and to the rest after the hedging delay. */
   toNearest(count: number, isSilent: (place: number) => boolean, hedging: Hedging): void {
     const { self } = this.host;
     this.askedMs = this.targets.map(() => null);
@@ -83,7 +83,7 @@ export class Sending {
       hedging.note(hedging.nowMs() - askedMs);
   }
 
-  /** Whoever is spared is not asked any more. */
+  /** Cancels the hedging timer, so that the spared replicas are not contacted. */
   cancel(): void {
     this.hedge?.cancel();
     this.hedge = null;

@@ -4,19 +4,19 @@ import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Membership } from "../membership/membership.ts";
 import { isShared } from "./shared-trees.ts";
 
-/** What two nodes have in common: the records of the keys that both own, as this one holds them. */
+/** This node's records of the keys that it shares with a peer. */
 export interface SharedRecords {
   /** Whether the store has too many records to sort them in one step. */
   isLarge(): boolean;
-  /** Those after a key, in the order of UTF-16 code units. */
+  /** Returns the shared records with keys after `after`, ordered by UTF-16 code units. */
   inOrder(peer: string, after?: string | null): Iterable<CacheRecord>;
-  /** One of them, if it is found in one step. */
+  /** Returns one shared record if it can be found in one step, and otherwise none. */
   sample(peer: string): readonly CacheRecord[];
 }
 
 /**
- * A small store is sorted for each page of a pull. Only peers of an earlier release ask a large one for the order of the keys. Then it
- * is sorted once for the pull, in one long step: a pull need not bring keys that came after its start.
+ * A small store is sorted again for each page of a pull. Only peers of an earlier release pull from a large store in key order.
+ * It is then sorted once per pull, in one long step, since a pull need not include keys added after its start.
  */
 export function createSharedRecords(
   self: string,
@@ -46,7 +46,7 @@ export function createSharedRecords(
       );
     },
     sample(peer) {
-      // Another pull begins.
+      // A sample starts a new pull, so discard the previous pull's key list.
       sorted.delete(peer);
       const found = recordsOf(state)
         .page({}, recordsMax)

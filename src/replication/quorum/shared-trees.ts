@@ -8,9 +8,9 @@ import { type NoteChanges, RecordIndex, type Sums } from "../../storage/store/re
 import type { Membership } from "../membership/membership.ts";
 import { MerkleTree, ROOT } from "./merkle.ts";
 
-/** For each peer the tree of what both own, as this node holds it. */
+/** For each peer, a Merkle tree over this node's records of the keys that both own. */
 export interface SharedTrees {
-  /** Null while the trees of a large store are being built. */
+  /** Returns the tree for the peer, or null while the trees of a large store are being built. */
   with(peer: string): MerkleTree | null;
   readonly note: NoteChanges;
 }
@@ -19,10 +19,10 @@ interface Trees extends Sums {
   with(peer: string): MerkleTree;
 }
 
-/** 65,536 leaves. A store that fills in the order of the hashes is dense in some ranges long before it is full. */
+/** A depth of 4 gives 65,536 leaves. A store that fills in hash order is dense in some ranges long before it is full. */
 const LARGE_DEPTH = 4;
 
-/** The trees are built when they are needed first, and again after members have changed. In between they follow each change. */
+/** The trees are built on first use and after each membership change. In between, they are updated incrementally. */
 export function createSharedTrees(
   self: string,
   state: Atom<CacheState>,
@@ -43,7 +43,7 @@ export function createSharedTrees(
     const byPeer = new Map<string, MerkleTree>();
     const records = () => recordsOf(state);
     const { commonOwners } = membership;
-    // Where all members own every key, one tree serves for all of them.
+    // If all members own every key, one tree serves all peers.
     const common = commonOwners?.includes(self) === true ? new MerkleTree(depth, records) : null;
 
     function treeOf(peer: string): MerkleTree {
@@ -87,10 +87,10 @@ export function createSharedTrees(
   return {
     with: (peer) => current()?.with(peer) ?? null,
     note(changes, before, after) {
-      // A single leaf is summed up faster in each round than it is followed through every write.
+      // Recomputing a single leaf in each repair round is cheaper than updating it on every write.
       if (depth === 0 || membership.epoch !== epoch) index.discard();
       else index.note(changes, before, after);
-      // A store that grows gets its deep trees while one step can still build them.
+      // Build the deep trees of a growing store now, while that still fits into one step.
       if (depthFor(after.size) === LARGE_DEPTH && state.deref().nodes.size > 0) current();
     },
   };

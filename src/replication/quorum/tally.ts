@@ -1,21 +1,19 @@
-/**
- * Counts the answers of replicas. During a change of members a key has two groups of replicas, and each must have enough.
- */
+/** Counts the responses of replicas. During a membership change a key has two replica groups, and each needs a quorum. */
 import type { Owners } from "../../base/configuration.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
 export interface Answers {
-  /** The answer of each replica that was asked. */
+  /** The response of each target, or null if it has not responded. */
   readonly replies: readonly (ReplyMessage | null)[];
-  /** Indices in `replies`. */
+  /** The replica groups, as indexes into `replies`. */
   readonly groups: Owners["groups"];
-  /** How many of each group must answer. */
+  /** The number of responses needed from each group. */
   readonly needed: number;
 }
 
 type Condition = (reply: ReplyMessage) => boolean;
 
-/** `refused`: so many refused that some group can never have enough. Null while that is open. */
+/** Returns `complete` if every group has a quorum, `refused` if some group can never have one, and null if that is undecided. */
 export function verdictOf(
   { groups, replies, needed }: Answers,
   refuses: Condition,
@@ -36,7 +34,7 @@ export function verdictOf(
   return isComplete ? "complete" : null;
 }
 
-/** Whether enough answers of every group count. */
+/** Whether every group has enough responses that satisfy `counts`. */
 export function hasQuorum(
   { groups, replies, needed }: Answers,
   counts: (reply: ReplyMessage, place: number) => boolean,
@@ -62,7 +60,7 @@ export function canHaveQuorum(
   });
 }
 
-/** Whether so many answers are useless that some group can no longer have enough others. */
+/** Whether so many responses meet `isUseless` that the rest of some group cannot form a quorum. */
 export function isBlocked({ groups, replies, needed }: Answers, isUseless: Condition): boolean {
   return groups.some((places) => {
     let useless = 0;
@@ -74,7 +72,7 @@ export function isBlocked({ groups, replies, needed }: Answers, isUseless: Condi
   });
 }
 
-/** The smallest number among the answers of each group, and of these the largest. */
+/** Takes the minimum of `numberOf` over each group's responses, and returns the largest of those minimums. */
 export function leastOf({ groups, replies }: Answers, numberOf: (reply: ReplyMessage) => number): number {
   let highest = 0;
   for (const places of groups) {

@@ -4,7 +4,7 @@ import type { Membership } from "../membership/membership.ts";
 import type { SettleRequest } from "../../base/messages.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** The other end of settling: takes over what is newer there, and answers when that cannot be lost any more. */
+/** Handles a settle request from tombstone collection: stores the newer records, and responds once they are durable. */
 export function answerSettle(
   { rpc, store, catchUp, incarnations, hooks, takeOver, evictions }: PullHost,
   membership: Pick<Membership, "epoch" | "ownersOf">,
@@ -19,7 +19,8 @@ export function answerSettle(
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {
     if (membership.epoch !== epoch) return;
-    // Once a stub is forgotten, nothing would keep its value from returning from this store or its log.
+    // Evict the local values too. Once a stub is forgotten, nothing else would keep them from returning from this store or its
+    // log.
     const stubs = own.filter((record) => store.isStub(record));
     if (stubs.length > 0) store.evictLike(stubs);
     if (evictions === undefined) reply();

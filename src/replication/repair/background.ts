@@ -24,7 +24,7 @@ export interface BackgroundKit extends PolicyKit {
   readonly statistics: () => StatisticsReport;
 }
 
-/** The message by which a process reminds itself that its next round is due. */
+/** The message that a process schedules for itself to start its next round. */
 export interface Reminder {
   readonly type: string;
 }
@@ -34,7 +34,7 @@ export const FAILURE: Reminder = { type: "fail" };
 
 export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
 
-/** Restarts are cheap and the work is never urgent: a second's wait at first, at most half a minute. */
+/** The restart backoff. The work is never urgent, so it waits from one second up to half a minute. */
 const BACKOFF = { initial: 1000, max: 30_000, factor: 2 };
 
 /** A process that calls `work` after `firstMs`, and then every `everyMs`. */

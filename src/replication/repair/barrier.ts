@@ -1,14 +1,14 @@
 /**
- * Waits until everything is over that any node had begun before, and makes sure that nothing of it arrives any more. After
- * that no replica can be given anything older than what all of them hold, so what keeps that out may be forgotten at once.
+ * A cluster-wide barrier: waits until all work that any node had begun is finished, and ensures that none of its messages can
+ * still take effect. After that, no replica can receive a record older than one that all hold, so tombstones may be dropped at
+ * once.
  *
- * Every node reports when its oldest work in flight began (see `InFlight`), and the number of its last
- * request. When all that it had begun at the first report is over, what is left of it are messages on their way: they have
- * numbers up to the one that it reports then. When all is over that it had begun by then, nobody waits for any request up to
- * that number. So all nodes are asked to ignore these, and have confirmed it when the barrier is complete.
+ * Each node reports when its oldest work in flight began (see `InFlight`), and its last request number. Once the work from its
+ * first report has finished, only messages remain, numbered up to its request number at that time. Once the work begun by then
+ * has finished too, no one waits for those requests. All nodes are then told to ignore them, and must confirm that.
  *
- * A node that does not answer holds it up, however long that takes. It is asked ever more rarely. Only nodes outside a sealed
- * `Fence` are left out. Then all others must confirm that they still have the same fence.
+ * A silent node blocks the barrier indefinitely, and is retried with backoff. Only nodes outside a sealed `Fence` are left out.
+ * In that case all others must confirm that they still have the same fence.
  */
 import type { PolicyKit } from "../policy-kit.ts";
 import { isCount, isObject, replyTo } from "../policy-bodies.ts";
@@ -16,27 +16,27 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { Json, PolicyReply, PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import type { BackgroundKit } from "./background.ts";
 
-/** Up to this request of that incarnation of the node, nobody waits for an answer. */
+/** Marks the requests of one node's incarnation, up to this number, as finished. */
 interface Over {
   readonly node: string;
   readonly incarnation: number;
   readonly request: number;
 }
 
-/** What a node has under way. Times are by its own monotonic clock. */
+/** A node's report of its work in flight. Times are on that node's monotonic clock. */
 interface Standing {
   readonly nowMs: number;
-  /** Null when nothing is under way. */
+  /** When the node's oldest work in flight began, or null if it is idle. */
   readonly sinceMs: number | null;
   readonly lastRequest: number;
 }
 
-/** What is known of a node. */
+/** One node's progress through the barrier. */
 interface Mark {
   readonly incarnation: number;
-  /** What is under way from before that is waited for. */
+  /** The barrier waits for the node's work that began before this time. */
   readonly untilMs: number;
-  /** Null while that is for the first time. */
+  /** The last request number to ignore. Null until the first of the two waits has ended. */
   readonly lastRequest: number | null;
   readonly isOver: boolean;
 }
@@ -45,7 +45,7 @@ const KIND = "barrier";
 /** The key of a request from a barrier that leaves out fenced nodes. */
 const FENCED = "fenced";
 
-/** How many unanswered questions to each node may still be answered. */
+/** The number of unanswered requests per node whose responses are still accepted. */
 const ASKED_MAX = 3;
 
 export function isBarrier({ kind }: PolicyRequest): boolean {
@@ -63,16 +63,16 @@ export function barrierNodesOf({
 }
 
 export class Barrier implements PendingCall {
-  /** Monotonic time. */
+  /** When the barrier began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly kit: BackgroundKit;
   private readonly seal: string | null;
   private readonly marks = new Map<string, Mark>();
   private readonly confirmed = new Set<string>();
-  /** Whom the requests without an answer went to, the oldest first. */
+  /** The target of each unanswered request, oldest first. */
   private readonly asked = new Map<number, string>();
   private askedMs = 0;
-  /** Until it asks again. It grows while nothing new is heard. */
+  /** The delay until the next retry. It grows while there is no progress. */
   private pauseMs = 0;
 
   constructor(kit: BackgroundKit) {
@@ -82,7 +82,7 @@ export class Barrier implements PendingCall {
     if (kit.fence !== undefined) kit.fence.hasWaitingBarrier = true;
   }
 
-  /** Asks all who are not through, if it is time to do so. */
+  /** Sends a request to every node that has not passed the current phase, if the retry delay has elapsed. */
   ask(): void {
     const { kit } = this;
     const { retryMs, retryMsMax } = kit.timing;
@@ -116,7 +116,7 @@ export class Barrier implements PendingCall {
 
   isComplete(): boolean {
     const { incarnations } = this.kit;
-    // A node that has restarted ignores no request yet.
+    // A confirmation counts only from the latest incarnation, because a restart clears the ignored requests.
     return (
       this.over() !== null &&
       this.others().every(
@@ -133,7 +133,7 @@ export class Barrier implements PendingCall {
 
   onReply(from: string, reply: ReplyMessage): void {
     if (reply.type !== "policy-reply") return;
-    // What it was asked before may be lost, and would tell nothing new.
+    // Earlier requests to this node may be lost, and their responses would add nothing.
     for (const [request, node] of this.asked) {
       if (node === from && request <= reply.request) this.forget(request);
     }
@@ -146,10 +146,10 @@ export class Barrier implements PendingCall {
   }
 
   onReset(): void {
-    // It is asked again.
+    // The next `ask` retries the peer.
   }
 
-  /** Who has restarted since it confirmed has to be asked anew. */
+  /** Discards the progress of nodes that have restarted, so that they go through the barrier again. */
   private forgetFormerIncarnations(): void {
     for (const [node, { incarnation }] of this.marks) {
       if (incarnation >= this.kit.incarnations.latestOf(node)) continue;
@@ -167,7 +167,7 @@ export class Barrier implements PendingCall {
     return barrierNodesOf(this.kit).filter((peer) => this.kit.fence?.excludes(peer) !== true);
   }
 
-  /** Null while it is not known of every node. */
+  /** Returns the finished requests of every node, or null while some node still has earlier work in flight. */
   private over(): readonly Over[] | null {
     const over: Over[] = [];
     for (const node of [this.kit.self, ...this.others()]) {
@@ -184,7 +184,7 @@ export class Barrier implements PendingCall {
       before === undefined ||
       incarnation > before.incarnation ||
       (incarnation === before.incarnation && nowMs >= before.untilMs);
-    // What was under way at an earlier moment says nothing about what has begun since.
+    // Ignore an outdated report, which says nothing about work begun since.
     if (!isLater) return;
     if (before?.incarnation !== incarnation) {
       this.confirmed.delete(node);
@@ -212,7 +212,7 @@ export class Barrier implements PendingCall {
   }
 }
 
-/** Null while this node catches up: it is given what it lacks, and that may be old. */
+/** Responds to a barrier request. Returns null while this node catches up, because it may still receive old records. */
 export function answerBarrier(kit: PolicyKit, request: PolicyRequest): PolicyReply | null {
   if (!kit.catchUp.isDone()) return null;
   if (request.body === null) return replyTo(kit, request, { ...standingOf(kit) });

@@ -1,13 +1,13 @@
-/** A state transfer that a policy asks for, beside the node's own pulls. */
+/** A state transfer that a policy requests, separate from the node's own catch-up pulls. */
 import { type InFlight, oldestOf } from "../../base/in-flight.ts";
 import type { PolicyTimers } from "../policy-timers.ts";
 import type { PullHost } from "./pull-host.ts";
 import { PullSession } from "./pull.ts";
 
 /**
- * Copies every record that a peer holds now and that is newer there, of the keys that both own. With large stores it costs what differs.
- * Calls back once: with false if the peer stayed silent or restarted, the members changed, or a record could not be stored.
- * Returns a function that cancels the copy, without a call back.
+ * Copies all of a peer's newer records for the keys that both nodes own. For large stores, the cost is proportional to the
+ * differences. Calls back once, with false if the peer stayed silent or restarted, the membership changed, or a record could not
+ * be stored. Returns a function that cancels the copy without calling back.
  */
 export type CopyFrom = (peer: string, done: (isWhole: boolean) => void) => () => void;
 
@@ -20,7 +20,7 @@ export function createCopyFrom(
   retryMs: number,
 ): CopyFrom {
   const { clock, hooks } = host;
-  /** With the time of their last progress. A copy may last for any time, since that grows with the store. */
+  /** The running copies, with the time of their last progress. Their total duration is unlimited, since it grows with the store. */
   const sessions = new Map<PullSession, number>();
   underWay.include(() => oldestOf(sessions.keys(), ({ beganMs }) => beganMs));
   hooks.holds?.("state transfers without progress", () => {

@@ -6,18 +6,18 @@ import { recordsOf } from "../../base/state.ts";
 import { HASH_MAX } from "../../base/records/record-map.ts";
 import type { Selection } from "../../base/records/trie.ts";
 
-/** Asking for the time costs as much as looking at some. */
+/** The clock is read once per this many records, because reading it costs as much as checking several. */
 const TIME_EVERY = 32;
 
-/** Finds the records that are due, a few at a time, in rounds through those that have ended. */
+/** Scans the expired and deleted records in short steps, to find those that are due for collection. */
 export interface DueRecords {
-  /** In the order in which they were found. Whoever takes some leaves the rest. */
+  /** The due records in the order in which they were found. The consumer removes those that it has handled. */
   found: readonly CacheRecord[];
-  /** Begins another round, unless one is under way or the last one was too short a while ago. */
+  /** Starts another scan, unless one is in progress or the rest period after the last one has not ended. */
   begin(): void;
-  /** Goes on with the round. True while it is not over, and waits for nobody. */
+  /** Scans the next records. Returns false if the scan has ended, or must wait for `found` to be consumed. */
   goOn(): boolean;
-  /** Whether the round has records left to look at. */
+  /** Whether the current scan has records left to check. */
   isUnderWay(): boolean;
   giveUp(): void;
 }
@@ -28,12 +28,12 @@ export function createDueRecords(
   isDue: (record: CacheRecord, nowMs: number) => boolean,
   candidates: (nowMs: number) => Partial<Selection> = () => ({}),
 ): DueRecords {
-  /** How many records one step looks at, at most, and how many may be due before it waits. */
+  /** The limit on records checked in one step. The scan also pauses when this many due records are waiting. */
   const lookedAtMax = sizeOf(hooks, "recordsPerLook");
-  /** The hash at which the round goes on; null between rounds. */
+  /** The key hash at which the scan continues, or null between scans. */
   let cursor: number | null = null;
 
-  /** False when there are no more. */
+  /** Checks the next records. Returns false when the scan has reached the end. */
   function look(): boolean {
     const nowMs = ttl.nowMs();
     const { to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = candidates(nowMs);

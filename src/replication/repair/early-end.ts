@@ -1,10 +1,8 @@
 /**
- * What is past its use is forgotten early when room is short, or many keys that are used once would fill a node for an hour.
+ * Collects tombstones early when capacity is short. Otherwise many single-use keys would fill a node for an hour.
  *
- * What has expired, was deleted or evicted is settled at once then, as it is otherwise after half the grace (see
- * `tombstone-collection.ts`).
- * And what is settled is dropped when everything is over that had begun before, which a barrier finds out, and not after
- * another half.
+ * Expired, deleted and evicted records are then settled at once, rather than after half the grace period (see
+ * `tombstone-collection.ts`). They are dropped as soon as a barrier completes, rather than after the other half.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -13,22 +11,25 @@ import { Barrier } from "./barrier.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { Settled } from "./settled-records.ts";
 
-/** As a share of the grace: for so long after its end a value may still be served where clocks differ. */
+/** How long an expired value is kept in case of clock skew, as a share of the grace period. */
 const SPARE = 1 / 256;
 
-/** By then everything is over that had begun before, where everybody is there. A record for another replica may take a few rounds. */
+/** A barrier should complete within this time if all nodes are up. Delivering a hint can take a few rounds. */
 const LONG_MS = 8000;
 
 export interface EarlyEnd {
-  /** Whether the record can be given up, for the reason that room is short. */
+  /** Whether capacity is short and the record is no longer needed, so that it may be collected early. */
   isUseless(record: CacheRecord, nowMs: number): boolean;
-  /** Whether this node settles it early, being at that place among the replicas. */
+  /** Whether capacity is short enough for this node to settle records early, given its rank among the key's replicas. */
   isDue(place: number): boolean;
-  /** @param oldest of what is settled */
+  /**
+   * Starts or advances a barrier if one is needed.
+   * @param oldest the oldest settled record
+   */
   goOn(oldest: Settled | undefined): void;
-  /** What was settled before may be dropped at once. Monotonic time. */
+  /** Records that were settled before this monotonic time may be dropped at once. */
   settledUntilMs(): number;
-  /** It is to go on soon. */
+  /** Whether a barrier is in progress, so that `goOn` should be called again soon. */
   isWaiting(): boolean;
   giveUp(): void;
 }
@@ -44,7 +45,7 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   );
 
   const shortShare = sizeOf(hooks, "shortPercent") / 100;
-  /** Room is short later for the second replica of a key, when half of that share is left, and for the third at a third. */
+  /** The threshold depends on the replica's rank: the second acts at half of `shortShare`, and the third at a third. */
   const isShort = (place = 0): boolean =>
     endsWithOperations &&
     (Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1) || store.isHeapShort());
@@ -57,7 +58,7 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   return {
     isUseless({ key, value, expireAtMs }, nowMs) {
       if (!isShort()) return false;
-      // The version of what is left of a generation matters as long as it would have lasted.
+      // A generation's tombstone is needed for as long as the generation would have lasted.
       return value === null ? !isGenerationKey(key) : expireAtMs + spareMs <= nowMs;
     },
     isDue: isShort,

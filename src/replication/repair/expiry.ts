@@ -9,8 +9,8 @@ import { createTombstoneCollection, type CollectionStep } from "./tombstone-coll
 import { sizeOf } from "../../base/hooks.ts";
 
 /**
- * Frees expired values. Drops what expired or was deleted longer than the grace ago: where keys have replicas when these agree (see
- * `tombstone-collection.ts`), otherwise by time alone.
+ * Frees expired values, and drops records that expired or were deleted more than a grace period ago. With fixed replicas this
+ * needs their agreement (see `tombstone-collection.ts`); otherwise time alone decides.
  */
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
   const { timing, store } = kit;
@@ -30,7 +30,7 @@ export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
     firstMs: somewhereWithin(timing.expiryMs, kit.random),
     work() {
       const { dropped, isMore, isWaiting = false } = step();
-      // The node may end before the next step.
+      // Report after each step, because the node may stop before the next one.
       if (dropped > 0) kit.emit({ type: "cache.cleanup.completed", operation: null, evictions: dropped });
       if (store.freeExpired(recordsMax) || (isMore && store.isHeapShort())) return 1;
       if (isMore) return PAUSE_MS;

@@ -10,13 +10,12 @@ import {
   somewhereWithin,
 } from "./background.ts";
 
-/** The place of each peer among all. */
+/** Maps each peer to its index in a ping round. */
 type Peers = ReadonlyMap<string, number>;
 
 /**
- * Pings all peers at once, every round. A peer that has not answered when the next round starts counts as an
- * error, and so does one whose connection was reset. Each outcome changes the peer's entry as it is then:
- * nothing is read before the wait and written back after it.
+ * Pings all peers in every round. A peer that has not responded by the next round, or whose connection was reset, counts as an
+ * error. Results are applied to each peer's current entry, so that concurrent updates are not overwritten.
  */
 export function createHealthProcess(
   kit: BackgroundKit,
@@ -24,7 +23,7 @@ export function createHealthProcess(
 ): BackgroundProcess {
   const { clock, rpc, state, timing } = kit;
   let round: PingRound | null = null;
-  /** Kept while nobody else changes the entries: going through them costs more than a ping. */
+  /** The cached peer list, valid until other code changes `nodes`. Rebuilding it costs more than a ping. */
   let listed: { nodes: CacheState["nodes"]; readonly peers: Peers } | null = null;
 
   function conclude({ peers, latencies, failures, request }: PingRound): void {
@@ -32,11 +31,11 @@ export function createHealthProcess(
     const { wallMs } = clock.now();
     const checked: CheckedNode[] = [];
     const { nodes } = state.swap((current) => {
-      // Not `update`, which costs several times as much.
+      // `withMutations` is several times faster than `update`.
       const changed = current.nodes.withMutations((draft) => {
         for (const [nodeId, place] of peers) {
           const node = draft.get(nodeId);
-          // Who has left the cluster meanwhile is of no interest any more.
+          // Skip a peer that has left the cluster meanwhile.
           if (node === undefined) continue;
           const latencyMs = latencies[place] ?? null;
           const next =
@@ -85,11 +84,11 @@ export function createHealthProcess(
   });
 }
 
-/** One ping to every peer, and what came of it so far. */
+/** One ping to every peer, and the results so far. */
 class PingRound implements PendingCall {
   readonly peers: Peers;
   readonly request: number;
-  /** By the place of the peer. */
+  /** The latency of each peer that has responded, by its index. */
   readonly latencies: (number | undefined)[] = [];
   readonly failures = new Map<string, string>();
   private readonly sentMs: number;
@@ -119,7 +118,7 @@ class PingRound implements PendingCall {
     if (this.openPlaceOf(peer) !== undefined) this.failures.set(peer, error);
   }
 
-  /** Undefined if its outcome is known, or if it has come since the round began. */
+  /** Returns the peer's index, or undefined if its result is already known or it joined after the round began. */
   private openPlaceOf(peer: string): number | undefined {
     const place = this.peers.get(peer);
     const isOpen = place !== undefined && this.latencies[place] === undefined && !this.failures.has(peer);

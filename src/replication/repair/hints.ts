@@ -10,15 +10,15 @@ import {
 } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
-/** In so many rounds, a replica that is there has taken another one of the records for it. */
+/** A reachable replica should accept at least one of its hints within this many rounds. */
 const LONG_ROUNDS = 3;
 
-/** A value with more characters may be on its way for longer than a round. */
+/** A value with more characters than this may take longer than one round to transfer. */
 const LONG_VALUE = 65_536;
-/** Over a slower line, a node counts as gone. */
+/** The slowest transfer rate at which a peer still counts as reachable. */
 const CHARACTERS_PER_MS_MIN = 16;
 
-/** Hands hints over to their replicas, again and again until these confirm. */
+/** Delivers hints to their replicas, and retries until they acknowledge them. */
 export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
   const { ttl, hints, hooks, membership, timing } = kit;
   let round: HintRound | null = null;
@@ -45,7 +45,7 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
     work() {
       const before = round;
       const arriving = before?.end() ?? [];
-      // Repair finds out what the replica lacks.
+      // Drop old hints. Background repair will bring the replica those records.
       hints.dropOlder(kit.clock.now().monoMs - timing.graceMs * IN_FLIGHT.hint);
       if (hints.size === 0) {
         round = null;
@@ -57,7 +57,7 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
       round = current;
       for (const [request, hint] of arriving) current.expect(request, hint);
       for (const replica of hints.owners()) {
-        // A replica that has not confirmed one lately gets one, to find out.
+        // A replica that acknowledged nothing in the last round gets a single hint, as a probe.
         const countMax = before?.confirmed.has(replica) === true ? sizeOf(hooks, "hintsPerRound") : 1;
         for (const record of hints.for(replica, countMax)) {
           if (!isDue(replica, record) || current.isArriving(replica, record)) continue;
@@ -76,7 +76,7 @@ interface SentHint {
   readonly sentMs: number;
 }
 
-/** What was handed over and not confirmed yet. */
+/** The hints that were sent in one round and are not yet acknowledged. */
 class HintRound implements PendingCall {
   private readonly sent = new Map<number, SentHint>();
   readonly confirmed = new Set<string>();
@@ -102,7 +102,7 @@ class HintRound implements PendingCall {
     const hint = this.sent.get(reply.request);
     if (hint?.replica !== from || reply.type !== "store-reply") return;
     this.forget(reply.request);
-    // A replica without room for it gets it from repair, when it has room again.
+    // Drop the hint even if the replica is full. Repair brings it the record once it has capacity.
     const { hints } = this.kit;
     const { size } = hints;
     hints.settle(from, hint.record);
@@ -113,13 +113,13 @@ class HintRound implements PendingCall {
   }
 
   onReset(peer: string): void {
-    // The next round finds out whether it is back.
+    // The next round checks whether the peer is back.
     this.gone.add(peer);
   }
 
   /**
-   * Waits for nothing any more. Returns what may be on its way still: if a long value was sent again, its replica could read nothing
-   * else, and would never confirm it.
+   * Ends the round. Returns the large hints that may still be in transit. Resending those would saturate the replica's link, and
+   * it would never acknowledge them.
    */
   end(): readonly (readonly [number, SentHint])[] {
     const nowMs = this.kit.clock.now().monoMs;

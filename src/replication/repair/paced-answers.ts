@@ -1,6 +1,6 @@
 /**
- * Answers about ranges of a large store take milliseconds each. Peers ask several at a time, and again if the answer is late, so a node
- * that is behind would block for all of them at once. Here they take turns with its other work, and a repeated request is answered once.
+ * Paces the responses to range requests on a large store, which take milliseconds each. Peers send several at once and retry,
+ * which could block a busy node. So responses are interleaved with other work, and a duplicate request is served only once.
  */
 import type { FetchRequest, ReplyMessage, TreeRequest } from "../../base/messages.ts";
 import type { PullHost } from "./pull-host.ts";

@@ -12,34 +12,34 @@ import type { Steps } from "../../base/steps.ts";
 import type { SharedRecords } from "../quorum/shared-records.ts";
 import type { SharedTrees } from "../quorum/shared-trees.ts";
 
-/** What both ends of a pull or a comparison work with. */
+/** The dependencies of both sides of a pull or tree comparison. */
 export interface PullHost {
   readonly rpc: Rpc;
-  /** Hands records to the store; calls back, perhaps later, whether it could keep them all. */
+  /** Stores the records, and calls back, possibly later, with whether all of them could be stored. */
   readonly takeOver: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  /** The configuration in which this node is. */
+  /** Returns this node's membership epoch. */
   readonly epoch: () => number;
-  /** What binds this node as a voter on the next configuration. */
+  /** Returns this node's votes on the next configuration. */
   readonly votes: () => Votes;
-  /** The other nodes in its configuration. */
+  /** Returns the other nodes in this node's configuration. */
   readonly others: () => readonly string[];
-  /** Reading these does not count as a use, as reading the store does. */
+  /** Returns the records. Unlike a read from the store, this does not count as a use for eviction. */
   readonly records: () => CacheState["records"];
   readonly shared: SharedRecords;
   readonly trees: SharedTrees;
   readonly steps: Steps;
   readonly store: Store;
-  /** Only with eviction and a write-ahead log. */
+  /** Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
   /** The highest counter that this node has promised not to vote for; 0 for none. */
   readonly promised: () => number;
-  /** Called with how many records a peer has just fetched. */
+  /** Called with the number of records that a peer has just fetched. */
   readonly onFetched?: (count: number) => void;
   readonly hooks: Hooks;
   readonly clock: Clock;
 }
 
-/** What a record takes besides its key and value, roughly. */
+/** The approximate size of a record besides its key and value. */
 export const RECORD_CHARACTERS = 64;

@@ -9,41 +9,40 @@ import type { PullReply, PullRequest, ReplyMessage } from "../../base/messages.t
 import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { TreePull } from "./tree-pull.ts";
 
-/** Comes before every key. A page that covers no more than this says that its giver has a large store. */
+/** Sorts before every key. A page that covers only this key signals that the source has a large store. */
 const NO_KEY = "";
 
 /**
- * Fetches from one peer whatever it holds newer than this node, of the keys that both own: page by page in the
- * order of the keys, each page asked for when the one before has arrived. What arrives is applied by version,
- * so it does not matter what else happens meanwhile, nor how often a page comes.
+ * Fetches a peer's newer records for the keys that both nodes own, one page at a time in key order. Records are applied by
+ * version, so concurrent writes and duplicate pages are harmless.
  *
- * If either store is large, a `TreePull` brings the records. An empty page before it and one after it tell where the giver stands.
+ * If either store is large, a `TreePull` transfers the records. An empty page before and after it reports the peer's status.
  */
 export class PullSession implements PendingCall {
   readonly peer: string;
-  /** It got anywhere since this was last set to false. */
+  /** True if the pull has advanced since the caller last reset this flag. */
   hasProgressed = false;
-  /** A page has come and is not taken over yet. */
+  /** True while a received page is being stored. */
   isTakingOver = false;
   isOver = false;
-  /** Monotonic time. */
+  /** When the pull began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly host: PullHost;
   private readonly onEnd: () => void;
   private shared: readonly CacheRecord[];
   private request: PullRequest;
   private frame: Outgoing;
-  /** Place in `shared` of the first record that the current page names. */
+  /** The index in `shared` of the first record that the current page lists. */
   private next = 0;
-  /** The incarnation of the giver, and from whom it misses something, as of the first page. */
+  /** The peer's incarnation and catch-up status, as of the first page. */
   private given: Pulled | null = null;
   private byTrees: TreePull | null = null;
   private isComparing = false;
   private readonly tookOverAll: (() => void) | null;
-  /** False when the giver restarted in between, or something could not be kept. */
+  /** False if the peer restarted during the pull, or a record could not be stored. */
   isWhole = true;
 
-  /** @param onEnd called when all that the peer has to give has come, whether it could be kept or not: see `isWhole` */
+  /** @param onEnd called when all pages have arrived, even if some records could not be stored: see `isWhole` */
   constructor(host: PullHost, peer: string, onEnd: () => void = () => undefined) {
     this.host = host;
     this.onEnd = onEnd;
@@ -58,7 +57,7 @@ export class PullSession implements PendingCall {
     rpc.expect(this.request.request, this);
   }
 
-  /** Grows while the pull gets anywhere. */
+  /** Returns a number that increases whenever the pull advances. */
   progress(): number {
     return this.request.request + (this.byTrees?.answered ?? 0);
   }
@@ -71,7 +70,7 @@ export class PullSession implements PendingCall {
 
   end(): void {
     this.isOver = true;
-    // The session is remembered until the next one with this peer; these records may be replaced long before.
+    // Release the records, because this session is kept until the next pull from the peer.
     this.shared = [];
     this.byTrees?.end();
     this.host.rpc.forget(this.request.request);
@@ -81,13 +80,13 @@ export class PullSession implements PendingCall {
     if (from === this.peer && reply.type === "pull-reply") this.take(reply);
   }
 
-  /** What it was given it keeps, but the rest must come from nodes of the new configuration. */
+  /** Ends the pull on a membership change. Received records stay, but the rest must be pulled in the new configuration. */
   onMove(): void {
     this.end();
   }
 
   onReset(): void {
-    // Whoever ticks this session finds it without progress and asks again.
+    // The session's owner will see no progress, and resend the request.
   }
 
   private take(reply: PullReply): void {
@@ -98,14 +97,14 @@ export class PullSession implements PendingCall {
       (reply.coveredTo ?? this.request.upTo) !== NO_KEY && this.shared.length + reply.records.length === 0;
     this.given ??= { incarnation, missing: reply.missing, known, ...(hadNothing && { hadNothing }) };
     if (incarnation !== this.given.incarnation) this.isWhole = false;
-    // One copy of the page is enough.
+    // Ignore duplicates of this page.
     this.host.rpc.forget(this.request.request);
     this.isTakingOver = true;
     if (reply.records.length > 0) this.host.hooks.sometimes("replicas-repaired");
     const epoch = this.host.epoch();
     this.host.takeOver(reply.records, (isWhole) => {
       this.isTakingOver = false;
-      // Nobody has reported a move while no request was open.
+      // Check the epoch here, because `onMove` is called only while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       if (!isWhole) this.isWhole = false;
       if (!this.isOver) this.tookOver(reply, this.given as Pulled);
@@ -167,7 +166,7 @@ export class PullSession implements PendingCall {
     this.send();
   }
 
-  /** Names the versions held of the keys after `after`, as many as fit; the last page reaches to the end. */
+  /** Builds a request that lists this node's versions of the keys after `after`, as many as fit. The last page is open-ended. */
   private page(after: string | null): PullRequest {
     if (after !== null) this.skipTo(after);
     const heldMax = this.host.hooks.maybe("short-lists") ? 1 : sizeOf(this.host.hooks, "versionsPerPull");
@@ -189,14 +188,15 @@ export class PullSession implements PendingCall {
   }
 }
 
-/** The records of the asked range that are newer here, or unknown there. */
+/** Returns the records in the requested range that the requester lacks, or has an older version of. */
 function pageFor(
   host: PullHost,
   from: string,
   request: PullRequest,
 ): Pick<PullReply, "records" | "coveredTo"> {
   if (isRollCall(request)) return { records: [], coveredTo: null };
-  // An earlier release goes on from there, key by key. It would take an empty first page for an empty store.
+  // Send one record, because an earlier release would take an empty first page for an empty store. It then continues in key
+  // order.
   if (request.after === null && host.shared.isLarge())
     return { records: host.shared.sample(from), coveredTo: NO_KEY };
   const held = new Map<string, Version>(request.held.map(({ key, version }) => [key, version]));
@@ -219,7 +219,7 @@ function pageFor(
   return { records, coveredTo };
 }
 
-/** The other end of a pull. */
+/** Responds to a pull request. */
 export function answerPull(host: PullHost, from: string, request: PullRequest): PullReply {
   const { catchUp, incarnations } = host;
   const { records, coveredTo } = pageFor(host, from, request);

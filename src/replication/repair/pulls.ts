@@ -2,22 +2,25 @@ import { PullSession } from "./pull.ts";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** The pulls of one node, one with each peer at most. */
+/** Manages a node's pulls. There is at most one for each peer. */
 export interface Pulls {
-  /** Begins a pull, unless there is one; if its pages are not coming, it asks again. */
+  /** Starts a pull if none is running, and resends its request if it has made no progress. */
   urge(peer: string): void;
-  /** Begins one, unless there is one. @param isAgain the peer may not have heard of that */
+  /**
+   * Starts a pull if none is running.
+   * @param isAgain whether to resend the request of a running pull
+   */
   begin(peer: string, isAgain: boolean): void;
-  /** Begins one in any case, and calls back when all that the peer held by then has come, and is kept. */
+  /** Starts a new pull, and calls back once everything that the peer held at that time is stored. */
   beginAnew(peer: string, onEnd: () => void): void;
   /**
-   * Asks again where nothing comes, and gives up where the peer is gone. To be called now and then once the node has caught up:
-   * nobody urges these pulls any more, and what has begun must end (see `InFlight`).
+   * Resends stalled pulls, and ends those whose peer is gone. Call it periodically once the node has caught up, because nothing
+   * else drives the remaining pulls then, and all work in flight must end (see `InFlight`).
    */
   tend(isGone: (peer: string) => boolean): void;
-  /** The peer is gone for good, and gives nothing any more. */
+  /** Ends the pull from a peer that has left for good, without calling back. */
   giveUp(peer: string): void;
-  /** When the first of them began; Infinity for none. Monotonic time. */
+  /** When the oldest running pull began, on the monotonic clock, or Infinity if there is none. */
   oldestMs(): number;
 }
 
@@ -29,7 +32,7 @@ export function createPulls(host: PullHost): Pulls {
   function start(peer: string): void {
     sessions.get(peer)?.end();
     const session = new PullSession(host, peer, () => {
-      // Who waits for all of it waits on while something could not be kept, and asks again.
+      // If a record could not be stored, the callers keep waiting and retry.
       if (session.isWhole) {
         for (const onEnd of awaited.get(peer) ?? []) onEnd();
         awaited.delete(peer);
@@ -40,7 +43,7 @@ export function createPulls(host: PullHost): Pulls {
     session.send();
   }
 
-  /** What was given in a former incarnation has to be given again, and need not wait for the next round. */
+  /** Repeats the pulls from peers that have restarted since, without waiting for the next repair round. */
   function askAgain(): void {
     for (const peer of host.catchUp.outdated()) if (sessions.get(peer)?.isOver !== false) start(peer);
   }
@@ -51,7 +54,7 @@ export function createPulls(host: PullHost): Pulls {
       const session = sessions.get(peer);
       if (session === undefined || session.isOver || !session.isWhole) start(peer);
       else if (session.hasProgressed) session.hasProgressed = false;
-      // Not from the start: where everybody is busy, a page may take longer than it takes to be urged twice.
+      // Resend rather than restart, because under load one page may take longer than two calls of `urge`.
       else if (!session.isTakingOver) session.send();
     },
     beginAnew(peer, onEnd) {
@@ -84,7 +87,7 @@ export function createPulls(host: PullHost): Pulls {
   };
 }
 
-/** When the first of the sessions began that are not over; Infinity for none. */
+/** Returns when the oldest unfinished session began, or Infinity if there is none. */
 export function oldestSession(
   sessions: Iterable<{ readonly isOver: boolean; readonly beganMs: number }>,
 ): number {

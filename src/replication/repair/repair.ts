@@ -10,20 +10,19 @@ import type { PullHost } from "./pull-host.ts";
 
 export interface RepairHost extends PullHost {
   readonly pulls: Pulls;
-  /** Finds out whether there is anybody to catch up with. */
+  /** Checks whether there is any node to catch up with. See `Arrival`. */
   readonly seekVotes: () => void;
   /** Does the periodic membership work, such as completing a change whose coordinator has failed. */
   readonly tendMembers: () => void;
 }
 
 /**
- * Makes replicas equal. Every round compares with the next peer in turn what both own, and fetches what is newer
- * there (see `TreeSession`). As everybody asks everybody in turn, all replicas converge after a fault without
- * anybody keeping a list of who missed what.
+ * Anti-entropy repair. Each round compares the shared keys with the next peer in turn, and fetches its newer records (see
+ * `TreeSession`). Since every node does this, replicas converge after a fault without tracking who missed what.
  *
- * A node that came back empty asks all peers at once, and again, until it may vote on every key, and a new member until
- * it has taken over all: first quickly, then ever more slowly, since it may be cut off for long, but twice as often as
- * usual. So it has caught up within one usual round, once everybody can be reached.
+ * A node that restarted empty, or a new member, instead pulls from all peers at once until it has caught up. It retries with
+ * backoff, since it may be cut off for long, but at least twice per usual round. So it catches up within one round of the network
+ * healing.
  */
 export function createRepairProcess(kit: BackgroundKit, host: RepairHost): BackgroundProcess {
   const { catchUp, handover, incarnations, membership, timing } = kit;
@@ -46,17 +45,17 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     const { others } = membership;
     const peer = others[turn++ % others.length];
     if (peer === undefined || catchUp.missing().includes(peer)) return;
-    // A pull compares the same trees already.
+    // Skip a peer whose large store is being pulled, because the pull already compares the same trees.
     if (!host.shared.isLarge() || !handover.missing().includes(peer)) compare(peer);
   }
 
   const waitMsMax = Math.ceil(timing.repairMs / 2);
-  /** It has not asked yet whether there is anything to catch up with. */
+  /** True until this node has checked whether it has anything to catch up on. */
   let isOpen = !catchUp.isDone() && !kit.hasForgotten;
-  /** All that started with it did this round at the same time. */
+  /** True until the first round has been randomly delayed, to desynchronize nodes that started together. */
   let isApart = isOpen;
 
-  /** Asks all from whom something is missing, ever more slowly. Returns when to do it again. */
+  /** Pulls from every peer that this node still needs, with backoff. Returns the delay until the next attempt. */
   function hurry(): number {
     host.seekVotes();
     if (isOpen) {
@@ -93,7 +92,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
         isApart = false;
         return somewhereWithin(timing.repairMs, kit.random);
       }
-      // Not while it catches up: how long that may take is part of what the policy assumes.
+      // The simulator skips rounds only after catch-up, because policies assume a bound on the catch-up time.
       if (!kit.hooks.maybe("skip-repair")) takeTurn();
       return timing.repairMs;
     },

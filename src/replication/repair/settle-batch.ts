@@ -5,12 +5,12 @@ import type { BackgroundKit } from "./background.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import { RECORD_CHARACTERS } from "./pull-host.ts";
 
-/** One question to each replica, about the records that it owns. */
+/** One round of settling: asks each replica to store and confirm the records that it owns. */
 export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
-  /** Monotonic time. */
+  /** When the batch began, on the monotonic clock. */
   readonly sinceMs: number;
-  /** The first round that comes a whole period later gives up on it. */
+  /** The latest time at which the collector gives up on this batch: its first round that is at least one period later. */
   readonly waitsUntilMs: number;
   readonly answers = new Map<string, SettleReply>();
   private readonly kit: BackgroundKit;
@@ -30,12 +30,12 @@ export class SettleBatch implements PendingCall {
     this.waitsUntilMs = this.sinceMs + 2 * kit.timing.expiryMs;
     this.onAnswered = onAnswered;
     for (const record of records) {
-      // A value is of no use to anybody. What else there is may be: somebody who asks whether its change was made, say.
+      // Send the record without its expired value. Its other fields still matter, for example to detect duplicate writes.
       for (const replica of othersOf(record.key)) push(this.byReplica, replica, { ...record, value: null });
     }
   }
 
-  /** False when there is nobody to ask. */
+  /** Sends the requests. Returns false if there is no other replica. */
   start(): boolean {
     const { rpc, incarnation } = this.kit;
     for (const [replica, records] of this.byReplica) {
@@ -55,7 +55,7 @@ export class SettleBatch implements PendingCall {
   }
 
   onReset(): void {
-    // The next round asks again.
+    // The next round retries these records.
   }
 
   end(): void {
@@ -68,7 +68,7 @@ export class SettleBatch implements PendingCall {
   }
 }
 
-/** As many as fit in one message. */
+/** Returns as many of the first records as fit into one message. */
 export function firstOf(
   { hooks }: Pick<BackgroundKit, "hooks">,
   records: readonly CacheRecord[],
@@ -84,7 +84,7 @@ export function firstOf(
   return records.slice(0, count);
 }
 
-/** Adds to what there is for the replica. */
+/** Appends the item to the replica's list. */
 export function push<T>(byReplica: Map<string, T[]>, replica: string, item: T): void {
   const items = byReplica.get(replica);
   if (items === undefined) byReplica.set(replica, [item]);

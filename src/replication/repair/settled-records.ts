@@ -5,27 +5,27 @@ import type { HeldVersion } from "../../base/messages.ts";
 
 /** A record that every replica of its key has held. */
 export interface Settled extends HeldVersion {
-  /** Monotonic time. */
+  /** When the record was settled, on the monotonic clock. */
   readonly sinceMs: number;
 }
 
-/** A map of a hundred thousand entries takes ten milliseconds and more to grow, and many small ones never together. */
+/** The map is split into parts, because growing one map of 100,000 entries blocks for 10 ms or more. */
 const PARTS = 64;
 
-/** The latest of each key, in the order in which they came. Each step takes O(1), and none of them long. */
+/** The latest settled record of each key, in insertion order. Each operation takes O(1), without long pauses. */
 export class SettledRecords {
   private parts: Map<string, Settled>[] = [];
-  /** With entries that are not held any more. */
+  /** All entries in insertion order, including some that were deleted or replaced since. */
   private queue: Settled[] = [];
   private first = 0;
   private readonly spareMin: number;
 
-  /** @param spareMin so many places at the front of the queue are given up together, at least */
+  /** @param spareMin the minimum number of unused slots at the front of the queue before it is trimmed */
   constructor(spareMin: number = SIZES.placesPerTrim) {
     this.spareMin = spareMin;
   }
 
-  /** With some that were deleted. */
+  /** The length of the queue, which may include deleted entries. */
   get length(): number {
     return this.queue.length - this.first;
   }
@@ -34,7 +34,7 @@ export class SettledRecords {
     return this.sinceMs(key, version) !== null;
   }
 
-  /** Null for what is not settled. */
+  /** Returns when this version of the key was settled, or null if it was not. */
   sinceMs(key: string, version: Version): number | null {
     const entry = this.partOf(key).get(key);
     return entry !== undefined && compareVersions(entry.version, version) === 0 ? entry.sinceMs : null;
@@ -49,7 +49,7 @@ export class SettledRecords {
     this.partOf(key).delete(key);
   }
 
-  /** The oldest first. Those that are met may be deleted meanwhile. */
+  /** Yields the entries, oldest first. The caller may delete an entry while iterating. */
   *entries(): Generator<Settled> {
     for (let place = this.first; place < this.queue.length; place++) {
       const entry = this.queue[place] as Settled;
@@ -63,7 +63,7 @@ export class SettledRecords {
     return undefined;
   }
 
-  /** Gives up the places of what was deleted. Not while somebody goes through the entries. */
+  /** Frees the slots of deleted entries. Do not call this while iterating over `entries`. */
   trim(): void {
     if (this.first < this.spareMin || this.first < this.queue.length / 2) return;
     this.queue = this.queue.slice(this.first);

@@ -1,31 +1,31 @@
 import type { Clock } from "@phyxius/clock";
 
-/** After so long a step lets others have their turn. */
+/** After this long, a step yields to other work. */
 const STEP_MS = 2;
-/** Between two steps others have their turn. */
+/** The pause between two steps, in which other work runs. */
 export const PAUSE_MS = 10;
-/** Rounds take no larger share of the time than one in so many. */
+/** Scans may use at most 1 / `SHARE` of the node's time. */
 const SHARE = 20;
-/** If a step took longer than this, the process stood still in it. That is no work to rest from. */
+/** A step is counted as at most this long. Any more means that the process was paused, rather than working. */
 const WORK_MS_MAX = 50;
 
 /**
- * Keeps work on many records from being noticed: its steps are short, and after a round of them it rests, the longer the
- * more time they took. Where time stands still during a step, as in simulations, it bounds nothing.
+ * Limits the impact of scans over many records. Steps are short, and each scan is followed by a rest proportional to its cost. In
+ * simulations time stands still during a step, so this limits nothing there.
  */
 export interface ShortSteps {
-  /** A step begins. */
+  /** Starts timing a step. */
   begin(): void;
-  /** Whether it has lasted long enough. */
+  /** Whether the current step has used up its time. */
   isLong(): boolean;
   end(): void;
-  /** The round is over. */
+  /** Ends a scan, and starts the rest period. */
   rest(): void;
-  /** Whether another round may begin. */
+  /** Whether the rest period is over. */
   mayBegin(): boolean;
 }
 
-/** @param restMsMax for how long it rests, at most */
+/** @param restMsMax the longest rest between two scans */
 export function createShortSteps(clock: Clock, restMsMax: number): ShortSteps {
   const nowMs = (): number => clock.now().monoMs;
   let stepMs = 0;

@@ -7,7 +7,7 @@ import { createHintsProcess } from "./hints.ts";
 import { createRepairProcess, type RepairHost } from "./repair.ts";
 import { createStatisticsProcess } from "./statistics.ts";
 
-/** How the process of each kind of work is made. */
+/** The process factory for each kind of background work. */
 export type BackgroundProcesses = Readonly<
   Record<BackgroundWork, (kit: BackgroundKit, host: RepairHost) => BackgroundProcess>
 >;
@@ -23,9 +23,8 @@ export const PROCESSES: BackgroundProcesses = {
 /** The supervised processes of one node. */
 export interface Background {
   readonly names: readonly BackgroundWork[];
-  /** Ends the present incarnation of a process with an error, so that its supervisor starts the next one. */
+  /** Makes the named process throw, so that its supervisor restarts it. */
   readonly fail: (name: string) => void;
-  /** Stops them all. */
   readonly stop: () => Promise<void>;
 }
 

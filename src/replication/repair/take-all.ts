@@ -3,14 +3,14 @@ import type { Pulls } from "./pulls.ts";
 
 export interface TakeAllOptions {
   readonly clock: Clock;
-  /** How often the peer is asked again if nothing comes. */
+  /** The interval at which the request is resent while the pull makes no progress. */
   readonly retryMs: number;
   readonly onStop: (end: () => void) => void;
 }
 
 /**
- * Takes over whatever the peer holds at this moment that is newer there, and calls back when that is done.
- * @returns gives up, for when the peer is gone: what has come so far is kept
+ * Copies all newer records that the peer holds at this moment, and calls back when they are stored.
+ * @returns a function that cancels the copy, for when the peer is gone. Records received so far are kept.
  */
 export function takeAll(
   pulls: Pulls,

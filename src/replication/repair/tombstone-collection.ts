@@ -1,20 +1,19 @@
 /**
- * How the replicas of a key forget what is past its use: a tombstone, or a value whose time is over.
+ * Garbage collection of tombstones and expired records.
  *
- * Such a record keeps older ones out. So nobody drops it by himself, however long ago it ended: a replica that was away
- * may still hold what it has replaced, and would bring that back. One replica, the first at first, asks all the others to
- * hold the record, or a newer one of its key. When every one of them has confirmed, no replica holds anything older, and
- * none can get it any more but from a message that was under way by then. That is waited for, half the grace; then all
- * are told that they may drop the record. While a replica cannot be heard, what it may have missed is kept.
+ * Such a record keeps older versions out, so no replica may drop it alone: an absent replica could resurrect the value that it
+ * replaced. Instead one replica asks all others to store the record or a newer one. Once all have confirmed, the record is
+ * settled, and an older version can arrive only in a delayed message. After waiting half the grace period for those, the replica
+ * tells all to drop the record. Nothing is dropped while one of its replicas is unreachable.
  *
- * The confirmations must come from incarnations that were alive together, as in `QuorumCall`: a replica that has restarted may have
- * taken over an older record from another one that had not confirmed yet. That one then reports the newer incarnation.
+ * As in `QuorumCall`, the confirmations must come from incarnations that were alive at the same time. A restarted replica may
+ * have copied an older record from one that had not confirmed yet, which then reports the new incarnation.
  *
- * A replica that is not notified keeps its record, which does no harm: it may give it to others again, and settles it in its turn,
- * one grace later for each place among the replicas.
+ * A replica that misses the drop message keeps its record, which is harmless. It may spread the record again, and later settles
+ * it itself. The first replica acts first, and each further one a grace period later.
  *
- * When room is short nobody waits that long: neither for the grace, nor for messages that may be under way. These are made
- * harmless instead, see `early-end.ts`. Before the store fills up, an absent replica is fenced, and then left out: see `Fence`.
+ * When capacity is short, a barrier replaces both waits (see `early-end.ts`). Before the store fills up, an absent replica is
+ * fenced and then left out (see `Fence`).
  */
 import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
@@ -29,7 +28,7 @@ import { compareMaybeVersions, compareVersions } from "../../base/version.ts";
 import { recordsOf } from "../../base/state.ts";
 import { HEAP_BYTES } from "../../storage/store/heap-room.ts";
 
-/** After so many rounds nothing waits for the next one any more. */
+/** A record that is still not handled after this many rounds is reported as overdue. */
 const LATE_ROUNDS = 3;
 
 /** An entry takes about 200 bytes, so all of them take up to a tenth of the heap. */
@@ -37,21 +36,21 @@ const SETTLED_MAX = HEAP_BYTES / 2048;
 
 export interface CollectionStep {
   readonly dropped: number;
-  /** There is more to do at once. */
+  /** True if more work is ready now. */
   readonly isMore: boolean;
-  /** There is more to do soon. */
+  /** True if more work will be ready soon. */
   readonly isWaiting?: boolean;
 }
 
-/** Call it now and then: settles what is due, and drops what is settled, in steps that are short however many there are. */
+/** Returns a function to call periodically. Each call settles due records and drops settled ones, in a step of bounded length. */
 export function createTombstoneCollection(kit: BackgroundKit): () => CollectionStep {
   const { clock, timing, ttl, self, state, store, membership, incarnations, catchUp, rpc, hooks } = kit;
   const settled = new SettledRecords(sizeOf(hooks, "placesPerTrim"));
   const pageLength = sizeOf(hooks, "recordsPerSettling");
-  /** How many records one step drops, at most, and how many of them before it looks at the time. */
+  /** The limit on records dropped in one step. The clock is checked after every `togetherMax` of them. */
   const droppedMax = sizeOf(hooks, "dropsPerStep");
   const togetherMax = sizeOf(hooks, "dropsTogether");
-  /** How many are passed over before that, at most, that were replaced since they were settled. */
+  /** The clock is also checked after skipping this many records that were replaced since they were settled. */
   const replacedMax = sizeOf(hooks, "replacedPerStep");
   const steps = createShortSteps(clock, timing.graceMs / 16);
   const early = createEarlyEnd(kit);
@@ -84,7 +83,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return expireAtMs + (place + 0.5) * timing.graceMs <= nowMs || (isEarly && early.isDue(place));
   }
 
-  /** What would be settled or dropped by now if this node could reach all others for the last rounds. */
+  /** Counts the records that should have been settled or dropped by now, had all replicas been reachable in recent rounds. */
   function countLate(): number {
     const { graceMs, expiryMs } = timing;
     const records = recordsOf(state).observed();
@@ -93,14 +92,14 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
-    // What has piled up while a replica was away takes a round trip for each page.
+    // A backlog from a replica's absence takes one round trip per page, so it is not overdue while it shrinks.
     const isWorking = batch !== null && clock.now().monoMs - lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
       const sinceMs = settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);
-      // The next replicas begin later, and may have just begun.
+      // Replicas of lower rank start later, and may have only just started.
       const graces = place === 0 ? 0.5 : place + 1;
       if (sinceMs === null)
         count += !isWorking && place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
@@ -113,12 +112,15 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return batch === null && due.found.length > 0 && settled.length < SETTLED_MAX;
   }
 
-  /** Asks about the next ones. Where a key has one replica there is nobody to ask, and it goes on while the step is short. */
+  /**
+   * Starts settling the next due records. Keys with a single replica settle at once, so the loop continues while the step has
+   * time.
+   */
   function askNext(): void {
     while (mayAsk() && !steps.isLong()) {
       const first = firstOf(kit, due.found);
       due.found = due.found.slice(first.length);
-      // What was replaced or dropped since it was found must not be given to others again.
+      // Skip records that were replaced or dropped since they were found, so that they do not spread again.
       const held = state.deref().records;
       const records = first.filter(
         ({ key, version }) => compareMaybeVersions(held.get(key)?.version ?? null, version) === 0,
@@ -127,7 +129,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       const next = new SettleBatch(kit, records, othersOf, () => {
         conclude(next);
         steps.begin();
-        // The round has waited for this answer, and should not wait for the next step as well.
+        // Continue the scan now. It has already waited for this response, and should not also wait for the next step.
         while (due.found.length === 0 && !steps.isLong() && due.goOn());
         askNext();
         steps.end();
@@ -152,7 +154,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     }
   }
 
-  /** What was settled so long ago that nothing can be under way any more that it kept out, while the step is short. */
+  /** Drops the records that were settled long enough ago that no older version can be in flight, while the step has time. */
   function dropSettled(): CollectionStep {
     let dropped = 0;
     let isMore = true;
@@ -172,14 +174,14 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const dropped: Settled[] = [];
     let replaced = 0;
     let isMore = false;
-    // Only a barrier shows that the other nodes still have the fence.
+    // With a fence, waiting is not enough: only a barrier shows that the other nodes still have it.
     const waitMs = isFenced() ? Infinity : timing.graceMs / 2;
     for (const entry of settled.entries()) {
       if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= early.settledUntilMs()) break;
       isMore = dropped.length === togetherMax || replaced === replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
-      // An evicted value may have come back from a peer. Its entry would keep later ones from getting a barrier.
+      // Discard the entry if its record was replaced, or its evicted value came back from a peer. It would block later barriers.
       if (
         record === undefined ||
         isLive(record, nowMs) ||
@@ -188,7 +190,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
         settled.delete(entry.key);
         replaced++;
       } else if (kit.evictions?.isPending(entry.key) === true) {
-        // The log would bring the value back.
+        // Wait until the eviction is logged, or replaying the write-ahead log would bring the value back.
         return { dropped: forget(dropped), isMore: false, isWaiting: true };
       } else if (record.expireAtMs + timing.graceMs <= nowMs || early.isUseless(record, nowMs)) {
         settled.delete(entry.key);
@@ -225,7 +227,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     due.giveUp();
   }
 
-  /** Other replicas must confirm from now on. */
+  /** Discards all confirmations, because the set of replicas has changed. */
   function startOver(): void {
     giveUp();
     settled.clear();
@@ -241,7 +243,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       return { dropped: 0, isMore: false };
     }
     steps.begin();
-    // Who has not answered by now is asked again when all others' records have had their turn.
+    // Give up on replicas that have not responded by now. Their records are retried in the next scan.
     if (batch !== null && batch.sinceMs + timing.expiryMs <= clock.now().monoMs) {
       const last = batch;
       last.end();

@@ -1,8 +1,9 @@
 /**
- * The middle of a pull between large stores: fetches all that the peer holds newer by comparing Merkle trees, so it costs what differs.
+ * The main phase of a pull between large stores. It compares Merkle trees, so its cost is proportional to the differences.
  *
- * It sends the messages of anti-entropy (`tree-session.ts`), but may leave nothing out. So it repeats requests, and asks again for the
- * ranges that an answer may not have reached. Several requests are open at a time, which keeps both nodes busy and shares syncs.
+ * It uses the anti-entropy messages of `tree-session.ts`, but must miss nothing. So it retries requests, and repeats the ranges
+ * that a truncated response did not reach. Several requests are open at once, which keeps both nodes busy and lets them share
+ * disk syncs.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import type { FetchRequest, PullReply, ReplyMessage, TreeReply, TreeRequest } from "../../base/messages.ts";
@@ -12,10 +13,13 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import { childPaths, type MerkleTree, ROOT } from "../quorum/merkle.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** With all peers together, since their answers may arrive in one turn of the event loop. */
+/** The limit on open requests across all peers, since their responses may arrive in one turn of the event loop. */
 const REQUESTS_MAX = 8;
 
-/** Comparisons with several peers begin far apart, so each finds most ranges equal by the time it gets there. The last range is next. */
+/**
+ * Returns the top-level ranges as a stack. Each peer starts at a different range, so most are already equal when a second one
+ * gets there.
+ */
 export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): TreePath[] {
   const others = host.others();
   const first = Math.floor((BRANCHES * Math.max(0, others.indexOf(peer))) / Math.max(1, others.length));
@@ -24,26 +28,26 @@ export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): Tr
 }
 
 export class TreePull implements PendingCall {
-  /** How many requests were answered. */
+  /** The number of responses received. */
   answered = 0;
   private readonly host: PullHost;
   private readonly peer: string;
   private readonly onEnd: (isWhole: boolean) => void;
   private readonly epoch: number;
   private readonly incarnation: number;
-  /** Ranges to compare, each with the peer's digest if that is known. The last one is next. */
+  /** A stack of the ranges to compare, each with the peer's digest if known. */
   private readonly ranges: (TreePath & { readonly theirs?: number })[];
   private readonly wanted: string[] = [];
   private readonly asked = new Map<
     number,
     { readonly request: TreeRequest | FetchRequest; isLate: boolean }
   >();
-  /** How many pages are on their way to the disk. */
+  /** The number of received pages that are being stored. */
   private keeping = 0;
   private isWaiting = false;
   private isOver = false;
 
-  /** @param onEnd not called after `end` */
+  /** @param onEnd called when the pull finishes or fails, but not after `end` */
   constructor(host: PullHost, peer: string, onEnd: (isWhole: boolean) => void) {
     this.host = host;
     this.peer = peer;
@@ -53,7 +57,7 @@ export class TreePull implements PendingCall {
     this.ranges = firstRangesFor(host, peer);
   }
 
-  /** Begins, or repeats the requests that were open at the last call too. */
+  /** Starts the pull, or resends the requests that have been open since the previous call. */
   urge(): void {
     const { rpc } = this.host;
     for (const open of this.asked.values()) {
@@ -85,7 +89,7 @@ export class TreePull implements PendingCall {
   }
 
   onReset(): void {
-    // `urge` asks again.
+    // The next `urge` resends the requests.
   }
 
   private finish(isWhole: boolean): void {
@@ -97,7 +101,7 @@ export class TreePull implements PendingCall {
   private goOn(): void {
     const { rpc, trees, hooks, epoch } = this.host;
     const { ranges, wanted, incarnation } = this;
-    // Nobody reports a move while no request is open.
+    // Check the epoch here, because `onMove` is called only while a request is open.
     if (epoch() !== this.epoch || rpc.incarnation !== incarnation) this.finish(false);
     const openMax = Math.ceil(REQUESTS_MAX / Math.max(2, this.host.others().length));
     const fetchedMax = sizeOf(hooks, "keysPerFetch");
@@ -148,7 +152,7 @@ export class TreePull implements PendingCall {
 
   private follow({ branches }: TreeReply, { ranges }: TreeRequest): void {
     const last = branches.at(-1);
-    // An answer always has the first range that differs.
+    // A response always includes the first range that differs, so an empty one means that all are equal.
     if (last === undefined) return;
     const reached = ranges.findIndex(({ depth, bits }) => depth === last.depth && bits === last.bits);
     this.ranges.push(...ranges.slice(reached + 1));

@@ -17,32 +17,32 @@ import type {
 import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { firstRangesFor } from "./tree-pull.ts";
 
-/** After so many, it is the peer that is behind, and has enough to do. The next session goes on from there. */
+/** After this many listed keys without a newer one, the peer is the one that is behind, so stop. The next session resumes there. */
 const NAMED_IN_VAIN_MAX = 1024;
 
 /**
- * Fetches from one peer whatever it holds newer than this node, of the keys that both own: compares the two trees
- * from their roots down, and fetches what turns out to be newer there. If all is equal that is one short message each
- * way. What is newer here the peer finds out when it is its turn to ask.
+ * One round of anti-entropy with a peer: compares the Merkle trees of the shared keys from the root down, and fetches the peer's
+ * newer records. If all are equal, that costs one short message each way. The peer fetches this node's newer records in its own
+ * round.
  */
 export class TreeSession implements PendingCall {
   readonly peer: string;
   isOver = false;
-  /** Monotonic time. */
+  /** When the session began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly host: PullHost;
   private request: RequestMessage | null = null;
-  /** Ranges to compare; the deepest are compared first, so there are never many. */
+  /** A stack of the ranges to compare. It stays small because the deepest are compared first. */
   private readonly open: TreePath[];
   /** Keys to fetch. */
   private wanted: string[] = [];
-  /** The peer has named so much that it may have left out the rest. */
+  /** True if a response was so long that the peer may have truncated it. */
   private isCut: boolean;
-  /** How many keys the peer has named since the last one that was newer there. */
+  /** The number of keys that the peer has listed since the last one for which it had a newer record. */
   private namedInVain = 0;
-  /** It got something that it lacked, since it last began at the root. */
+  /** True if this node has received a missing record since the session last started at the root. */
   private hasGained = false;
-  /** False when something could not be kept. */
+  /** False if a record could not be stored. */
   private isWhole = true;
   private readonly compared: ((isNamed: boolean) => void) | null;
 
@@ -57,11 +57,11 @@ export class TreeSession implements PendingCall {
     this.compared = host.hooks.witness?.compares(peer) ?? null;
   }
 
-  /** Takes the next step; the first, when it is new. */
+  /** Sends the next request, or ends the session if none is left. */
   send(): void {
     const { rpc, hooks } = this.host;
     const tree = this.host.trees.with(this.peer);
-    // A later round finds it built.
+    // The tree is still being built, so leave the comparison to a later round.
     if (tree === null) return this.end();
     const request = this.nextRequest(tree) ?? this.beginAgain(tree);
     if (request === null) {
@@ -112,7 +112,7 @@ export class TreeSession implements PendingCall {
     return { type: "fetch", incarnation, request, keys: this.wanted.slice(0, isShort ? 1 : fetchedMax) };
   }
 
-  /** What the peer left out is found from the root, now that the rest is equal. */
+  /** Restarts from the root to find what a truncated response left out, now that the rest is equal. */
   private beginAgain(tree: MerkleTree): TreeRequest | FetchRequest | null {
     if (!this.isCut || !this.hasGained) return null;
     this.isCut = false;
@@ -142,7 +142,7 @@ export class TreeSession implements PendingCall {
     }
     if (characters >= sizeOf(hooks, "charactersPerPage")) {
       this.isCut = true;
-      // What filled the page may have come from elsewhere meanwhile.
+      // The records that filled the page may have arrived from another peer meanwhile, which is progress too.
       this.hasGained ||= ranges.some((range) => range.digest !== tree.digestAt(range));
     }
     if (this.namedInVain > NAMED_IN_VAIN_MAX && this.wanted.length === 0) this.end();
@@ -151,7 +151,7 @@ export class TreeSession implements PendingCall {
 
   private take({ records, coveredTo }: PullReply, { keys }: FetchRequest): void {
     const done = coveredTo === null ? keys.length : keys.indexOf(coveredTo) + 1;
-    // A page that covers nothing would be asked for for ever.
+    // Give up if the page covers no key, or the same request would repeat forever.
     if (done === 0) {
       this.end();
       return;
@@ -161,10 +161,10 @@ export class TreeSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(records, (isWhole) => {
       if (!isWhole) this.isWhole = false;
-      // Nobody has reported a move while no request was open.
+      // Check the epoch here, because `onMove` is called only while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       const { store } = this.host;
-      // Perhaps the same came from elsewhere meanwhile, or something newer.
+      // It also counts as progress if the same record, or a newer one, has arrived from another peer.
       this.hasGained ||= records.some(({ key, version }) => {
         const own = store.peek(key);
         return own !== undefined && compareVersions(own.version, version) >= 0;
@@ -174,20 +174,23 @@ export class TreeSession implements PendingCall {
   }
 }
 
-/** The other end of a comparison: what differs, by digests of smaller ranges, or by name when little is left. Null while its tree is being built. */
+/**
+ * Responds to a tree request. For each differing range, sends its subrange digests or, if small, its keys. Null while the tree is
+ * being built.
+ */
 export function answerTree(host: PullHost, from: string, request: TreeRequest): TreeReply | null {
   const tree = host.trees.with(from);
   if (tree === null) return null;
   const branches: TreeBranch[] = [];
   const isShort = host.hooks.maybe("short-lists");
-  // Keys are named when so few, or fewer, are left in a range.
+  // A range with at most this many records is listed key by key.
   const namedMax = isShort ? 0 : sizeOf(host.hooks, "keysPerRange");
   const charactersMax = isShort ? 1 : sizeOf(host.hooks, "charactersPerPage");
   let characters = 0;
   for (const { depth, bits, digest } of request.ranges) {
     const path = { depth, bits };
     if (tree.digestAt(path) === digest) continue;
-    // The rest is notified when the asker has these, and asks again in a later round.
+    // The requester asks for the remaining ranges later, once it has handled these.
     if (characters >= charactersMax) break;
     if (depth < DEPTH_MAX && tree.countAt(path) > namedMax) {
       branches.push({
@@ -212,7 +215,7 @@ export function answerTree(host: PullHost, from: string, request: TreeRequest): 
   };
 }
 
-/** The records of these keys, of the first ones only when they are long. */
+/** Responds with the records of the requested keys, stopping when the page is full. */
 export function answerFetch(host: PullHost, request: FetchRequest): PullReply {
   const records: CacheRecord[] = [];
   let characters = 0;
