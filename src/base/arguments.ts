@@ -1,14 +1,11 @@
-/**
- * What callers may pass. Everything is checked before an operation starts: a bad argument sends nothing and
- * changes nothing.
- */
+/** Validation of callers' arguments. It runs before an operation starts, so a bad argument sends nothing and changes nothing. */
 import { InvalidArgumentError, messageOf } from "./errors.ts";
 import { describe } from "./names.ts";
 import type { Limits } from "./options.ts";
 
 const DEADLINE_MS_MAX = 2_147_483_647;
 
-/** @param what the word that error messages use for it, such as "topic" */
+/** @param what the name that error messages use for the key, such as "topic" */
 export function requireKey(key: unknown, limits: Limits, what = "key"): asserts key is string {
   if (typeof key !== "string") {
     throw new InvalidArgumentError("invalid-key", `a ${what} must be a string, got ${describe(key)}`);
@@ -19,7 +16,7 @@ export function requireKey(key: unknown, limits: Limits, what = "key"): asserts 
     const problem = `the ${what} has ${bytes} bytes; at most ${limits.keyBytesMax} (limits.keyBytesMax)`;
     throw new InvalidArgumentError("invalid-key", problem);
   }
-  // Half a surrogate pair has no UTF-8, so two such keys could become one on the wire. ASCII has none.
+  // A lone surrogate has no UTF-8 encoding, so two such keys could collide on the wire. ASCII keys skip the check.
   if (bytes !== key.length && LONE_SURROGATE.test(key)) {
     throw new InvalidArgumentError(
       "invalid-key",
@@ -28,7 +25,7 @@ export function requireKey(key: unknown, limits: Limits, what = "key"): asserts 
   }
 }
 
-/** A version as `lookup` returns it, or null for none. */
+/** Requires a version string as `lookup` returns it, or null. */
 export function requireVersion(version: unknown): asserts version is string | null {
   if (version === null || (typeof version === "string" && version.length > 0)) return;
   throw new InvalidArgumentError(
@@ -37,7 +34,7 @@ export function requireVersion(version: unknown): asserts version is string | nu
   );
 }
 
-/** Half a surrogate pair has no UTF-8, so other nodes and the journal would get another text. */
+/** A lone surrogate has no UTF-8 encoding, so other nodes and the write-ahead log would receive a different string. */
 export const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function requireTtl(ttlMs: unknown, limits: Limits): asserts ttlMs is number {
@@ -47,7 +44,7 @@ export function requireTtl(ttlMs: unknown, limits: Limits): asserts ttlMs is num
   throw new InvalidArgumentError("invalid-ttl", `a ttl must be ${expected}, got ${describe(ttlMs)}`);
 }
 
-/** A length of time that may be nothing. */
+/** Requires a duration, which may be zero. */
 export function requireSpan(name: string, spanMs: unknown, limits: Limits): asserts spanMs is number {
   if (typeof spanMs === "number" && spanMs >= 0 && spanMs <= limits.ttlMsMax) return;
   const expected = `a number of milliseconds from 0 to ${limits.ttlMsMax} (limits.ttlMsMax)`;
@@ -86,7 +83,7 @@ export function requireDeadline(deadlineMs: unknown): asserts deadlineMs is numb
   throw new InvalidArgumentError("invalid-deadline", problem);
 }
 
-/** One of a few words. */
+/** Requires an option to be one of the given words. */
 export function requireChoice(name: string, word: unknown, words: readonly string[]): void {
   if (words.some((each) => each === word)) return;
   const expected = words.map((each) => `"${each}"`).join(" or ");
@@ -96,7 +93,7 @@ export function requireChoice(name: string, word: unknown, words: readonly strin
   );
 }
 
-/** So many tags a value may have: whoever reads it asks for each. */
+/** The limit on a value's tags. Every read of the value has to look up each tag. */
 const TAGS_MAX = 16;
 
 export function requireTags(tags: unknown, limits: Limits): asserts tags is readonly string[] {

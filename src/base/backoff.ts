@@ -2,17 +2,17 @@ import { type Clock, ms, type TimerHandle } from "@phyxius/clock";
 
 export interface BackoffOptions {
   readonly clock: Clock;
-  /** The first wait, in whole milliseconds: as long as it says. */
+  /** The first delay, in whole milliseconds. It has no jitter. */
   readonly firstMs: number;
-  /** Each wait is twice the one before, up to this. */
+  /** The maximum delay. Each delay doubles until it reaches this. */
   readonly maxMs: number;
-  /** Uniform in [0, 1): shortens every wait but the first by up to a half, so that not all come back together. */
+  /** Returns a uniform number in [0, 1). The jitter shortens each later delay by up to half, to spread out retries. */
   readonly random: () => number;
 }
 
 /**
- * Does something again and again, ever more slowly, until it is cancelled. (Exponential backoff with jitter: M. Brooker,
- * "Exponential Backoff And Jitter", AWS Architecture Blog, 2015.)
+ * Repeats work with exponential backoff and jitter until it is cancelled (M. Brooker, "Exponential Backoff And Jitter", AWS
+ * Architecture Blog, 2015).
  */
 export class Backoff implements TimerHandle {
   private readonly options: BackoffOptions;
@@ -27,7 +27,7 @@ export class Backoff implements TimerHandle {
     this.timer = this.arm(this.waitMs);
   }
 
-  /** For something new that is waited for: the next wait is the first one again, if there was one since. */
+  /** Resets the backoff to its first delay, unless it is still at that delay. */
   startAnew(): void {
     const { firstMs } = this.options;
     if (this.waitMs === firstMs) return;

@@ -31,7 +31,7 @@ export class BriefMap<Key, Value> {
     this.map = new Map(this.map);
   }
 
-  /** A copy. */
+  /** Returns a copy of the values. */
   values(): Value[] {
     return [...this.map.values()];
   }

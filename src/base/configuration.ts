@@ -1,33 +1,32 @@
 /**
- * Who belongs to the cluster. A configuration is decided once per epoch and never changes; a change of members is
- * two new epochs: one in which the old members and the new ones decide together, then one of the new alone. See
- * `docs/decisions/0013-membership.md`.
+ * Cluster membership. Each epoch has one configuration, which never changes. A membership change takes two epochs: a joint one in
+ * which old and new members decide together, and then one with only the new members. See `docs/decisions/0013-membership.md`.
  */
 import { InvalidArgumentError } from "./errors.ts";
 import { describe, requireOptions } from "./names.ts";
 
 export interface Member {
   readonly id: string;
-  /** The room or data centre that it fails with; null when that is not known. */
+  /** The member's failure domain, such as a rack or data centre. Null if it is unknown. */
   readonly zone: string | null;
 }
 
 export interface Configuration {
-  /** Counted from 1. A flush skips some. */
+  /** The epoch number, counted from 1. A flush skips some numbers. */
   readonly epoch: number;
-  /** In the order of their ids. */
+  /** The members, sorted by id. */
   readonly members: readonly Member[];
-  /** While a change is under way: the members before it. */
+  /** The old members while a change is in progress, and otherwise null. */
   readonly previous: readonly Member[] | null;
 }
 
-/** A change of members. What goes and what comes may go and come at once: that replaces a node. */
+/** A membership change. It may add and remove nodes at once, for example to replace a node. */
 export interface MemberChange {
-  /** Nodes that the transport knows and that are no members, or members, with the zone in which they are by now. */
+  /** Nodes to add, which the transport must already know. Listing a current member with a new zone moves it to that zone. */
   readonly add?: readonly (string | Member)[] | undefined;
-  /** Members that are up: each is notified when it may stop. */
+  /** Running members to remove. Each is notified when it may stop. */
   readonly drain?: readonly string[] | undefined;
-  /** Members that are gone for good. */
+  /** Members to remove that are permanently down. */
   readonly remove?: readonly string[] | undefined;
 }
 
@@ -35,28 +34,28 @@ export function firstConfiguration(members: readonly Member[]): Configuration {
   return { epoch: 1, members: sorted(members), previous: null };
 }
 
-/** The first half of a change: the old members and the new ones decide together. */
+/** Returns the joint configuration that starts a change, in which the old and new members decide together. */
 export function jointOf({ epoch, members }: Configuration, next: readonly Member[]): Configuration {
   return { epoch: epoch + 1, members: sorted(next), previous: members };
 }
 
-/** The second half: the new members alone. It depends on nothing else, so there are no two of one epoch. */
+/** Returns the configuration that completes a change. It follows from the joint one alone, so all nodes derive the same. */
 export function finalOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + 1, members, previous: null };
 }
 
 /**
- * A flush is a change to the same members that takes so many epochs in place of two. The number is odd, so no series of other changes
- * looks like one flush. It is part of messages and logs: see `docs/decisions/0032-flush.md`.
+ * A flush is a change to the same members that takes this many epochs instead of two. The number is odd, so no series of other
+ * changes looks like one flush. It is part of the wire and log formats: see `docs/decisions/0032-flush.md`.
  */
 export const FLUSH_EPOCHS = 1001;
 
-/** The first half of a flush. */
+/** Returns the joint configuration that starts a flush. */
 export function flushOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + FLUSH_EPOCHS - 1, members, previous: members };
 }
 
-/** The epochs of all changes that began after the one configuration, up to the other one. */
+/** Counts the epochs of all changes that began after `from`, up to and including any in progress in `to`. */
 export function epochsBetween(from: Configuration, to: Configuration): number {
   return to.epoch + (to.previous === null ? 0 : 1) - from.epoch - (from.previous === null ? 0 : 1);
 }
@@ -67,7 +66,7 @@ export function changesBetween(from: Configuration, to: Configuration): number {
   return Math.floor(epochs / FLUSH_EPOCHS) + Math.floor((epochs % FLUSH_EPOCHS) / 2);
 }
 
-/** Whether `next` is the first half of the change or flush that follows these members, who were alone in that epoch. */
+/** Whether `next` is a joint configuration, of a change or a flush, that directly follows this stable configuration. */
 export function beginsAfter({ epoch, members }: Configuration, next: Configuration): boolean {
   if (next.previous === null || !haveSameMembers(next.previous, members)) return false;
   return (
@@ -76,7 +75,7 @@ export function beginsAfter({ epoch, members }: Configuration, next: Configurati
   );
 }
 
-/** Every node that has a part in it, each once. */
+/** Returns the ids of the configuration's new and old members, without duplicates. */
 export function nodesOf({ members, previous }: Configuration): readonly string[] {
   const ids = members.map(({ id }) => id);
   const gone = (previous ?? []).map(({ id }) => id).filter((id) => !ids.includes(id));
@@ -95,9 +94,9 @@ export function haveSameMembers(a: readonly Member[], b: readonly Member[]): boo
 }
 
 /**
- * The members after a change.
- * @param known every node that the transport reaches, and this one
- * @throws InvalidArgumentError when it cannot be made
+ * Returns the members after a change.
+ * @param known this node and every node that the transport can reach
+ * @throws InvalidArgumentError if the change is invalid
  */
 export function membersAfter(
   { members }: Configuration,
@@ -117,7 +116,7 @@ export function membersAfter(
   for (const { id, zone } of comers) {
     if (!known.includes(id))
       throw refused(`"${id}" is not a node of the transport: let it know the node first`);
-    // A name alone says nothing about the zone.
+    // Adding a member by name alone does not change its zone.
     const isSame = (member: Member): boolean =>
       member.id === id && (member.zone === zone || add.includes(id));
     if (members.some(isSame)) throw refused(`"${id}" is a member already`);
@@ -136,7 +135,10 @@ export function membersAfter(
   return next;
 }
 
-/** A member as a program names it. @param refusal makes the error for a zone that is no text */
+/**
+ * Normalizes a member that a caller has given.
+ * @param refusal builds the error for a zone that is not a string
+ */
 export function memberOf(member: string | Member, refusal: (zone: unknown, id: string) => Error): Member {
   if (typeof member === "string") return { id: member, zone: null };
   const { id } = member;
@@ -153,18 +155,18 @@ function refused(why: string): InvalidArgumentError {
   return new InvalidArgumentError("invalid-members", `the change of members cannot be made: ${why}`);
 }
 
-/** Whom to ask about a key, and who of them count together. */
+/** The replicas of a key, and the groups among them that each need a quorum. */
 export interface Owners {
-  /** Each once; the best first, while no change of members is under way. */
+  /** The distinct replicas. They are in order of preference unless a membership change is in progress. */
   readonly nodes: readonly string[];
   /**
-   * Places in `nodes`. A decision needs enough of every group: of the key's replicas or, during a change of members,
-   * of its old ones and of its new ones. All groups are of the same size, N.
+   * Groups of indexes into `nodes`, each of size N. There is one group, or two during a membership change: the old replicas and
+   * the new. A decision needs a quorum in every group.
    */
   readonly groups: readonly (readonly number[])[];
 }
 
-/** Null if the node keeps all keys. */
+/** Returns a filter for the keys that a node keeps when it moves between configurations, or null if it keeps all. */
 export type KeptKeys = (
   self: string,
   from: Configuration,

@@ -47,22 +47,22 @@ export class CacheError extends Error {
 export class InvalidArgumentError extends CacheError {}
 
 /**
- * The answer of one replica: the version that it stores, as text, or that it stores none; that it stored the
- * write, has no room for it, or refused a timestamp ahead of its clock. Null if it did not answer,
- * restarted after it had, or said something else, such as that another write has begun.
+ * One replica's response. `said` is its stored version (null if it has no record), or whether it stored the write, is full, or
+ * rejected a timestamp ahead of its clock. `said` is null if it was silent, has restarted since, or reported something else, such
+ * as a competing write.
  */
 export interface ReplicaAnswer {
   readonly node: string;
   readonly said: { readonly version: string | null } | "stored" | "full" | "ahead" | null;
 }
 
-/** The answers of all replicas that were asked. */
+/** The responses of all replicas that were contacted. */
 export interface ReplicaAnswers {
-  /** In the order of the key's replicas. */
+  /** One entry per replica, in the key's replica order. */
   readonly replicas: readonly ReplicaAnswer[];
   readonly answered: readonly string[];
   readonly silent: readonly string[];
-  /** How many answers were needed. */
+  /** The number of responses that were needed. */
   readonly needed: number;
 }
 
@@ -119,7 +119,7 @@ export class IndeterminateError extends CacheError {
   }
 }
 
-/** Too many replicas of the key have no room for a new one. The write certainly did not happen. */
+/** Too many replicas of the key are full. The write certainly did not happen. */
 export class StoreFullError extends CacheError {
   constructor(message: string) {
     super("store-full", message);
@@ -154,7 +154,7 @@ export class LoadShedError extends LoadError {
   }
 }
 
-/** The caller gave up. Other callers that wait for the same load continue. */
+/** The caller aborted the call. Other callers that wait for the same load continue. */
 export class AbortedError extends CacheError {
   constructor(key: string) {
     super(
@@ -181,7 +181,7 @@ export class ConnectionResetError extends CacheError {
   }
 }
 
-/** Another change of members was decided instead. This one did not happen. */
+/** A different membership change was decided first, so the requested change did not happen. */
 export class ConflictingChangeError extends CacheError {
   constructor(message: string) {
     super("conflicting-change", message);
@@ -193,9 +193,9 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What may keep nodes of a cluster apart, or do harm. */
+/** Problems that keep a cluster's nodes from connecting, or that put its data at risk. */
 export type ProblemCode =
-  /** Nobody else can be reached, or too few to begin. */
+  /** Too few other nodes are reachable to form the cluster. */
   | "waiting"
   | "wrong-secret"
   | "other-cluster"
@@ -206,14 +206,14 @@ export type ProblemCode =
   | "clock-off"
   /** The node runs on an older copy of its write-ahead log, because no other replica exists. */
   | "outdated-log"
-  /** Who belongs to the cluster cannot be changed as it should. */
+  /** A necessary membership change cannot be made. */
   | "members"
   /** The cluster has grown beyond its replicas, so transactions are no longer atomic across keys. */
   | "split-transactions"
-  /** The members can never be changed, nor can the cluster answer, until all nodes have been stopped. */
+  /** The cluster can neither change its members nor serve requests until all nodes have been stopped. */
   | "lost-memory";
 
-/** What can be wrong with a frame. */
+/** The reasons for which a frame can fail to decode. */
 export type WireErrorKind =
   | "truncated"
   | "too-large"

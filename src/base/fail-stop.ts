@@ -1,21 +1,20 @@
 /**
- * States that must never be, whatever peers, disks and clocks do.
+ * Assertions for invariants that must hold whatever peers, disks and clocks do.
  *
- * A node that finds itself in one has a bug, and does not know which of its answers are right. So it ends its incarnation, which
- * the other nodes survive, rather than answer wrongly (a fail-stop processor: F. B. Schneider, 1984). These checks cost
- * little, and stay on in production.
+ * A node that violates one has a bug, and cannot trust its own responses. So it stops, which the other nodes tolerate, rather
+ * than respond wrongly (a fail-stop processor: F. B. Schneider, 1984). The checks are cheap, and stay on in production.
  */
 export interface FailStop {
-  /** Why the node has ended its incarnation; null while it has not. */
+  /** The failed assertion that has stopped the node, or null. */
   readonly problem: string | null;
   /**
-   * True where it holds. Otherwise nothing leaves this node any more, and whoever asked should go no further.
-   * @param say the values that contradict each other
+   * Returns the condition. If it is false, the node stops and sends nothing more, and the caller should go no further.
+   * @param say describes the values that contradict each other
    */
   holds(condition: boolean, say: () => string): boolean;
 }
 
-/** @param fail called once */
+/** @param fail called for the first failed assertion only */
 export function createFailStop(fail: (problem: string) => void): FailStop {
   const failStop: FailStop & { problem: string | null } = {
     problem: null,

@@ -1,8 +1,7 @@
 /**
- * Deterministic 32-bit integer hashes, for placement and digests. Not for secrets.
+ * Deterministic 32-bit hashes for placement and digests. They are not cryptographic.
  *
- * Integer arithmetic only: the same bits on every version of Node and on every machine, so that all members
- * of a cluster agree without talking.
+ * They use only integer arithmetic, so every Node.js version and machine computes the same bits, and all members agree.
  */
 
 const FNV_OFFSET = 0x811c9dc5;
@@ -21,7 +20,7 @@ export function hashText(text: string): number {
   return mix32(absorb(FNV_OFFSET, text));
 }
 
-/** The same as `hashText` of both with a space between them, without making that text. */
+/** Equals `hashText` of the two strings joined by a space, without allocating that string. */
 export function hashWords(first: string, second: string): number {
   return mix32(absorb(absorb(absorb(FNV_OFFSET, first), " "), second));
 }

@@ -4,13 +4,11 @@ import type { Witness } from "./witness.ts";
 /**
  * Points at which a simulation can intervene in the cache's own code. Outside a simulation they do nothing.
  *
- * - At a *detour* the code may take an unlikely but legal path: it sends a message twice, or skips a round of
- *   repair. All of this could also happen by itself, so no promise of a policy may depend on it. (This
- *   follows FoundationDB's `BUGGIFY`; Zhou et al., "FoundationDB: A Distributed Unbundled Transactional Key
- *   Value Store", SIGMOD 2021.)
- * - A *probe* reports that something rare has happened. If a probe fires in no run of a campaign, the
- *   campaign does not test that behaviour.
- * - At a *crash point* the machine may lose power between two steps that belong together.
+ * - At a *detour* the code may take an unlikely but legal path, such as sending a message twice or skipping a repair round. That
+ *   could also happen naturally, so no guarantee may depend on it. This follows FoundationDB's `BUGGIFY` (Zhou et al.,
+ *   "FoundationDB: A Distributed Unbundled Transactional Key Value Store", SIGMOD 2021).
+ * - A *probe* reports a rare event. If a probe fires in no run of a campaign, the campaign does not test that behaviour.
+ * - At a *crash point* the machine may lose power between two related steps.
  */
 export interface Hooks {
   /** Whether to take the detour now. Always false outside a simulation. */
@@ -19,19 +17,18 @@ export interface Hooks {
   /** Does not return if the machine crashes here. */
   crashpoint(point: Crashpoint): void;
   /**
-   * Called once, when a part of a node is made, of what that part holds only while something is under way, and how to count it.
-   * Some time after the last operation nothing may be left: whatever is then stays for ever.
-   *
-   * @param what in the plural
+   * Registers a leak check. A component calls this once, when it is created, for items that it should hold only while work is in
+   * progress. The count must return to 0 some time after the last operation.
+   * @param what the name of the items, in the plural
    */
   readonly holds?: ((what: string, count: () => number) => void) | undefined;
-  /** Called with a function that frees what outlives a node in its process if nobody stops it, as when a simulated machine crashes. */
+  /** Registers a function that frees the node's process-wide resources if it is never stopped, as when a simulated machine crashes. */
   readonly whenCutOff?: ((free: () => void) => void) | undefined;
-  /** Called with how many records the node has just read or written, and how many bytes it has hashed. Virtual time does not show how long that takes. */
+  /** Reports the records that the node has just read or written, and the bytes it has hashed. Virtual time does not show that cost. */
   readonly onWork?: ((records: number, hashedBytes: number) => void) | undefined;
   /**
-   * Reports what weakens a guarantee, so that checks excuse no more than has happened. `near-limit` has an empty key, and means that the
-   * store may reject values from now on.
+   * Reports an event that weakens a guarantee, so that checkers excuse only what has really happened. `near-limit` has an empty
+   * key, and means that the store may reject values from now on.
    */
   readonly onKey?:
     | ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string, before?: StoreContents) => void)
@@ -46,7 +43,7 @@ export interface Hooks {
   /** Reports that this node has become the leader of a term, for the invariant `one-leader-per-term`. Undefined outside a simulation. */
   readonly elected?: ((election: { readonly group?: string; readonly term: number }) => void) | undefined;
   readonly witness?: Witness | undefined;
-  /** Sizes to use in place of the usual ones. */
+  /** Overrides for the default sizes in `SIZES`. */
   readonly sizes?: Partial<Sizes> | undefined;
 }
 
@@ -61,7 +58,7 @@ export function sizeOf({ sizes }: Pick<Hooks, "sizes">, name: keyof Sizes): numb
   return sizes?.[name] ?? SIZES[name];
 }
 
-/** For programs outside a simulation. */
+/** The no-op hooks that are used outside a simulation. */
 export const NO_HOOKS: Hooks = {
   maybe: () => false,
   sometimes() {},

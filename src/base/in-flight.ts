@@ -3,30 +3,32 @@ import type { Hooks } from "./hooks.ts";
 import { StartTimes } from "./start-times.ts";
 
 /**
- * For how long what is older may still be under way, as a share of the grace, so that nothing comes after what had
- * replaced it was forgotten: between the two lies half the grace, see `tombstone-collection.ts`. What is left, an eighth, a message
- * may take on its way.
+ * How long an old record may stay in flight, as a share of the grace period. It must not arrive after the tombstone that replaced
+ * it is dropped, which takes half the grace period (see `tombstone-collection.ts`). The remaining eighth is for message delay.
  */
 export const IN_FLIGHT = {
-  /** From the beginning of an operation to the last that it asks replicas for. */
+  /** The time from the start of an operation to its last request. */
   operation: 1 / 4,
-  /** From the end of a read to the last replica that is brought up to what was read. */
+  /** The time from the end of a read to its last read repair. */
   lateAnswers: 1 / 8,
-  /** From the beginning of a write to the last time that it is handed to a replica that had missed it. */
+  /** The time from the start of a write to the last delivery of its hint. */
   hint: 3 / 8,
 } as const;
 
-/** What this node has begun and not ended, as far as it may still ask anybody to store something. */
+/** Tracks this node's unfinished work that may still send a record to a replica. */
 export interface InFlight {
-  /** @param oldest when the first of some kind began of what is left; Infinity for none. Monotonic time. */
+  /**
+   * Adds a source of work.
+   * @param oldest returns the monotonic start time of its oldest unfinished item, or Infinity
+   */
   include(oldest: () => number): void;
-  /** Something began then. Returns how to say that it is over. */
+  /** Records work that began at `sinceMs`. Returns a function to call when it ends. */
   begin(sinceMs: number): () => void;
-  /** Infinity when nothing is under way. */
+  /** When the oldest unfinished work began, or Infinity if there is none. */
   oldestMs(): number;
 }
 
-/** Who follows changes always has a question under way. It has an answer after a second, or gives up after three. */
+/** Work that lasts longer counts as a leak. A change follower's long poll is answered after one second, or times out after three. */
 const LONG_MS = 4000;
 
 export function createInFlight(clock: Pick<Clock, "now">, hooks: Pick<Hooks, "holds"> = {}): InFlight {
@@ -36,7 +38,7 @@ export function createInFlight(clock: Pick<Clock, "now">, hooks: Pick<Hooks, "ho
   hooks.holds?.("questions and loads under way for long", () =>
     begun.countBefore(clock.now().monoMs - LONG_MS),
   );
-  // Whoever takes the time from another clock has never begun, and what replaced it is forgotten too early.
+  // A start time in the future comes from the wrong clock. Barriers would not wait for that work, and drop tombstones too early.
   hooks.holds?.("work that begins in the future", () => (isAhead ? 1 : 0));
   return {
     include: (oldest) => void kinds.push(oldest),

@@ -1,9 +1,9 @@
 /**
- * Generators to use in place of one that is declared inside a function. V8 gives each of those a hidden class of its own, which
- * keeps everything in its scope alive until the next full garbage collection.
+ * Shared generators, to avoid declaring one inside a function. V8 gives each such generator its own hidden class, which keeps its
+ * whole scope alive until the next full garbage collection.
  */
 
-/** The same items. Calls `visit` with each one when it is taken. */
+/** Yields the items unchanged, calling `visit` with each as it is consumed. */
 export function* tapped<Item>(items: Iterable<Item>, visit: (item: Item) => void): Generator<Item> {
   for (const item of items) {
     visit(item);
@@ -15,7 +15,7 @@ export function* chained<Item>(...parts: readonly Iterable<Item>[]): Generator<I
   for (const part of parts) yield* part;
 }
 
-/** The list with one more item. For lists that mostly have only one: `push` makes room for 17 in an empty array. */
+/** Appends an item and returns the list. Saves memory for one-item lists, since `push` on an empty array allocates 17 slots. */
 export function appended<Item>(list: Item[], item: Item): Item[] {
   if (list.length === 0) return [item];
   list.push(item);

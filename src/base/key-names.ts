@@ -1,14 +1,14 @@
-/** What keys look like that programs do not give: those of namespaces, and those whose versions are generations. */
+/** The format of internal keys: keys within namespaces, and the keys that hold generations. */
 import { isLockKey, lockKeyOf } from "./lock-record.ts";
 
-/** These keys begin with it, and no other. */
+/** All internal keys, and no others, begin with this character. */
 export const RESERVED = "\u0000";
-/** Stands after the name of a namespace, and before its generation. Names have neither character. */
+/** Separates a namespace's name from its generation. Names contain neither this character nor `RESERVED`. */
 const GENERATION = "\u0001";
 
 /**
- * What the keys of a namespace begin with; no two keys are ever the same.
- * @param generation empty for the first one
+ * Returns the prefix of a namespace's keys. Keys of different namespaces or generations never collide.
+ * @param generation empty for the first generation
  */
 export function prefixOf(name: string, generation: string): string {
   return RESERVED + name + (generation === "" ? "" : GENERATION + generation) + RESERVED;
@@ -19,7 +19,7 @@ export function prefixOf(name: string, generation: string): string {
  * leave the keys of locks out of listings, snapshots and notifications.
  */
 export const LOG_KEY = lockKeyOf("");
-/** The `operation` of an entry. A full store takes one that a later leader repeats, or nobody could finish it. */
+/** The values of a log entry's `operation` field. A full store accepts a repeated entry, or it could never be finished. */
 export const ENTRY = { new: 1, repeated: 2 } as const;
 
 /** Whether a flush deletes the key: it is in no namespace, and is no lock or generation. */
@@ -32,7 +32,7 @@ export function generationKeyOf(name: string): string {
   return RESERVED + name + GENERATION;
 }
 
-/** The same of a tag. No namespace has an empty name. */
+/** The key whose versions are the generations of a tag. It cannot collide, because no namespace has an empty name. */
 export function tagKeyOf(tag: string): string {
   return RESERVED + GENERATION + tag;
 }
@@ -45,11 +45,11 @@ export function isGenerationKey(full: string): boolean {
 export interface NamedKey {
   readonly key: string;
   readonly namespace?: string | undefined;
-  /** Of the namespace; empty for the first one, and outside of namespaces. */
+  /** The namespace's generation. Empty for the first generation, and outside namespaces. */
   readonly generation: string;
 }
 
-/** What a program would call the key; null for one whose versions are generations. */
+/** Splits a stored key into the caller's key, namespace and generation. Null for lock and generation keys. */
 export function namedKeyOf(full: string): NamedKey | null {
   if (!full.startsWith(RESERVED)) return { key: full, generation: "" };
   const end = full.indexOf(RESERVED, 1);
@@ -72,7 +72,7 @@ export function keyText(full: string): string {
   return namespace === undefined ? `"${key}"` : `"${key}" in the namespace "${namespace}"`;
 }
 
-/** The same for all generations of a namespace. */
+/** Strips the generation from a stored key, so that the result is the same in all generations of its namespace. */
 export function lastingKeyOf(full: string): string {
   const { namespace, key } = namedKeyOf(full) ?? {};
   return namespace === undefined || key === undefined ? full : prefixOf(namespace, "") + key;

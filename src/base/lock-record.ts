@@ -1,17 +1,17 @@
-/** What is kept of a lock that somebody holds, as text. */
+/** The state of a held lock. It is stored as text. */
 export interface LockRecord {
-  /** Whose it is. */
+  /** The token that identifies the lock's holder. */
   readonly token: number;
-  /** For how long after each renewal it is his. */
+  /** How long the lock is held after each renewal. */
   readonly ttlMs: number;
-  /** Counts them, so that no two are the same. */
+  /** The number of renewals, which makes each renewal's record distinct. */
   readonly renewals: number;
 }
 
-/** As long as any text of three whole numbers. */
+/** The maximum length of three safe integers as a JSON array. */
 const TEXT_LENGTH = 52;
 
-/** Each text is as long as the one before: where no byte is left, an owner would refuse a renewal that needs another digit. */
+/** Pads the text to a fixed length, because a full replica would reject a renewal that needs one more digit. */
 export function writeLock(lock: LockRecord): string {
   return JSON.stringify([lock.token, lock.ttlMs, lock.renewals]).padEnd(TEXT_LENGTH);
 }
@@ -21,7 +21,7 @@ export function readLock(text: string): LockRecord {
   return { token, ttlMs, renewals };
 }
 
-/** No namespace has an empty name. */
+/** The prefix of lock keys. It cannot collide with a namespace, because none has an empty name. */
 const PREFIX = "\u0000\u0002";
 
 export function lockKeyOf(key: string): string {

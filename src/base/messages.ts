@@ -5,11 +5,11 @@ import type { CacheRecord } from "./record.ts";
 import type { Version } from "./version.ts";
 
 /**
- * What nodes say to each other. Every request carries the incarnation of its sender and a number that is unique in that
- * incarnation; the reply repeats both, so that a node never takes a reply to its former incarnation for one of its own.
+ * The messages between nodes. Every request carries its sender's incarnation and a number that is unique within it. The reply
+ * repeats both, so that a node never mistakes a reply to its earlier incarnation for its own.
  */
 
-/** One node's latest incarnation that somebody has heard of. */
+/** The latest known incarnation of one node. */
 export interface KnownIncarnation {
   readonly node: string;
   readonly incarnation: number;
@@ -24,14 +24,14 @@ interface Request {
 interface Reply {
   /** The incarnation of the replica that answers. */
   readonly incarnation: number;
-  /** The request that it answers, and the incarnation of the node that had asked. */
+  /** The number of the request that this answers. `requester` is the incarnation of the node that sent it. */
   readonly request: number;
   readonly requester: number;
-  /** Every node that the replica knows to have restarted, itself too; empty while there is none. */
+  /** Every node that the replica knows to have restarted, including itself. */
   readonly known: readonly KnownIncarnation[];
 }
 
-/** Asks for what a replica holds of a key: everything, or its version only. */
+/** Reads a replica's record of a key, or only its version. */
 export interface ReadRequest extends Request {
   readonly type: "read";
   readonly key: string;
@@ -40,21 +40,21 @@ export interface ReadRequest extends Request {
 
 export interface ReadReply extends Reply {
   readonly type: "read-reply";
-  /** Where nothing is held, a version as high as any that the replica has forgotten, or null. A writer gets the higher of the two. */
+  /** The record's version. Without a record, the highest forgotten version or null. A writer receives the higher of the two. */
   readonly version: Version | null;
-  /** When the record was wanted. With `abd` also when the replica has no room for a larger one. */
+  /** The record, if it was requested. `abd` also sends it when the replica is too full for a larger one. */
   readonly record: CacheRecord | null;
-  /** The replica holds nothing of the key and has no room for it; or, when the record was wanted, for a larger one. */
+  /** True if the replica is too full to add the key or, when the record was requested, to store a larger one. */
   readonly isFull: boolean;
 }
 
-/** Asks to keep a record. */
+/** Asks a replica to store a record. */
 export interface StoreRequest extends Request {
   readonly type: "store";
   readonly record: CacheRecord;
 }
 
-/** Asks to forget a key, without a trace. */
+/** Asks a replica to remove a key without leaving a tombstone. */
 export interface EraseRequest extends Request {
   readonly type: "erase";
   readonly key: string;
@@ -63,11 +63,11 @@ export interface EraseRequest extends Request {
 /** The answer to a store or an erase. */
 export interface StoreReply extends Reply {
   readonly type: "store-reply";
-  /** False: there is no room for a new key. True: the replica now holds this version or a newer one. */
+  /** True if the replica now holds this version or a newer one, and false if it rejected the record. */
   readonly isStored: boolean;
-  /** Stored, that is, a newer version is held: this one. Sent where the policy wants to know. */
+  /** The newer version that the replica already holds. Only policies that need it send it. */
   readonly newer?: Version;
-  /** Not stored, since its version is a stamp too far ahead of the replica's clock. */
+  /** True if the record was rejected because its timestamp is too far ahead of the replica's clock. */
   readonly isAhead?: boolean;
 }
 
@@ -85,14 +85,14 @@ export interface HeldVersion {
 }
 
 /**
- * Asks, of the keys both own in the range (after, upTo], for records newer than those held here. A range that holds no key
- * asks where the replica stands: see `RollCall`.
+ * Requests the shared records in the key range (after, upTo] that are newer than those in `held`. An empty range requests only
+ * the replica's status: see `RollCall`.
  */
 export interface PullRequest extends Request {
   readonly type: "pull";
-  /** Null: from the first key. */
+  /** The exclusive start of the range, or null to start at the first key. */
   readonly after: string | null;
-  /** Null: to the last key. */
+  /** The inclusive end of the range, or null to end at the last key. */
   readonly upTo: string | null;
   readonly held: readonly HeldVersion[];
 }
@@ -103,11 +103,11 @@ export interface PullReply extends Reply {
   /** The last key that this page covers; null when it covers all that was asked for. */
   readonly coveredTo: string | null;
   /**
-   * Nodes from which the replica, restarted itself, has yet to take over what it may have confirmed: all of them,
-   * and itself, while it may vote on nothing.
+   * The peers that this replica, after its own restart, still has to catch up with. While it may vote on no key, the list has all
+   * nodes, including itself.
    */
   readonly missing: readonly string[];
-  /** What binds the replica, as a voter on the next configuration, in its present one. */
+  /** The replica's votes on the next configuration. */
   readonly votes: Votes;
   /** If the replica has dropped any record: the highest counter that it has dropped or promised. */
   readonly forgotten?: number | undefined;
@@ -115,18 +115,18 @@ export interface PullReply extends Reply {
   readonly promised?: number | undefined;
 }
 
-/** Reports a configuration that was decided; whoever knows a newer one answers with that. */
+/** Announces a decided configuration. The receiver responds with its own, which may be newer. */
 export interface InformRequest extends Request {
   readonly type: "inform";
   readonly configuration: Configuration;
 }
 
-/** Asks to vote on what follows the configuration of an epoch: see `agreement.ts`. */
+/** Requests a vote on the configuration that follows `epoch`: see `agreement.ts`. */
 export interface VoteRequest extends Request {
   readonly type: "vote";
   readonly epoch: number;
   readonly ballot: Ballot;
-  /** Null asks for a promise. */
+  /** The proposal to accept, or null to request only a promise. */
   readonly configuration: Configuration | null;
 }
 
@@ -136,45 +136,42 @@ export interface VoteReply extends Reply {
   readonly votes: Votes;
 }
 
-/** Asks a new member of a configuration that changes to answer when it has what the old ones hold of its keys. */
+/** Asks a new member of a joint configuration to respond once it has copied its keys from the old members. */
 export interface TakeOverRequest extends Request {
   readonly type: "take-over";
   readonly epoch: number;
 }
 
-/**
- * The configuration in which the replica is: it was notified of this one or a newer one, or has taken over all, or must
- * refuse a request of an older epoch.
- */
+/** The replica's current configuration. It acknowledges an `inform` or a `take-over`, or rejects a request from an older epoch. */
 export interface ConfigurationReply extends Reply {
   readonly type: "configuration";
   readonly configuration: Configuration;
 }
 
-/** Asks a replica to report whatever replaces a version of a key: the sender has a copy of it. */
+/** Asks a replica to send an invalidation when this version is replaced, because the sender keeps a near copy of it. */
 export interface WatchRequest extends Request {
   readonly type: "watch";
   readonly key: string;
   readonly version: Version;
 }
 
-/** How a replica numbers its notifications to one peer: in a channel, which has a number too. */
+/** The position in a replica's numbered stream of invalidations to one peer. */
 interface Channelled {
-  /** Unique in the incarnation of the replica. */
+  /** The stream's id, which is unique within the replica's incarnation. */
   readonly channel: number;
-  /** How many invalidations it has sent in this channel. */
+  /** The number of invalidations sent in this channel. */
   readonly sequence: number;
 }
 
 export interface WatchReply extends Reply, Channelled {
   readonly type: "watch-reply";
-  /** False: the replica holds a newer version, or has no room for another watch. */
+  /** False if the replica holds a newer version, or cannot take another watch. */
   readonly isWatched: boolean;
   /** For how long the version may be served, in milliseconds from now; null when the replica does not hold it. */
   readonly remainingMs: number | null;
 }
 
-/** Asks a replica how much it has sent. */
+/** Renews the near copy leases by requesting the replica's invalidation count. */
 export interface RenewRequest extends Request {
   readonly type: "renew";
 }
@@ -183,28 +180,28 @@ export interface RenewReply extends Reply, Channelled {
   readonly type: "renew-reply";
 }
 
-/** A version that the receiver has a copy of was replaced. Nobody answers. */
+/** A one-way notice that a version of which the receiver has a near copy was replaced. */
 export interface InvalidateMessage extends Request, Channelled {
   readonly type: "invalidate";
-  /** The incarnation of the receiver that watched. */
+  /** The incarnation of the receiver that set the watch. */
   readonly holder: number;
   readonly key: string;
 }
 
-/** A range of keys, and the digest of what the asker holds there of the keys that both own. */
+/** A key range, with the sender's digest of the shared records in it. */
 export interface TreeRange extends TreePath {
   readonly digest: number;
 }
 
-/** Asks in which of these ranges both do not hold the same: see `MerkleTree`. */
+/** Asks which of these ranges differ between the two nodes: see `MerkleTree`. */
 export interface TreeRequest extends Request {
   readonly type: "tree";
   readonly ranges: readonly TreeRange[];
 }
 
-/** A range that differs: digests of the ranges that it is made of, or all that the replica holds in it. */
+/** A range that differs, with either the digests of its subranges or the versions of all its keys. */
 export interface TreeBranch extends TreePath {
-  /** As many as a range has branches, or none. */
+  /** One digest per subrange, or none if `held` lists the keys. */
   readonly digests: readonly number[];
   readonly held: readonly HeldVersion[];
 }
@@ -214,49 +211,46 @@ export interface TreeReply extends Reply {
   readonly branches: readonly TreeBranch[];
 }
 
-/** Asks for the records of these keys; a pull reply answers it. */
+/** Requests the records of these keys. The response is a `PullReply`. */
 export interface FetchRequest extends Request {
   readonly type: "fetch";
   readonly keys: readonly string[];
 }
 
-/** What JSON can say: the part of a policy's message that is the policy's own. */
+/** A JSON value, as used for the body of a policy's message. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 
-/**
- * Tells a replica of records that nobody needs any more but to keep older ones of their keys out, and asks it to hold
- * these versions, or newer ones.
- */
+/** Asks a replica to confirm that it holds these tombstones or expired records, or newer ones, so that they can be collected. */
 export interface SettleRequest extends Request {
   readonly type: "settle";
-  /** Without their values. */
+  /** The records, with their values removed. */
   readonly records: readonly CacheRecord[];
 }
 
 export interface SettleReply extends Reply {
   readonly type: "settle-reply";
-  /** Keys of which the replica does not vouch for holding what was asked for. */
+  /** The keys for which the replica cannot confirm that it holds the record. */
   readonly refused: readonly string[];
 }
 
-/** Every replica has held these versions or newer ones: whoever holds just these may drop them. Nobody answers. */
+/**
+ * A one-way notice that every replica has held these versions or newer ones, so that records of exactly these versions may be
+ * dropped.
+ */
 export interface ForgetMessage extends Request {
   readonly type: "forget";
   readonly held: readonly HeldVersion[];
 }
 
-/**
- * A step of a protocol that only the policy knows. Decoding has checked that it is well formed and no longer than a
- * frame may be; what `kind` and `body` may be the policy must check itself, as with any message.
- */
+/** A message of a policy's own protocol. The decoder checks only its form and size, so the policy must validate `kind` and `body`. */
 export interface PolicyRequest extends Request {
   readonly type: "policy";
   readonly kind: string;
   readonly key: string;
-  /** A record travels apart from the body: it is written in fewer bytes, and checked. */
+  /** A record is sent separately from the body, because its binary encoding is shorter and is validated. */
   readonly record: CacheRecord | null;
   readonly body: Json;
-  /** A batch of records. An empty one does not arrive. */
+  /** A batch of records. An empty batch arrives as undefined. */
   readonly records?: readonly CacheRecord[] | undefined;
 }
 
@@ -269,7 +263,7 @@ export interface PolicyReply extends Reply {
 /** Requests about one key, which the replication policy answers. */
 export type DataRequest = ReadRequest | StoreRequest | EraseRequest | PolicyRequest;
 
-/** Requests about who belongs to the cluster: answered whatever the epoch of their frame. */
+/** Membership requests, which are handled whatever the epoch of their frame. */
 export type MembershipRequest = InformRequest | VoteRequest | TakeOverRequest;
 
 export type MembershipReply = VoteReply | ConfigurationReply;

@@ -1,11 +1,10 @@
-/** Names that callers give: which there are, and which was meant. */
+/** Validates option names, and suggests corrections for misspelled ones. */
 import { InvalidArgumentError } from "./errors.ts";
 
 /**
- * Refuses options that are no object, or that have a name which is none of the known ones: it would change nothing,
- * and nobody would notice. No options are fine.
- *
- * @param place where they are, as in "limits"; empty for those of the cache itself
+ * Rejects options that are not an object or have an unknown name, which would otherwise be silently ignored. Undefined is
+ * allowed.
+ * @param place the option group, such as "limits"; empty for top-level options
  */
 export function requireOptions(place: string, given: unknown, known: readonly string[]): void {
   if (given === undefined || given === null) return;
@@ -21,7 +20,7 @@ export function requireOptions(place: string, given: unknown, known: readonly st
   }
 }
 
-/** "; did you mean "x"?", or nothing when no name is close: a wrong guess is worse than none. */
+/** Returns `; did you mean "x"?`, or an empty string if no name is close, since a wrong guess is worse than none. */
 export function didYouMean(text: unknown, names: readonly string[]): string {
   if (typeof text !== "string" || text.length > TEXT_LENGTH_MAX) return "";
   const [nearest] = names
@@ -33,7 +32,7 @@ export function didYouMean(text: unknown, names: readonly string[]): string {
 
 const TEXT_LENGTH_MAX = 64;
 
-/** Fewest letters to put in, take out, replace, or swap with the next one. */
+/** Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters. */
 function editsBetween(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, place) => place)];
   const at = (row: number, place: number): number => rows[row]?.[place] ?? Infinity;
@@ -56,7 +55,7 @@ function editsBetween(a: string, b: string): number {
   return at(a.length, b.length);
 }
 
-/** A value in a few words, for a message. */
+/** Describes a value briefly, for an error message. */
 export function describe(value: unknown): string {
   if (typeof value === "number" || value === null || value === undefined) return String(value);
   if (typeof value === "object") return Array.isArray(value) ? "a list" : "an object";

@@ -1,28 +1,25 @@
-/** The groups of options that all layers need, and their defaults. `src/node/cache-options.ts` has the whole. */
+/** The option groups that all layers need, and their defaults. The full set is in `src/node/cache-options.ts`. */
 
 /** The limits of a cache node. Sizes count the UTF-8 bytes of a key and of a value's text. */
 export interface Limits {
-  /** The most records. With eviction, only records with a value count. */
+  /** The maximum number of records. With eviction, only records with a value count. */
   readonly recordsMax: number;
-  /**
-   * The most bytes of all keys and values. The last value that is accepted may exceed it. No limit by
-   * default.
-   */
+  /** The maximum total size of keys and values, in bytes. The last accepted value may exceed it. Unlimited by default. */
   readonly bytesMax: number;
-  /** Only with eviction: the most records without a value, which deletions and evictions leave behind. */
+  /** With eviction, the maximum number of records without a value, which deletions and evictions leave behind. */
   readonly stubsMax: number;
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
   readonly ttlMsMax: number;
-  /** How many entries the audit log keeps. The newest stay. With 0, an operation makes no events unless somebody subscribes. */
+  /** How many of the newest entries the audit log keeps. With 0, operations produce no events unless there is a subscriber. */
   readonly journalEntriesMax: number;
-  /** How much longer the journal on disk may be than twice its size after the last rewrite. */
+  /** The write-ahead log is rewritten when it exceeds twice its size after the last rewrite by this many bytes. */
   readonly logSlackBytes: number;
-  /** The most records that are kept for replicas that did not confirm them. */
+  /** The maximum number of hints: records kept for replicas that did not acknowledge them. */
   readonly hintsMax: number;
-  /** The most loaders that run at a time. No limit by default. */
+  /** The maximum number of loaders that run at once. Unlimited by default. */
   readonly loadsMax: number;
-  /** The most loads that wait because of `loadsMax`. Further ones fail with a `LoadShedError`. Default: 0. */
+  /** The maximum number of loads that wait because of `loadsMax`. Further ones fail with a `LoadShedError`. Default: 0. */
   readonly queuedLoadsMax: number;
 }
 
@@ -30,10 +27,7 @@ export interface Limits {
 export interface Timing {
   /** How long an operation may take by default. */
   readonly deadlineMs: number;
-  /**
-   * When a replica that does not answer is asked again for the first time. Each further wait is twice as
-   * long.
-   */
+  /** The delay before a request is first resent to a silent replica. Each further delay is twice as long. */
   readonly retryMs: number;
   /** The longest wait between two retries. */
   readonly retryMsMax: number;

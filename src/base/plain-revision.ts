@@ -1,17 +1,17 @@
 /**
- * The touch of a loaded value, for releases that have no word for it: as a revision like any other. What it touches is in
- * its name, which puts it where it belongs for them too: behind that load, and before all others that are newer. (But for
- * loads of the same node in a later incarnation, which they put before it.)
+ * Encodes the touch of a loaded value as an ordinary revision, for releases that do not know nested touches. The details are
+ * packed into the node name, so that those releases also sort it after its load and before newer ones. The exception is a load by
+ * a later incarnation of the same node, which they sort first. The name consists of:
  *
- *     loader's node, 0, its incarnation, the touch's number, toucher's node, 0, length of the first
+ *     loader's node, 0, loader's incarnation, touch number, toucher's node, 0, length of the loader's node
  */
 import type { Revision } from "./version.ts";
 
 const END = "\0";
-/** Hexadecimal digits of a number up to 2^53, so that texts are in the order of the numbers. */
+/** Numbers are padded to this many hexadecimal digits, enough for 2^53, so that they sort correctly as text. */
 const DIGITS = 14;
 
-/** Without a touch of its own, and the same for the same revision only. */
+/** Encodes a revision as one without a nested touch. Distinct revisions stay distinct. */
 export function plainRevision(revision: Revision): Revision {
   const { number, node, incarnation, touch } = revision;
   if (touch === undefined) return revision;
@@ -19,7 +19,7 @@ export function plainRevision(revision: Revision): Revision {
   return { number, node: parts.join(""), incarnation: touch.incarnation };
 }
 
-/** What a plain revision says. */
+/** Decodes the result of `plainRevision`. */
 export function wholeRevision(plain: Revision): Revision {
   const { number, node: name, incarnation } = plain;
   if (!name.includes(END)) return plain;

@@ -1,15 +1,15 @@
 import { InvalidArgumentError } from "./errors.ts";
 import { didYouMean, requireOptions } from "./names.ts";
 
-/** A whole number that a user may give a policy, beside the replication. */
+/** An integer setting of a policy, in addition to the replication factor. */
 export interface PolicyParameter {
   readonly name: string;
-  /** One line, for lists and errors. */
+  /** A one-line description, for lists and errors. */
   readonly summary: string;
-  /** Words that stand for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
+  /** Names for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
   readonly names?: readonly string[] | undefined;
   readonly min: number;
-  /** The largest value, and the usual one, for so many replicas of a key. */
+  /** Returns the maximum value for a replication factor. `usualFor` returns the default. */
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;
 }
@@ -17,13 +17,12 @@ export interface PolicyParameter {
 /** A value for each parameter of a policy, by name. */
 export type PolicyParameters = Readonly<Record<string, number>>;
 
-/** The same as users give them: a value may be one of the parameter's `names`. */
+/** Parameter values as users give them: numbers, or one of the parameter's `names`. */
 export type PolicyOptions = Readonly<Record<string, number | string>>;
 
 /**
- * The usual value of each parameter that was not given.
- *
- * @throws InvalidArgumentError for a parameter that the policy has not, and for a value that cannot be
+ * Validates the given parameters, and fills in defaults for the rest.
+ * @throws InvalidArgumentError for an unknown parameter or an invalid value
  */
 export function resolveParameters(
   policy: { readonly name: string; readonly parameters?: readonly PolicyParameter[] | undefined },

@@ -1,4 +1,4 @@
-/** Entries with long values, up to so many characters in all. Those that were set longest ago go first, and the last one always stays. */
+/** A cache of long values, limited by their total length. It evicts the least recently set entries, but always keeps the newest. */
 export class RecentValues<Entry extends { readonly value: string }> {
   private readonly entries = new Map<string, Entry>();
   private charactersLeft: number;

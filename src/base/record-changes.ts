@@ -1,13 +1,12 @@
 /**
- * Which changes a record contains.
+ * Tracks which changes a record contains, so that a retried change is not applied twice.
  *
- * Whoever proposes a change and hears from too few may find, when it asks again, that others have gone on meanwhile: from its
- * change, or from what was there before. To make the change again in the first case would be to make it twice. So a record
- * says which changes led to it, as far as that still matters: a node makes one change of a key at a time, so the last one
- * of each node reports all of them. A record that nobody else has changed says so by its version alone.
+ * A proposer that retries may find that others have changed the key meanwhile, building either on its change or on the state
+ * before it. So a record lists the last change of each node. That is enough, because a node makes one change of a key at a time.
+ * A record that only one node has changed needs no list.
  *
- * A touch is a change that leaves the value of an earlier write. As its revision it names that write, so that a load which began
- * before it knows that nothing else was written.
+ * A touch keeps the value of an earlier write, and names that write in its revision. A load that began before the touch can then
+ * tell that no new value was written.
  */
 import type { CacheRecord } from "./record.ts";
 import { compareVersions, type Version } from "./version.ts";
@@ -15,48 +14,48 @@ import { compareVersions, type Version } from "./version.ts";
 type Changed = Pick<CacheRecord, "version" | "changes">;
 
 /**
- * Of so many nodes, those that changed the key last, a record names the last change. This is none of the sizes that a simulation
- * may choose: where more nodes change a key, one of them may not learn whether its change was made.
+ * A record lists the changes of at most this many nodes. If more nodes change a key, one may not learn whether its change was
+ * applied, so simulations may not shrink this limit.
  */
 export const CHANGES_MAX = 8;
 
-/** The change that made the record what it is. Its version may be newer, since it may have been accepted again. */
+/** Returns the change that produced the record's content. The record's version may be newer, if it was accepted again. */
 export function lastChange({ version, changes }: Changed): Version {
   return changes?.[0] ?? version;
 }
 
-/** Who made the last change. Only records without changes name that in a revision: see `src/base/version.ts`. */
+/** Returns the node that made the last change. A revision names its author only in records without `changes`. */
 export function authorOf(record: Changed): Pick<Version, "node" | "incarnation"> {
   const change = lastChange(record);
   if (record.changes !== undefined) return change;
   return change.revision?.touch ?? change.revision ?? change;
 }
 
-/** What a record contains that is accepted again under another version, and stays what it is. */
+/** Returns the `changes` for a copy of the record that is accepted again under a new version. */
 export function sameChanges({ version, changes }: Changed): readonly Version[] {
   return changes ?? [version];
 }
 
-/** How a change stands in a record if it leaves the value that was there before. */
+/** Returns the `changes` entry for a touch: its ballot, with the write whose value it keeps as the revision. */
 export function touchOf(before: Changed, ballot: Version): Version {
   const { counter: number, node, incarnation } = writeIn(lastChange(before));
   return { ...ballot, revision: { number, node, incarnation } };
 }
 
-/** The ballot by which the record got what it has. */
+/** Returns the ballot of the change that produced the record's content. */
 export function ballotOf(record: Changed): Version {
   const { counter, node, incarnation } = lastChange(record);
   return { counter, node, incarnation };
 }
 
-/** The write that a touch has left, or the change itself. */
+/** For a touch, returns the write whose value it kept. Otherwise returns the change itself. */
 export function writeIn(change: Version): Version {
   const { revision } = change;
   if (revision === undefined) return change;
   return { counter: revision.number, node: revision.node, incarnation: revision.incarnation };
 }
 
-/** What a record contains that this change makes from the one before. */
+/** Returns the `changes` of the record that results from applying this change to `before`. */
 export function changesWith(change: Version, before: Changed | null): readonly Version[] | undefined {
   if (before === null) return undefined;
   const others = sameChanges(before).filter(({ node }) => node !== change.node);
@@ -65,8 +64,8 @@ export function changesWith(change: Version, before: Changed | null): readonly V
 }
 
 /**
- * Which of these attempts of one node at one change the record contains, at most one; `unknown` if so many others have
- * changed the key since that the record does not say.
+ * Returns the attempt, among one node's attempts at a change, that the record contains, or null if it contains none. Returns
+ * `unknown` if so many other nodes have changed the key since that the record no longer shows it.
  */
 export function attemptIn<Attempt extends { readonly version: Version }>(
   record: Changed | null,

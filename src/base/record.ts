@@ -1,8 +1,8 @@
 import { compareVersions, type Version } from "./version.ts";
 
 /**
- * What a replica keeps of one key: the newest write it has heard of. Immutable; the value is the text it was
- * encoded to when it was set, so that nobody shares an object with the caller.
+ * A replica's newest write of one key. It is immutable, and holds the value as encoded text, so no object is shared with the
+ * caller.
  */
 export interface CacheRecord {
   readonly key: string;
@@ -10,16 +10,15 @@ export interface CacheRecord {
   /** JSON text, or null for a tombstone: the key was deleted. */
   readonly value: string | null;
   /**
-   * Time in milliseconds from which the value may no longer be served; for a tombstone, the time of the delete. It is
-   * wall time or the holder's own monotonic time: see `TtlClock`. It belongs to the version: copying a record never
-   * extends it.
+   * When the value expires, in milliseconds; for a tombstone, the time of the delete. This is wall time or the holder's monotonic
+   * time: see `TtlClock`. Copying a record never extends it.
    */
   readonly expireAtMs: number;
-  /** Which operation wrote it, as its coordinator numbers its own: the node and incarnation of the version, or of its revision. */
+  /** The number of the operation that wrote the record, on the node and incarnation named by the version or its revision. */
   readonly operation: number;
   /**
-   * The last change of each node that the record contains, the newest first; left out while it is the version's alone. For
-   * policies that decide on changes and not on values (see `paxos/changes.ts`).
+   * The last change of each node that the record contains, newest first. Absent if the version is the only one. Used by policies
+   * that agree on changes rather than values (see `record-changes.ts`).
    */
   readonly changes?: readonly Version[] | undefined;
 }
@@ -30,8 +29,8 @@ export function isLive(record: CacheRecord, nowMs: number): boolean {
 }
 
 /**
- * True when the record has been expired, or deleted, for longer than the grace: nobody needs it any more. Whoever
- * meets one treats it as absent, or those who have dropped it would get it back from those who have not, in turn.
+ * Whether the record expired or was deleted more than a grace period ago. Nodes treat such a record as absent, or replicas would
+ * keep passing it back to those that have dropped it.
  */
 export function isForgotten(record: CacheRecord, nowMs: number, graceMs: number): boolean {
   return record.expireAtMs + graceMs <= nowMs;
@@ -42,7 +41,7 @@ export function isNewer(candidate: CacheRecord, held: CacheRecord): boolean {
   return compareVersions(candidate.version, held.version) > 0;
 }
 
-/** The id under which an operation stands in the audit log: `node@incarnation#number`. */
+/** Returns an operation's id in the audit log: `node@incarnation#number`. */
 export function operationId(node: string, incarnation: number, number: number): string {
   return `${node}@${incarnation}#${number}`;
 }

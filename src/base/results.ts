@@ -28,7 +28,7 @@ export type Swap<T = unknown> =
       /** The version of the new value. */
       readonly version: string | null;
     }
-  /** Another version was there, and nothing has changed. */
+  /** The key had a different version, so nothing was changed. */
   | {
       readonly isSet: false;
       /** The present version. Null if there is no value. */
@@ -58,7 +58,7 @@ export type Loaded<T = unknown> =
   /** There is no value: the loader found this now or recently. */
   | { readonly status: "negative" };
 
-/** How the statistics count the result. */
+/** Returns the statistics counter for a result with this status. */
 export function endOf(status: Lookup["status"] | Loaded["status"]): "hits" | "misses" | "getErrors" {
   if (status === "hit" || status === "stale") return "hits";
   return status === "unavailable" ? "getErrors" : "misses";

@@ -1,7 +1,4 @@
-/**
- * How much a node sends at a time, or remembers. No promise depends on these sizes. So a simulation may choose small
- * ones, and then a few records are more than what fits.
- */
+/** Batch sizes and memory limits. No guarantee depends on them, so a simulation may shrink them to hit the limits with few records. */
 export const SIZES = {
   versionsPerPull: 256,
   charactersPerPage: 65_536,
@@ -21,7 +18,7 @@ export const SIZES = {
   ledKeys: 4096,
   writesPerRound: 64,
   requestsWaiting: 1000,
-  /** Of requests that wait for an answer. There are 16 at least. */
+  /** The maximum size of the ring of pending requests. The ring always has at least 16 slots. */
   callSlots: 65_536,
   answerTimes: 1024,
   ownersKnown: 4096,
@@ -34,9 +31,9 @@ export const SIZES = {
   changesPerAnswer: 1000,
   nearSlots: 16,
   watcherSilenceMs: 300_000,
-  /** Who is no member, and is gone for so long, is forgotten. */
+  /** A non-member that has been gone for this long is forgotten. */
   strangerMs: 60_000,
-  /** Whoever calls a node without being let in; the others wait in the queue of the operating system. */
+  /** The limit on incoming connections that are not yet admitted. Further ones wait in the operating system's queue. */
   callersNotLetIn: 256,
   failedLoads: 10_000,
   bytesPerKeyPage: 262_144,
@@ -45,9 +42,9 @@ export const SIZES = {
   /** A write takes about ten turns of the event loop, and during a compaction each of them encodes one part. */
   journalBytesPerPart: 65_536,
   snapshotBytesPerPart: 65_536,
-  /** Room is short when less than so many percent of it are left. */
+  /** Capacity counts as short when less than this percentage is free. */
   shortPercent: 50,
-  // These have no effect. Saved plans name them.
+  // These sizes are no longer used, but saved plans still name them.
   changesPerView: 10_000,
   changesPerTree: 128,
   listingsBegun: 1000,

@@ -1,13 +1,13 @@
 /**
- * When things began that are not over. It holds nothing but numbers: a set of what thousands of short operations add and delete
- * leaves old tables behind, and each keeps what it held from being collected for seconds.
+ * The start times of unfinished work. It holds only numbers, because a `Set` with heavy churn leaves old tables behind that keep
+ * their objects alive for seconds.
  */
 export class StartTimes {
-  /** Infinity where a place is free. */
+  /** The start time in each slot, or Infinity if the slot is free. */
   private readonly sinceMs: number[] = [];
   private readonly freePlaces: number[] = [];
 
-  /** Returns the place to `remove` when it is over. */
+  /** Returns the slot to pass to `remove` when the work ends. */
   add(sinceMs: number): number {
     const place = this.freePlaces.pop() ?? this.sinceMs.length;
     this.sinceMs[place] = sinceMs;
@@ -19,12 +19,12 @@ export class StartTimes {
     this.freePlaces.push(place);
   }
 
-  /** How many are not over that began before that. */
+  /** Counts the unfinished items that began before `beforeMs`. */
   countBefore(beforeMs: number): number {
     return this.sinceMs.filter((sinceMs) => sinceMs < beforeMs).length;
   }
 
-  /** Of the first one; Infinity when all are over. */
+  /** Returns the earliest start time, or Infinity if nothing is unfinished. */
   oldestMs(): number {
     let oldestMs = Number.POSITIVE_INFINITY;
     for (const sinceMs of this.sinceMs) oldestMs = Math.min(oldestMs, sinceMs);

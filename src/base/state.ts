@@ -9,62 +9,59 @@ import type { Atom } from "@phyxius/atom";
 
 export type NodeStatus = "healthy" | "degraded" | "unhealthy";
 
-/** What a node knows of one peer. Times are milliseconds; `Seen` and `Error` times are of the wall. */
+/** What a node knows of one peer. Times are in milliseconds, and `lastSeenMs` and `lastErrorMs` are wall times. */
 export interface NodeInfo {
   readonly id: string;
   readonly status: NodeStatus;
-  /** It is taken to be gone. */
+  /** True if the peer is suspected to be down. */
   readonly isSuspected: boolean;
   readonly consecutiveErrors: number;
   readonly consecutiveAnswers: number;
   readonly lastLatencyMs: number;
-  /** Undefined until it was measured once. */
+  /** Undefined until the latency has been measured. */
   readonly avgLatencyMs: number | undefined;
   readonly lastSeenMs: number | null;
   readonly lastError: string | null;
   readonly lastErrorMs: number | null;
 }
 
-/** All that a peer held of what both own was taken over. */
+/** The result of a completed pull of all keys shared with one peer. */
 export interface Pulled {
-  /** The incarnation of the peer that gave it. */
+  /** The peer's incarnation during the pull. */
   readonly incarnation: number;
-  /** From whom that peer itself still missed something. */
+  /** The nodes that the peer itself still had to catch up with. */
   readonly missing: readonly string[];
-  /** Which restarts that peer knew of when it gave. */
+  /** The restarts that the peer knew of at the time. */
   readonly known: readonly KnownIncarnation[];
-  /** It held nothing that both own, and this node held nothing either. */
+  /** True if neither node held any shared record. */
   readonly hadNothing?: true;
 }
 
-/** How far a node that came back with an empty memory has got. */
+/** The catch-up progress of a node that restarted with empty memory. */
 export interface CatchUp {
-  /** True once it may vote on every key. */
+  /** True once the node may vote on every key. */
   readonly isDone: boolean;
-  /** By peer. */
+  /** The completed pull from each peer. */
   readonly pulledFrom: Map<string, Pulled>;
 }
 
-/** Who belongs to the cluster, as far as this node knows. */
+/** The cluster membership, as far as this node knows. */
 export interface MembershipState {
   readonly configuration: Configuration;
-  /** What binds this node as a voter on the next one. */
+  /** This node's votes on the next configuration. */
   readonly votes: Votes;
 }
 
-/**
- * All that a cache node keeps, as one immutable value in one atom: taking a snapshot costs nothing, and nobody
- * ever sees half a change.
- */
+/** The whole state of a cache node, as one immutable value in an atom. Snapshots are free, and never show a partial change. */
 export interface CacheState {
   readonly records: Map<string, CacheRecord>;
-  /** The highest counter of a version that was dropped when its time was over; 0 for none. */
+  /** The highest version counter of any record that was garbage collected, or 0. */
   readonly forgotten: number;
-  /** The highest counter that the node may have promised, or voted for, and remembers of no single key; 0 for none. */
+  /** An upper bound for the promises and votes that the node no longer tracks per key, or 0. */
   readonly promisedUpTo: number;
-  /** In the order in which the transport lists them. */
+  /** The peers, in the transport's order. */
   readonly nodes: OrderedMap<string, NodeInfo>;
-  /** The latest known incarnation of every node that is known to have restarted, this one too. */
+  /** The latest incarnation of every node that is known to have restarted, including this one. */
   readonly incarnations: Map<string, number>;
   readonly catchUp: CatchUp;
   readonly membership: MembershipState;
@@ -72,7 +69,7 @@ export interface CacheState {
   readonly stats: Statistics;
 }
 
-/** A state of its own to change. Written out: a spread costs several times as much, and every operation makes some. */
+/** Returns a mutable copy. The fields are listed because a spread is several times slower, and every operation makes copies. */
 export function copyOf(state: CacheState): { -readonly [Field in keyof CacheState]: CacheState[Field] } {
   return {
     records: state.records,
@@ -103,21 +100,21 @@ export function recordsOf(state: Atom<CacheState>): RecordMap {
 /** What the initial state depends on, besides the names of the nodes. */
 export interface InitialStateOptions {
   readonly incarnation: number;
-  /** An earlier incarnation of this node stored what others may count on. */
+  /** True if an earlier incarnation of this node may have acknowledged writes that it no longer has. */
   readonly mustCatchUp: boolean;
   readonly replication: number;
-  /** The one that the cluster started with. */
+  /** The configuration that the cluster started with. */
   readonly configuration: Configuration;
 }
 
-/** What an earlier incarnation left. */
+/** The state recovered from an earlier incarnation. */
 export interface Recovered {
   readonly records: Map<string, CacheRecord>;
   readonly forgotten: number;
   readonly promisedUpTo: number;
-  /** Which nodes it knew to have restarted. */
+  /** The restarts that the earlier incarnation knew of. */
   readonly known: readonly KnownIncarnation[];
-  /** Null if it is that of the options. */
+  /** Null if the membership is still the initial one from the options. */
   readonly membership: MembershipState | null;
 }
 
@@ -129,7 +126,7 @@ const NOTHING_RECOVERED: Recovered = {
   membership: null,
 };
 
-/** Of whom nothing was heard. */
+/** Returns the health entry for a peer that has not been contacted yet. */
 export function newNode(id: string): NodeInfo {
   return {
     id,
@@ -166,7 +163,7 @@ export function createInitialState(
   };
 }
 
-/** O(peers). Hits of near copies are counted elsewhere. Written out, for the same reason as {@link copyOf}. */
+/** Builds the report in O(peers). The fields are listed for speed, as in {@link copyOf}. */
 export function reportStatistics(state: CacheState, nearHits: number): StatisticsReport {
   const { stats } = state;
   const report: { -readonly [Name in keyof StatisticsReport]?: StatisticsReport[Name] } = {

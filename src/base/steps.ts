@@ -1,4 +1,4 @@
-/** Work on all records of a node goes in steps of a few milliseconds, between which clients and peers have their turn. */
+/** Runs work on all of a node's records in steps of a few milliseconds, so that clients and peers are served in between. */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { after } from "./timers.ts";
 
@@ -8,7 +8,7 @@ export class Steps {
   /** How many records one step may look at. A store with more is called large. */
   readonly recordsMax: number;
   private readonly clock: Clock;
-  /** They take turns, so that the steps of several tasks do not add up. */
+  /** The waiting tasks. Only one runs per pause, so that their steps do not add up. */
   private readonly waiting: (() => boolean)[] = [];
   private timer: TimerHandle | null = null;
   private isStopped = false;
@@ -23,7 +23,7 @@ export class Steps {
     if (step()) this.later(step);
   }
 
-  /** The same, beginning with a pause. */
+  /** Like `run`, but pauses before the first step. */
   later(step: () => boolean): void {
     this.waiting.push(step);
     this.schedule();

@@ -1,7 +1,7 @@
 /**
- * The difference between two long texts, so that a small change of a long value is sent and logged as what it is.
+ * Diffs two long strings, so that a small change to a long value can be sent and logged as a patch.
  *
- * Texts are compared slice by slice and searched with `indexOf`, which V8 does natively. A loop over characters takes ten times as long.
+ * Strings are compared slice by slice and searched with `indexOf`, which V8 does natively. A character loop is ten times slower.
  */
 import { LOG_KEY } from "./key-names.ts";
 
@@ -9,12 +9,12 @@ import { LOG_KEY } from "./key-names.ts";
 export const LONG_VALUE = 16_384;
 const LONG_ENTRY = 8 * LONG_VALUE;
 
-/** The parts of the new text, in order: text of its own, or a range of the base. */
+/** The parts of the new text in order. Each is literal text or a range of the base. */
 export type Patch = readonly (string | readonly [from: number, length: number])[];
 
-/** After a change, the texts meet again where so many characters match. V8 finds patterns up to this length in linear time. */
+/** The number of matching characters that resynchronize the texts after a change. V8 finds patterns this long in linear time. */
 const ANCHOR = 250;
-/** About what a range takes as JSON. */
+/** The approximate length of a range as JSON. */
 const RANGE_CHARACTERS = 20;
 const BLOCK_MIN = 16;
 const BLOCK_MAX = 262_144;
@@ -24,7 +24,7 @@ export function isLong(value: string | null): value is string {
   return value !== null && value.length >= LONG_VALUE;
 }
 
-/** An entry of a log is nothing like the one before, unless it has a long value in it. */
+/** Log entries need a higher threshold, because one resembles its predecessor only if both contain a long value. */
 export function isWorthPatching(key: string, value: string | null): value is string {
   return isLong(value) && (key !== LOG_KEY || value.length >= LONG_ENTRY);
 }
@@ -34,7 +34,7 @@ export function isSameText(one: string, other: string): boolean {
   return one.length === other.length && commonAfter(one, 0, other, 0, one.length) === one.length;
 }
 
-/** Null if the patch, as JSON, would be longer than a quarter of the text. */
+/** Returns a patch from `base` to `text`, or null if its JSON would be longer than a quarter of the text. */
 export function patchBetween(base: string, text: string): Patch | null {
   const charactersMax = text.length / 4;
   const patch: Patch[number][] = [];
@@ -63,7 +63,7 @@ export function patchBetween(base: string, text: string): Patch | null {
   return characters <= charactersMax && JSON.stringify(patch).length <= charactersMax ? patch : null;
 }
 
-/** Applies the patches one after another, and copies the text only now and then. Null if one does not fit its base. */
+/** Applies the patches in order, with few intermediate copies. Returns null if a patch does not fit its base. */
 export function patched(base: string, patches: readonly Patch[]): string | null {
   let pieces = [base];
   for (const patch of patches) {
@@ -83,7 +83,7 @@ export function isPatch(value: unknown): value is Patch {
   return Array.isArray(value) && value.every((part) => typeof part === "string" || isRange(part));
 }
 
-/** False if the pieces end before the range does. */
+/** Appends a range of the concatenated pieces to `into`. Returns false if the range extends beyond them. */
 function copyRange(
   pieces: readonly string[],
   [from, length]: readonly [number, number],
@@ -98,7 +98,7 @@ function copyRange(
   return false;
 }
 
-/** The first place from `at` on that is in the base too, near `from`. The further it looks in the text, the further in the base. */
+/** Finds the next stretch of `text`, from `at` on, that also occurs in the base near `from`. The search window widens as it goes. */
 function nextMatch(
   base: string,
   from: number,
@@ -106,7 +106,7 @@ function nextMatch(
   at: number,
   end: number,
 ): { readonly from: number; readonly at: number } | null {
-  // The first anchor lies across the mismatch. If the last match was at the wrong repetition of something, it finds the right one.
+  // The first anchor spans the mismatch, so it can correct a previous match on the wrong copy of repeated text.
   for (
     let skip = -Math.min(at, ANCHOR / 2);
     at + skip + ANCHOR <= end;

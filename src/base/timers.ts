@@ -1,4 +1,4 @@
-/** Timers that ring once, which a `Clock` has only as intervals and as promises that nobody can take back. */
+/** Cancellable one-shot timers. A `Clock` offers only intervals, and promises that cannot be cancelled. */
 import { type Clock, ms, type TimerHandle } from "@phyxius/clock";
 import type { RunContext } from "@phyxius/effect";
 
@@ -11,7 +11,7 @@ export function after(clock: Pick<Clock, "interval">, delayMs: number, work: () 
   return timer;
 }
 
-/** Resolves after that time, and never once the context has ended. */
+/** Resolves after the delay, or never if the context ends first. */
 export function pause(clock: Pick<Clock, "interval">, context: RunContext, delayMs: number): Promise<void> {
   return new Promise((resolve) => {
     const timer = after(clock, delayMs, resolve);

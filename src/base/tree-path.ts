@@ -1,4 +1,4 @@
-/** How ranges of a Merkle tree are named: see `src/replication/quorum/merkle.ts`. */
+/** Identifies the ranges of a Merkle tree: see `src/replication/quorum/merkle.ts`. */
 
 /** The keys whose hashes begin with these bits: four for each level of depth. The root has depth 0 and bits 0. */
 export interface TreePath {

@@ -1,9 +1,8 @@
 /**
- * The order of writes to one key.
+ * Orders the writes to one key, and identifies each uniquely.
  *
- * A version names one write and never another: `counter` alone could be issued twice (by two coordinators that
- * saw the same past, or by one coordinator before and after it lost its memory), so the node and the incarnation of
- * that node belong to it.
+ * The same counter can be issued twice: by two coordinators that read the same state, or by one before and after it lost its
+ * memory. So a version also includes the node and its incarnation.
  */
 export interface Version {
   /** One more than the highest that the coordinator knew of. 0 only in policies that do not order writes. */
@@ -12,18 +11,18 @@ export interface Version {
   readonly node: string;
   /** The incarnation of the coordinator. It grows with each restart, and may be derived from the time. */
   readonly incarnation: number;
-  /** Present when it was not written by a set or a delete but follows from the one that is named before. */
+  /** Present if the record comes from a load or touch of the write that the other fields name, rather than from a set or delete. */
   readonly revision?: Revision | undefined;
 }
 
 /**
- * A value that was loaded in the place of a write, or the same value with more time to live. It is newer than that
- * write, and comes before every write that comes after that one; so whoever decides on it late overwrites nothing.
+ * Identifies a value that was loaded in place of a write, or a touch of its value. It sorts after that write and before every
+ * later one, so a delayed load or touch overwrites nothing.
  */
 export interface Revision {
-  /** 1 or more, and more than that of any other revision of the same write that its maker knew of. */
+  /** At least 1, and higher than every other revision of the same write that its author knew of. */
   readonly number: number;
-  /** Who made it, in which incarnation: it names one revision and never another. */
+  /** The revision's author. With `incarnation`, this makes the revision unique. */
   readonly node: string;
   readonly incarnation: number;
   /** Present when a loaded value was touched since: it is newer than that load, and older than every later load. */
@@ -47,13 +46,13 @@ function compareRevisions(a: Revision, b: Revision): number {
   return b.touch === undefined ? 1 : compareRevisions(a.touch, b.touch);
 }
 
-/** The same, where no version at all is older than every version. */
+/** Like `compareVersions`, with null older than every version. */
 export function compareMaybeVersions(a: Version | null, b: Version | null): number {
   if (a === null) return b === null ? 0 : -1;
   return b === null ? 1 : compareVersions(a, b);
 }
 
-/** For people and for comparing: `counter.node@incarnation`, and after that `+number.node@incarnation` of each revision. */
+/** Formats a version as `counter.node@incarnation`, followed by `+number.node@incarnation` for each revision. */
 export function formatVersion({ counter, node, incarnation, revision }: Version): string {
   const write = `${digitsOf(counter)}.${node}@${incarnation}`;
   return revision === undefined ? write : write + formatRevision(revision);

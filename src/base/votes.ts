@@ -1,8 +1,8 @@
-/** What binds a member as a voter on the next configuration: see `src/replication/membership/agreement.ts`. */
+/** A member's Paxos state as a voter on the next configuration: see `src/replication/membership/agreement.ts`. */
 import type { Configuration } from "./configuration.ts";
 import type { Version } from "./version.ts";
 
-/** Unique in the cluster: no node uses a number twice in one incarnation. */
+/** A ballot is unique in the cluster, because no node uses a counter twice in one incarnation. */
 export type Ballot = Version;
 
 export interface Proposal {
@@ -10,9 +10,9 @@ export interface Proposal {
   readonly configuration: Configuration;
 }
 
-/** What a voter is bound by, of one epoch. */
+/** A voter's promise and accepted proposal in one epoch. */
 export interface Votes {
-  /** No ballot below this one. */
+  /** The voter rejects all ballots below this one. */
   readonly promised: Ballot | null;
   readonly accepted: Proposal | null;
 }

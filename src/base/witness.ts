@@ -1,6 +1,6 @@
 /**
- * For simulations: what nodes know, to be compared by somebody who sees all of them. Some mistakes show in no node alone, and a
- * client notices them only if it asks the right nodes at the right moment.
+ * Lets a simulation compare the internal state of all nodes. Some bugs show on no single node, and a client notices them only if
+ * it reads the right nodes at the right moment.
  */
 import type { CacheRecord } from "./record.ts";
 import type { Version } from "./version.ts";
@@ -12,76 +12,79 @@ type Records = CacheState["records"];
 export interface Witness {
   /** Called by each part of a node with the functions that inspect it. */
   meet(insight: Insight): void;
-  /** Notified of a record when enough replicas have confirmed that they hold it, or a newer one. No later read may miss it. */
+  /** Called when a quorum has acknowledged the record or a newer one. No later read may miss it. */
   confirmed(record: CacheRecord): void;
-  /** Called when a node holds another record of a key, or none any more. */
+  /** Called when a node adds, replaces or removes a record. */
   changed(before: CacheRecord | undefined, after: CacheRecord | undefined): void;
   /**
-   * Called when a node begins to compare what it holds with a peer. Returns what to call when it is done, and has everything that the
-   * peer held then. If the peer did not name everything, it may lack something.
+   * Called when a node starts an anti-entropy round with a peer. Returns a function to call once the node has fetched all
+   * differences. `isNamed` is false if the peer's list was truncated, so that some may be missing.
    */
   compares(peer: string): (isNamed: boolean) => void;
   /**
-   * Called when a node begins to take over all that a peer holds and knows now. Returns what to call when it has done so.
-   * @param goesOn whether it begins again, and is done later, if members change meanwhile; otherwise it is never done then
+   * Called when a node starts to copy everything that a peer holds now. Returns a function to call when the copy is complete.
+   * @param goesOn true if the copy restarts after a membership change, and false if it is abandoned then
    */
   takesOver(peer: string, goesOn?: boolean): () => void;
-  /** Called when a transaction has failed, before the events of its operations. @param keys the keys of its write commands */
+  /**
+   * Called when a transaction has failed, before the events of its operations.
+   * @param keys the keys of its write commands
+   */
   transactionFailed?(operations: readonly string[], keys: readonly string[], tookMs: number): void;
 }
 
-/** Answers at any time, and changes nothing. */
+/** Read-only views of a node's state, which may be called at any time. */
 export interface Insight {
-  /** What it would say of a key as one of its replicas. Null if it would say nothing. */
+  /** Returns what the node would report for a key as its replica, or null if it would not respond. */
   readonly voteOn?: (key: string) => Vote | null;
-  /** What it holds of a key, whether it may vote or not. */
+  /** Returns the node's record of a key, whether or not it may vote. */
   readonly heldOf?: (key: string) => CacheRecord | undefined;
-  /** All that it holds now. */
+  /** Returns all records that the node holds. */
   readonly held?: () => Records;
   readonly standing?: () => Standing;
-  /** The members that it knows, and which keys it takes to be theirs. */
+  /** Returns the node's view of the membership and of key placement. */
   readonly members?: () => {
     readonly configuration: Configuration;
     ownersOf(key: string): readonly string[];
   };
-  /** Its near copy of a key, if it may serve that. */
+  /** Returns the node's near copy of a key, if it may be served. */
   readonly nearCopyOf?: (key: string) => BackedCopy | undefined;
-  /** What it would report to a peer about a key that the peer has a near copy of. Null if it has not heard of near copies there. */
+  /** Returns the node's watch state for a peer's near copy of a key, or null if it has no channel to that peer. */
   readonly watchOf?: (peer: string, key: string) => ReportedWatch | null;
 }
 
-/** Where a node stands among the members. */
+/** A node's incarnation and membership epoch. */
 export interface Standing {
-  /** The number of its present incarnation. It begins another one when others have declared the last one over. */
+  /** The node's current incarnation. A node starts a new one when others have declared it over. */
   readonly incarnation: number;
   readonly epoch: number;
-  /** Whether members are changing. */
+  /** Whether a membership change is in progress. */
   readonly isChanging: boolean;
 }
 
 export interface BackedCopy {
   readonly version: Version;
-  /** By its monotonic clock. */
+  /** When the copy stops being servable, on the node's monotonic clock. */
   readonly untilMs: number;
 }
 
 export interface ReportedWatch {
-  /** The incarnation of this node, and the number of the channel in it. */
+  /** The replica's incarnation. `channel` is the channel's id within it. */
   readonly life: number;
   readonly channel: number;
-  /** How many notifications it has sent the peer. */
+  /** The number of invalidations sent to the peer. */
   readonly sequence: number;
-  /** Whether it notifies the peer when the key changes. */
+  /** Whether the replica notifies the peer when the key changes. */
   readonly isWatched: boolean;
 }
 
 export interface Vote {
-  /** The configuration in which it votes. */
+  /** The membership epoch in which the replica votes. */
   readonly epoch: number;
   readonly owners: Owners;
   readonly record: CacheRecord | null;
-  /** If it holds no record: it has forgotten no version with a higher counter. */
+  /** If there is no record: the highest counter that the replica may have forgotten. */
   readonly forgotten: number;
-  /** The same for all its incarnations, as a writer hears it. */
+  /** The highest counter that any incarnation may have forgotten, which is what a writer receives. */
   readonly forgottenEver?: number;
 }

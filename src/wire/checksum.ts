@@ -1,7 +1,7 @@
 /**
- * CRC-32C (Castagnoli), up to 16 bytes at a step. Chosen for what it promises: of frames up to 256 MiB, the checksum
- * included, it finds every change of up to three bits, and every change within 32 neighbouring bits; up to 655
- * bytes, every change of up to five bits. (Koopman, "32-bit cyclic redundancy codes for Internet applications", 2002.)
+ * CRC-32C (Castagnoli), computed up to 16 bytes at a time. In frames up to 256 MiB including the checksum, it detects every error
+ * of up to three bits and every burst of up to 32 bits. In frames up to 655 bytes, it detects every error of up to five bits.
+ * (Koopman, "32-bit cyclic redundancy codes for Internet applications", 2002.)
  */
 
 const POLYNOMIAL = 0x82f63b78;
@@ -22,7 +22,10 @@ for (let index = 256; index < table.length; index++) {
   table[index] = (above >>> 8) ^ (table[above & 0xff] as number);
 }
 
-/** The effect of a little-endian word on the remainder. @param following how many bytes of the step come after the word */
+/**
+ * Returns the effect of a little-endian word on the remainder.
+ * @param following the number of bytes after the word in the same step
+ */
 function effectOf(rows: Int32Array, word: number, following: number): number {
   const row = 256 * following;
   return (

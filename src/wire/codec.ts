@@ -1,12 +1,11 @@
 /**
- * The binary form of the messages: `version, epoch, type, sender's life, request number, ...fields,
- * checksum`. The epoch is that of the configuration in which the sender was; everything but membership depends on it.
+ * The binary message format: `version, epoch, type, sender's incarnation, request number, ...fields, checksum`. The epoch is the
+ * sender's membership epoch, which all but membership messages depend on.
  *
- * A release that changes a message adds a format, and keeps the one before for peers that know no other; see
- * `header.ts` for how they find out.
+ * A release that changes a message adds a format, and keeps the previous one for older peers. `header.ts` describes the
+ * negotiation.
  *
- * Written by hand because a node decodes and encodes a message for every step it takes. Decoding trusts
- * nothing: whatever the bytes, it gives a message or throws `WireError`.
+ * The codec is hand-written because it runs for every message. For any input, decoding returns a message or throws `WireError`.
  */
 import { InvalidArgumentError } from "../base/errors.ts";
 import { createFrameReader, type FrameReader } from "./frame-reader.ts";
@@ -17,44 +16,44 @@ import { readMessage } from "./read-message.ts";
 import { WireError } from "./wire-error.ts";
 import { writeMessage } from "./write-message.ts";
 
-/** One version of what stands behind the header. */
+/** One version of the format of a frame's body. */
 export interface WireFormat {
   readonly version: number;
   write(writer: FrameWriter, message: Message): void;
-  /** Throws `WireError`. */
+  /** Throws `WireError` if the frame is malformed. */
   read(reader: FrameReader): Message;
 }
 
-/** The latest. */
+/** The latest wire version. */
 export const WIRE_VERSION = 2;
 
-/** What this release speaks: the oldest first, each one version above the one before. */
+/** The formats that this release supports, oldest first, with consecutive versions. */
 export const WIRE_FORMATS: readonly WireFormat[] = [
   { version: WIRE_VERSION, write: writeMessage, read: readMessage },
 ];
 
 export interface Codec {
   /**
-   * @param epoch of the configuration in which the sender is; the first one by default
-   * @param version that the receiver speaks, as `spoken` has returned; the oldest by default, which every receiver does
+   * @param epoch the sender's membership epoch. Default: 1.
+   * @param version a version that the receiver supports, taken from `spoken`. Default: the oldest, which every receiver supports.
    */
   encode(message: Message, epoch?: number, version?: number): Uint8Array;
-  /** Throws `WireError`. Texts of the message may share memory with each other, never with the frame. */
+  /** Throws `WireError` if the frame is invalid. The message's strings never share memory with the frame. */
   decode(frame: Uint8Array): Message;
   /** The epoch of the frame that was decoded last. */
   readonly epoch: number;
-  /** The latest version that both its sender and this node speak. */
+  /** The latest wire version that both this node and the sender of the last decoded frame support. */
   readonly spoken: number;
 }
 
 export interface CodecOptions {
-  /** Longer frames are refused unread. */
+  /** Longer frames are rejected without being read. */
   readonly frameBytesMax: number;
-  /** The oldest first, each one version above the one before; those of this release by default. */
+  /** The supported formats, oldest first, with consecutive versions. Default: those of this release. */
   readonly formats?: readonly WireFormat[] | undefined;
 }
 
-/** @throws InvalidArgumentError without the bound of its frames */
+/** @throws InvalidArgumentError if `frameBytesMax` is missing */
 export function createCodec(options: CodecOptions): Codec {
   if (typeof options?.frameBytesMax !== "number") {
     const problem = "option frameBytesMax: expected the most bytes that a frame may have";
@@ -63,7 +62,7 @@ export function createCodec(options: CodecOptions): Codec {
   return new BinaryCodec(createFrameReader(options.frameBytesMax), options.formats ?? WIRE_FORMATS);
 }
 
-/** A class, since it has a property that changes: as an accessor of a literal that would cost a shape for each codec. */
+/** This is a class because a getter in an object literal would cost one V8 hidden class per codec. */
 class BinaryCodec implements Codec {
   epoch = 1;
   spoken: number;

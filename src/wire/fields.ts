@@ -1,4 +1,4 @@
-/** What several messages are made of, in bytes. */
+/** Binary encodings of the fields that several messages share. */
 import { plainRevision, wholeRevision } from "../base/plain-revision.ts";
 import type { Revision, Version } from "../base/version.ts";
 import type { FrameReader } from "./frame-reader.ts";
@@ -6,9 +6,9 @@ import type { FrameWriter } from "./frame-writer.ts";
 import type { HeldVersion } from "../base/messages.ts";
 import { WireError } from "./wire-error.ts";
 
-/** In the place of a version's incarnation, which counts from 1: a revision comes first. */
+/** Written in place of a version's incarnation, which is never 0, to signal that a revision follows. */
 const REVISED = 0;
-/** In the place of a revision's number, which counts from 1: some releases wrote the touch of what was loaded apart. */
+/** Read in place of a revision's number, which is never 0, from releases that encoded the touch of a loaded value separately. */
 const TOUCHED = 0;
 
 export function writeVersion(writer: FrameWriter, version: Version): void {
@@ -49,7 +49,7 @@ function readRevision(reader: FrameReader): Revision {
   return { number, node: reader.text(), incarnation: reader.varint() };
 }
 
-/** A count of items, of which each takes a byte or more: a larger one is meant to make us allocate. */
+/** Reads an item count. Each item takes at least one byte, so a count above the remaining bytes is rejected before allocating. */
 export function readCount(reader: FrameReader): number {
   const count = reader.varint();
   if (count > reader.remaining()) throw new WireError("truncated", `${count} items do not fit in the frame`);

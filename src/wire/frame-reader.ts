@@ -2,31 +2,30 @@ import { checksumOf } from "./checksum.ts";
 import { latin1Text } from "./interned.ts";
 import { WireError } from "./wire-error.ts";
 
-/** Reads what a `FrameWriter` wrote. Every method throws `WireError`, and nothing else, when it cannot. */
+/** Reads what a `FrameWriter` wrote. On invalid input, every method throws `WireError` and nothing else. */
 export interface FrameReader {
   /** Starts on a frame: checks its size and its checksum. */
   open(frame: Uint8Array): void;
   byte(): number;
-  /** 0 or 1. */
+  /** Reads a byte that must be 0 or 1. */
   flag(): boolean;
   varint(): number;
   float64(): number;
   text(): string;
-  /** Skips these bytes. False, and nothing is skipped, when others follow. */
+  /** If the next bytes equal these, skips them and returns true. Otherwise skips nothing. */
   skips(bytes: Uint8Array): boolean;
-  /** A copy of what was read since so many bytes were left. */
+  /** Returns a copy of the bytes read since `remaining()` had this value. */
   since(remaining: number): Uint8Array;
-  /** The frame must end here. */
+  /** Checks that the whole frame has been read. */
   close(): void;
-  /** How many bytes are left: no honest count of items can be larger. */
+  /** Returns the number of unread bytes, which bounds any valid item count. */
   remaining(): number;
 }
 
 const CHECKSUM_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
-// Shared by all readers, because both cost more to make than many frames to read; neither keeps anything from
-// one use to the next.
-/** Fatal, so that no two different frames read as the same text; a byte order mark is a character. */
+// All readers share the decoder and the scratch buffer, which are costly to create and keep no state between uses.
+/** Invalid UTF-8 is an error and a byte order mark is kept, so that different bytes never decode to the same string. */
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -75,7 +74,7 @@ class CheckedReader implements FrameReader {
     for (;;) {
       byte = this.byte();
       value += (byte & 0x7f) * scale;
-      // After very many zeros it is NaN.
+      // The comparison is negated to catch NaN, which results from a very long run of zeros.
       if (!(value <= Number.MAX_SAFE_INTEGER)) throw new WireError("malformed", "a number above 2^53 - 1");
       if (byte < 0x80) return value;
       scale *= 0x80;
@@ -121,7 +120,7 @@ class CheckedReader implements FrameReader {
     if (this.position !== this.end) {
       throw new WireError("malformed", `${this.end - this.position} bytes after the end of the message`);
     }
-    // Lets go of the frame; the next one opens another.
+    // Release the frame for garbage collection.
     this.frame = NO_BYTES;
   }
 
@@ -138,7 +137,7 @@ class CheckedReader implements FrameReader {
   }
 }
 
-/** Apart from `open`, where V8 would turn the size of every frame into text, for either message. */
+/** This is a separate function because V8 would otherwise convert every frame's size to a string in `open`. */
 function wrongSize(bytes: number, bytesMax: number): WireError {
   return bytes > bytesMax
     ? new WireError("too-large", `a frame of ${bytes} bytes; at most ${bytesMax}`)

@@ -1,21 +1,20 @@
 import { checksumOf } from "./checksum.ts";
 
 /**
- * Writes frames one after the other into slabs, and hands each out as a view of its slab: making a view costs
- * far less than allocating an array of its own. What was handed out is never written again, so all writers share
- * one slab, as all small buffers of Node do. A frame is begun and ended without a break.
+ * Writes frames one after another into slabs, and returns each as a view, which is far cheaper than allocating an array. Returned
+ * bytes are never overwritten, so all writers share one slab, like Node's small buffers. Frames must not be interleaved.
  */
 export interface FrameWriter {
   begin(): void;
   byte(value: number): void;
-  /** A whole number, 0 to 2^53 - 1. */
+  /** Writes an integer from 0 to 2^53 - 1. */
   varint(value: number): void;
   float64(value: number): void;
   text(value: string): void;
   copy(bytes: Uint8Array): void;
-  /** Of the frame, so far. */
+  /** Returns the length of the current frame so far. */
   length(): number;
-  /** A copy of what was written since it was so long. */
+  /** Returns a copy of the bytes written since the frame had this length. */
   since(length: number): Uint8Array;
   /** Adds the checksum and returns the frame. */
   end(): Uint8Array;
@@ -62,10 +61,7 @@ class SlabWriter implements FrameWriter {
     this.position += 8;
   }
 
-  /**
-   * The length comes first, doubled, plus one when UTF-8 follows. Nearly every text has no character above
-   * U+00FF and goes out with one byte each.
-   */
+  /** Writes the length times two, plus one if UTF-8 follows. Most strings are Latin-1, and are written with one byte per character. */
   text(value: string): void {
     const { length } = value;
     if (length >= LONG_TEXT) return this.longText(value);
@@ -112,7 +108,7 @@ class SlabWriter implements FrameWriter {
     const { slab, start, position } = this;
     this.view.setUint32(position, checksumOf(slab, start, position), true);
     this.position = position + 4;
-    // `subarray` takes twice as long: it looks up which class to make.
+    // `subarray` would take twice as long, because it looks up which class to construct.
     return new Uint8Array(this.buffer, start, position + 4 - start);
   }
 

@@ -1,13 +1,13 @@
 /**
- * What every frame begins with, whatever its version: `version, epoch`. It says besides how many later versions its sender
- * speaks: by so many bytes the epoch is longer than it has to be, with zeros at its end. Whoever knows nothing of that
- * reads the same number. So two nodes begin with the oldest version that both releases have, know after the first answer
- * whether they have a later one in common, and a frame costs nothing more once they use the latest.
+ * The header of every frame in any version: `version, epoch`. It also says how many later versions the sender supports, by
+ * padding the epoch's varint with that many zero bytes. A release that does not know this reads the same epoch. So two nodes
+ * start with the oldest version, learn from the first response whether they share a later one, and pay nothing once they use the
+ * latest.
  */
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
 
-/** More than there will ever be, and few enough for the epoch to stay a number. */
+/** The limit on advertised later versions. It is more than will ever exist, and keeps the padded epoch from overflowing. */
 const FURTHER_MAX = 64;
 
 /** @param further how many versions above this one the sender speaks */
@@ -22,7 +22,10 @@ export function writeHeader(writer: FrameWriter, version: number, epoch: number,
   writer.byte(0);
 }
 
-/** Of a frame whose epoch was just read. @param bytes how many that took */
+/**
+ * Returns how many later versions the sender supports.
+ * @param bytes the encoded length of the epoch
+ */
 export function furtherVersions(epoch: number, bytes: number): number {
   if (bytes === 1) return 0;
   let further = bytes - 1;

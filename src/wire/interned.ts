@@ -1,15 +1,15 @@
 /**
- * Texts that come again and again in frames: names of nodes, keys. One that was read lately is found by its bytes
- * and costs no new string; that is faster, and makes looking things up by it faster too.
+ * Interns the strings that recur in frames, such as node names and keys. A recent string is found by its bytes, which avoids an
+ * allocation and speeds up map lookups.
  *
- * The table is shared by all readers and bounded. It changes no result: equal bytes give equal texts.
+ * The table is bounded and shared by all readers. It affects no result, since equal bytes give equal strings.
  */
 const SLOTS = 1024;
 const LENGTH_MAX = 24;
 
 const texts: (string | undefined)[] = Array.from<string | undefined>({ length: SLOTS }).fill(undefined);
 
-/** The text of one byte for each character (ISO 8859-1). */
+/** Decodes Latin-1 (ISO 8859-1) bytes. */
 export function latin1Text(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
   if (length > LENGTH_MAX) return read(bytes, start, end);

@@ -1,8 +1,8 @@
 /**
- * What every reply says of the incarnations of nodes. It is hardly ever news, so a list that was written once is copied from then
- * on, and one that was read lately is found by its bytes: the same list then, which who learns from it need not look at.
+ * Encodes the incarnation list that every reply carries. The list rarely changes, so its bytes are cached. A recently read list
+ * is returned as the same array, which lets the receiver skip it.
  *
- * The tables are shared by all codecs. They change no result: equal lists have equal bytes, and nobody changes one.
+ * All codecs share the caches. They affect no result, since lists are immutable and equal lists have equal bytes.
  */
 import { readCount } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
@@ -51,5 +51,5 @@ export function readKnown(reader: FrameReader): KnownIncarnations {
   return known;
 }
 
-/** An empty list. */
+/** The encoding of an empty list. */
 const NONE = Uint8Array.of(0);

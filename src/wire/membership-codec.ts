@@ -5,7 +5,7 @@ import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
 
-/** Configurations and votes, in messages and in the journal. */
+/** Encodes configurations and votes, for messages and for the write-ahead log. */
 
 export function writeConfiguration(writer: FrameWriter, { epoch, members, previous }: Configuration): void {
   writer.varint(epoch);
@@ -29,7 +29,7 @@ export function readMaybeConfiguration(reader: FrameReader): Configuration | nul
   return reader.flag() ? readConfiguration(reader) : null;
 }
 
-/** One byte while there is nothing to report, as is usual. */
+/** Takes only one byte in the usual case of no votes. */
 export function writeVotes(writer: FrameWriter, { promised, accepted }: Votes): void {
   writer.byte((promised === null ? 0 : 1) + (accepted === null ? 0 : 2));
   if (promised !== null) writeVersion(writer, promised);

@@ -168,7 +168,7 @@ export function readMessage(reader: FrameReader): Message {
       const key = reader.text();
       const record = readMaybeRecord(reader);
       const body = readJson(reader);
-      // A batch has a count and a record. A single byte is left to the wire format, which reads or refuses it.
+      // A batch takes more than one byte. A single trailing byte is left for the wire format to read or reject.
       if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
       const records: CacheRecord[] = [];
       for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
@@ -187,7 +187,7 @@ export function readMessage(reader: FrameReader): Message {
   }
 }
 
-/** Text that is not JSON, or is nested deeper than can be read, is no message. */
+/** Throws `WireError` if the text is not JSON, or is nested too deeply to parse. */
 function readJson(reader: FrameReader): Json {
   const text = reader.text();
   try {

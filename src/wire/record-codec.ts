@@ -6,12 +6,12 @@ import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
 
-/** What there is of it; never renumber. */
+/** Flags for the record's optional fields. They are part of the wire and log formats, so never renumber them. */
 const HAS_VALUE = 1;
 const HAS_CHANGES = 2;
 const HAS_REFERENCE = 4;
 
-/** On the wire, a long value may have an id, or be left out for one: see `transport/long-values.ts`. */
+/** On the wire, a long value may carry an id, or be replaced by one: see `transport/long-values.ts`. */
 export interface ReferringRecord extends CacheRecord {
   readonly reference?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * What stands before a frame where times to live are relative: what its receiver needs in order to restate deadlines
- * in its own time. It is apart from the frame, since one frame goes to several peers, and again later.
+ * A stamp precedes each frame when TTLs are relative, and lets the receiver convert expiry times to its own clock. It is separate
+ * from the frame, since one frame is sent to several peers and resent later. Its layout is:
  *
  *     mark, sender's time, receiver's incarnation, receiver's clock, checksum
  */
@@ -10,7 +10,7 @@ import { WireError } from "./wire-error.ts";
 /** The peer's clock, for one of its incarnations. */
 export interface PeerClock {
   readonly incarnation: number;
-  /** b - k c, in the terms of `src/storage/ttl/peer-clocks.ts`. */
+  /** A bound on the peer's clock offset: b - k c, in the notation of `src/storage/ttl/peer-clocks.ts`. */
   readonly aheadMs: number;
 }
 
@@ -21,10 +21,7 @@ export interface Stamp {
   readonly receiver: PeerClock | null;
 }
 
-/**
- * In the place of a wire version, several bits from any. A node for which times are absolute cannot read such a frame,
- * and refuses it.
- */
+/** The first byte of a stamp. It differs from every wire version in several bits, so a node with absolute TTLs rejects the frame. */
 export const STAMP_MARK = 0xd3;
 const CHECKED_BYTES = 25;
 export const STAMP_BYTES = CHECKED_BYTES + 4;
@@ -34,7 +31,7 @@ export function stamped(frame: Uint8Array, { sentMs, receiver }: Stamp): Uint8Ar
   const view = new DataView(bytes.buffer);
   bytes[0] = STAMP_MARK;
   view.setFloat64(1, sentMs, true);
-  // Incarnations are counted from 1.
+  // Incarnations start at 1, so 0 means unknown.
   view.setFloat64(9, receiver?.incarnation ?? 0, true);
   view.setFloat64(17, receiver?.aheadMs ?? 0, true);
   view.setUint32(CHECKED_BYTES, checksumOf(bytes, 0, CHECKED_BYTES), true);
@@ -42,12 +39,12 @@ export function stamped(frame: Uint8Array, { sentMs, receiver }: Stamp): Uint8Ar
   return bytes;
 }
 
-/** The frame behind its stamp. */
+/** Returns the frame without its stamp, if it has one. */
 export function withoutStamp(bytes: Uint8Array): Uint8Array {
   return bytes[0] === STAMP_MARK ? bytes.subarray(STAMP_BYTES) : bytes;
 }
 
-/** Throws `WireError`. */
+/** Throws `WireError` if the stamp is missing or invalid. */
 export function readStamp(bytes: Uint8Array): Stamp {
   if (bytes[0] !== STAMP_MARK) {
     throw new WireError(

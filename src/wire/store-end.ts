@@ -1,4 +1,4 @@
-/** How a node answers that it was to store a record. */
+/** The encoding of a store request's outcome. */
 import { readVersion, writeVersion } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
@@ -7,7 +7,7 @@ import { WireError } from "./wire-error.ts";
 
 type StoreEnd = Pick<StoreReply, "isStored" | "newer" | "isAhead">;
 
-/** On the wire; never renumber. */
+/** These codes are part of the wire format, so never renumber them. */
 const REFUSED_FULL = 0;
 const STORED = 1;
 const STORED_NEWER = 2;

@@ -1,4 +1,4 @@
-/** The parts of the messages that compare trees, in bytes. */
+/** Binary encodings of the fields of Merkle tree messages. */
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../base/tree-path.ts";
 import { readCount, readHeldVersions, writeHeldVersions } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
@@ -52,7 +52,7 @@ function writePath(writer: FrameWriter, { depth, bits }: TreePath): void {
 function readPath(reader: FrameReader): TreePath {
   const depth = reader.byte();
   const bits = reader.varint();
-  // Four bits a level; shifted in two steps, since 32 at once would be none.
+  // Each level takes four bits. Shift in two steps, because JavaScript treats a shift by 32 as a shift by 0.
   const isWithin =
     depth <= DEPTH_MAX && bits <= (0xffff_ffff >>> (2 * (DEPTH_MAX - depth))) >>> (2 * (DEPTH_MAX - depth));
   if (!isWithin) throw new WireError("malformed", `a range of depth ${depth} that begins with ${bits}`);

@@ -1,7 +1,7 @@
-/** Kinds of messages, as the first byte behind the header names them. */
+/** The message type codes, which are the first byte after the header. */
 import type { Message } from "../base/messages.ts";
 
-/** On the wire; never renumber. 8 and 9 are used up. */
+/** These codes are part of the wire format, so never renumber them. 8 and 9 are retired. */
 export const TYPE_BYTES = {
   read: 1,
   "read-reply": 2,

@@ -3,7 +3,7 @@ import type { WireErrorKind } from "../base/errors.ts";
 /** A frame that is not a message of this protocol. The only error that decoding ever throws. */
 export class WireError extends Error {
   readonly kind: WireErrorKind;
-  /** Of a frame in a version that is not known here: whether its sender speaks another one that is. */
+  /** For a frame in an unknown version: whether its sender also supports a version that this node knows. */
   readonly isCurable: boolean;
 
   constructor(kind: WireErrorKind, message: string, isCurable = false) {

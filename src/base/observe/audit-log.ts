@@ -4,11 +4,11 @@ import { describe, requireOptions } from "../names.ts";
 import type { CacheEvent } from "./events.ts";
 
 export interface AuditFilters {
-  /** Part of the event's type: "cache.get", "error". */
+  /** Matches events whose type contains this text, such as "cache.get" or "error". */
   readonly type?: string | undefined;
   readonly key?: string | undefined;
   readonly operation?: string | undefined;
-  /** Wall time in milliseconds: events from then on. */
+  /** Matches events at or after this wall time, in milliseconds. */
   readonly since?: number | undefined;
 }
 
@@ -19,7 +19,7 @@ const AUDIT_FILTERS: readonly string[] = Object.keys({
   since: true,
 } satisfies Record<keyof AuditFilters, true>);
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError if the filters are malformed */
 export function requireFilters(filters: AuditFilters | undefined): void {
   requireOptions("", filters, AUDIT_FILTERS);
   const type = filters?.type;
@@ -31,7 +31,7 @@ export function requireFilters(filters: AuditFilters | undefined): void {
 /** An entry of the audit log, with when it was written. Times are milliseconds. */
 export type AuditEntry = CacheEvent & { readonly wallMs: number; readonly monoMs: number };
 
-/** Whether an event is one of those asked for, leaving its time aside. */
+/** Whether an event matches the filters, ignoring `since`. */
 export function isOf(event: CacheEvent, { type, key, operation }: AuditFilters): boolean {
   if (type !== undefined && !event.type.includes(type)) return false;
   if (key !== undefined && !("key" in event && event.key === key)) return false;

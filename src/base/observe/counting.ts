@@ -1,4 +1,4 @@
-/** How the statistics grow. Each takes a state and gives the next: made for `Atom.swap`. */
+/** Functions that update the statistics. Each returns a new state, for use with `Atom.swap`. */
 import type { Atom } from "@phyxius/atom";
 import { CacheError, type CacheErrorCode } from "../errors.ts";
 import { type CacheState, copyOf } from "../state.ts";
@@ -16,7 +16,7 @@ import {
 
 export type FailureKind = CacheErrorCode | "unexpected";
 
-/** What nearly every operation counts. It joins the state only when somebody reads that, since each change copies the state. */
+/** The counters that nearly every operation updates. They are merged into the state lazily, because each change copies the state. */
 export class FrequentCounts {
   hits = 0;
   misses = 0;
@@ -27,7 +27,7 @@ export class FrequentCounts {
     this.state = state;
   }
 
-  /** The state, with all that was counted. */
+  /** Merges the pending counts into the state, and returns it. */
   deref(): CacheState {
     const current = this.state.deref();
     if (this.hits + this.misses + this.writes === 0) return current;
@@ -66,7 +66,7 @@ export function countExpirations(state: CacheState, dropped: number): CacheState
   return withStats(state, stats);
 }
 
-/** A call that was refused before it became an operation. */
+/** Counts a call that was rejected before it became an operation. */
 export function countRefusal(state: CacheState, kind: FailureKind): CacheState {
   const stats = copyOfStatistics(state.stats);
   stats.failures = oneMore(stats.failures, kind);
@@ -92,7 +92,7 @@ export function countLoading(state: CacheState, what: keyof LoadingCounts): Cach
   return withStats(state, stats);
 }
 
-/** A load that failed, as one of its kind of failure too. */
+/** Counts a failed load, both as a load error and under its failure kind. */
 export function countLoadError(state: CacheState, kind: FailureKind): CacheState {
   return countLoading(countRefusal(state, kind), "loadErrors");
 }

@@ -1,5 +1,5 @@
 /**
- * What the audit log of a cache records. Every `started` has exactly one end: `hit`, `miss` or `error` for a get,
+ * The events in a cache's audit log. Every `started` event has exactly one end: `hit`, `miss` or `error` for a get, and
  * `completed` or `error` for everything else.
  */
 import type { FailureKind } from "./counting.ts";
@@ -7,14 +7,14 @@ import type { NodeStatus } from "../state.ts";
 import type { Discard, StatisticsReport } from "./statistics.ts";
 import type { ProblemCode } from "../errors.ts";
 
-/** Whom an entry belongs to. */
+/** The fields of an event that belongs to an operation. */
 interface OfOperation {
   /** `node@incarnation#number`: unique in the cluster, the same in every entry of the operation. */
   readonly operation: string;
   readonly key: string;
 }
 
-/** What is not part of an operation has none. */
+/** The fields of an event that belongs to no operation. */
 interface OfBackground {
   readonly operation: null;
 }
@@ -26,14 +26,14 @@ interface Failed {
 
 export type HitSource = "local" | "remote";
 
-/** What a round of health checks made of one peer. */
+/** The result of one round of health checks for one peer. */
 export interface CheckedNode {
   readonly nodeId: string;
-  /** How long its answer took, in milliseconds; null when it gave none. */
+  /** The ping latency in milliseconds, or null if the peer did not respond. */
   readonly latencyMs: number | null;
-  /** What it counts as from now on; null for a node that is not known. */
+  /** The peer's new status, or null for an unknown node. */
   readonly status: NodeStatus | null;
-  /** Milliseconds; null until it was measured once. */
+  /** The average latency in milliseconds, or null until it has been measured. */
   readonly avgLatencyMs: number | null;
 }
 
@@ -43,7 +43,7 @@ export type CacheEvent =
       readonly type: "cache.get.hit";
       readonly source: HitSource;
       readonly version: string | null;
-      /** Only when its time to be loaded anew had come. */
+      /** Present only if the value was due for a refresh. */
       readonly isStale?: true;
     })
   | (OfOperation & { readonly type: "cache.get.miss" })
@@ -53,7 +53,7 @@ export type CacheEvent =
   | (OfOperation & Failed & { readonly type: "cache.set.error" })
   | (OfOperation & {
       readonly type: "cache.compare_and_set.started";
-      /** The version that had to be there; null for none. */
+      /** The expected version, or null if the key was expected to be absent. */
       readonly expected: string | null;
       readonly ttlMs: number;
     })
@@ -66,7 +66,7 @@ export type CacheEvent =
   | (OfOperation & { readonly type: "cache.update.started" })
   | (OfOperation & {
       readonly type: "cache.update.completed";
-      /** False: the value was to stay as it is. */
+      /** False if the update left the value unchanged. */
       readonly isChanged: boolean;
     })
   | (OfOperation & Failed & { readonly type: "cache.update.error" })
@@ -79,9 +79,9 @@ export type CacheEvent =
   | (OfOperation & { readonly type: "cache.load.started" })
   | (OfOperation & {
       readonly type: "cache.load.completed";
-      /** False: the value went to its callers, but is not in the cache. */
+      /** False if the value was returned to the callers but not stored in the cache. */
       readonly isStored: boolean;
-      /** The loader said that there is no value. */
+      /** True if the loader reported that there is no value. */
       readonly isNegative: boolean;
     })
   | (OfOperation & Failed & { readonly type: "cache.load.error" })
@@ -95,11 +95,11 @@ export type CacheEvent =
     })
   | (OfBackground & {
       readonly type: "cache.policy.error";
-      /** The node that it was to answer; this one, if it threw in an operation. */
+      /** The node whose request was being handled, or this node if the policy threw in an operation. */
       readonly nodeId: string;
       readonly error: string;
     })
-  /** It found itself in a state that must never be, and has ended its life: see `FailStop`. */
+  /** An assertion failed, so the node has stopped: see `FailStop`. */
   | (OfBackground & { readonly type: "cache.node.failed"; readonly error: string })
   | (OfBackground & {
       readonly type: "cache.failover.completed";
@@ -109,7 +109,7 @@ export type CacheEvent =
   | (OfBackground & {
       readonly type: "cache.failover.deposed";
       readonly key: string;
-      /** In which the key is led now, and by whom. */
+      /** The key's new epoch. `nodeId` is its new primary. */
       readonly epoch: number;
       readonly nodeId: string;
       /** Writes that this node had acknowledged and its successor had not found. */
@@ -117,7 +117,7 @@ export type CacheEvent =
     })
   | (OfBackground & { readonly type: "cache.cleanup.completed"; readonly evictions: number })
   | (OfBackground & {
-      /** Its messages are in a wire version that this node does not know; reported once for each node. */
+      /** A peer uses a wire version that this node does not know. Reported once for each peer. */
       readonly type: "cache.node.incompatible";
       readonly nodeId: string;
       readonly error: string;
@@ -129,7 +129,7 @@ export type CacheEvent =
     })
   | (OfBackground & {
       readonly type: "cache.health_check.completed";
-      /** Every peer, in the order of the transport. */
+      /** The result for every peer, in the transport's order. */
       readonly nodes: readonly CheckedNode[];
     })
   | (OfBackground & {
@@ -141,10 +141,10 @@ export type CacheEvent =
   | (OfBackground & { readonly type: "cache.stats.snapshot"; readonly stats: StatisticsReport })
   | (OfBackground & {
       readonly type: "cache.disk.opened";
-      /** What the journal on disk was found to be. */
+      /** The condition in which the write-ahead log was found. */
       readonly found: "none" | "whole" | "damaged";
       readonly records: number;
-      /** Bytes at its end that could not be used. */
+      /** The number of unusable bytes at the end of the log. */
       readonly droppedBytes: number;
       readonly problem: string | null;
     })
@@ -152,22 +152,22 @@ export type CacheEvent =
       readonly type: "cache.membership.changed";
       readonly epoch: number;
       readonly members: readonly string[];
-      /** The members before, while both decide together: the change is under way. Null when it is complete. */
+      /** The old members while the change is in progress, or null once it is complete. */
       readonly previous: readonly string[] | null;
-      /** False: this node may stop, once the change is complete. */
+      /** If false, this node may stop once the change is complete. */
       readonly isMember: boolean;
     })
   | (OfBackground & {
       readonly type: "cache.cluster.joined";
       readonly members: readonly string[];
-      /** Whether this node has begun the cluster, with all of them. */
+      /** Whether this node founded the cluster together with these members. */
       readonly isFounder: boolean;
     })
   | (OfBackground & {
-      /** Something keeps this node apart from others, or will do harm: see `joinCluster`. */
+      /** A problem keeps this node from connecting to others, or puts data at risk: see `joinCluster`. */
       readonly type: "cache.cluster.problem";
       readonly problem: ProblemCode;
-      /** Of the node that it is about; null for the cluster. */
+      /** The address of the affected node, or null if the problem concerns the whole cluster. */
       readonly address: string | null;
       readonly error: string;
     })

@@ -1,9 +1,9 @@
 /**
- * How long things took: counts in buckets that are as wide as 1/32 of what they hold, or narrower. (The buckets are
- * those of G. Tene's HdrHistogram, with five bits after the first.)
+ * A latency histogram whose buckets are at most 1/32 as wide as their values, like G. Tene's HdrHistogram with six significant
+ * bits.
  *
- * A quantile is given as the highest duration of its bucket: never below the exact one, and above it by less than
- * 1/32 of it, or 1 µs. Durations beyond 35 minutes (2^31 µs) count as that.
+ * A quantile is reported as its bucket's upper bound, so it is never too low, and too high by less than 1/32 or 1 µs. Durations
+ * are capped at 35 minutes (2^31 µs).
  */
 export class Histogram {
   count = 0;
@@ -11,12 +11,12 @@ export class Histogram {
   private readonly buckets = new Float64Array(BUCKET_COUNT);
   private maxMicros = 0;
 
-  /** @param recentMax when it has so many, all counts are halved, so that what is old fades away; never without it */
+  /** @param recentMax the count at which all buckets are halved, so that old samples fade. By default they never fade. */
   constructor(recentMax: number = Number.POSITIVE_INFINITY) {
     this.recentMax = recentMax;
   }
 
-  /** O(1), but for a fading one; allocates nothing. */
+  /** Records a duration without allocating. O(1), except when the buckets are halved. */
   record(durationMs: number): void {
     const micros = Math.min(MICROS_MAX, Math.max(0, Math.round(durationMs * 1000)));
     this.count++;
@@ -26,10 +26,7 @@ export class Histogram {
     if (this.count >= this.recentMax) this.fade();
   }
 
-  /**
-   * The duration, in milliseconds, that a share of `quantile` (0 to 1) did not exceed; 0 when nothing was recorded.
-   * O(buckets).
-   */
+  /** Returns the duration at `quantile` (0 to 1) in milliseconds, or 0 if nothing was recorded. O(buckets). */
   quantileMs(quantile: number): number {
     const rank = Math.max(1, Math.ceil(quantile * this.count));
     if (rank > this.count) return 0;
@@ -56,7 +53,7 @@ export class Histogram {
   }
 }
 
-/** How many bits of a duration are kept, the first one too. */
+/** The number of significant bits that are kept of a duration. */
 const KEPT_BITS = 6;
 const HALF = 1 << (KEPT_BITS - 1);
 const MICROS_MAX = 2_147_483_647;

@@ -1,7 +1,7 @@
 import { Histogram } from "./histogram.ts";
 import type { OperationKind } from "../operation-kind.ts";
 
-/** How long operations of one kind took, in milliseconds: see `Histogram` for how exact that is. */
+/** The latencies of one kind of operation, in milliseconds. See `Histogram` for their precision. */
 export interface LatencyReport {
   readonly count: number;
   readonly p50Ms: number;
@@ -11,18 +11,18 @@ export interface LatencyReport {
   readonly maxMs: number;
 }
 
-/** By kind; only of kinds that there were. Errors count as well: a deadline is a latency too. */
+/** A report for each kind of operation that has occurred. Failed and timed-out operations are included. */
 export type LatencyReports = Readonly<Partial<Record<OperationKind, LatencyReport>>>;
 
 export interface Latencies {
   record(kind: OperationKind, durationMs: number): void;
-  /** O(buckets) for each kind that there was since the last report. */
+  /** Takes O(buckets) for each kind of operation that has occurred since the last report. */
   report(): LatencyReports;
 }
 
 export function createLatencies(): Latencies {
   const histograms = new Map<OperationKind, Histogram>();
-  /** Of kinds for which nothing was recorded since. */
+  /** The cached report of each kind, until its next sample. */
   const reported = new Map<OperationKind, LatencyReport>();
   return {
     record(kind, durationMs) {

@@ -1,15 +1,15 @@
-/** What becomes of a node's entry when it answers and when it does not. Pure. */
+/** Pure functions that update a peer's health entry after a successful or failed ping. */
 import type { NodeInfo, NodeStatus } from "../state.ts";
 
-/** How many pings in a row have to be answered, or not, for a node to be taken for something else. */
+/** How many consecutive pings must succeed or fail before a peer's status changes. */
 export interface HealthThresholds {
-  /** Pings without an answer that make a healthy node degraded. */
+  /** The number of failed pings after which a healthy node is degraded. */
   readonly degradedAfter: number;
-  /** Pings without an answer that make a node unhealthy. */
+  /** The number of failed pings after which a node is unhealthy. */
   readonly unhealthyAfter: number;
-  /** Pings without an answer that make a node suspected to be gone: its keys are led by another one. */
+  /** The number of failed pings after which a node is suspected to be down, so that another node takes over its keys. */
   readonly suspectedAfter: number;
-  /** Answers that make a node healthy again: with more than one, a node that loses every other message never is. */
+  /** The number of successful pings after which a node is healthy again. Above 1, a node that loses every other ping never is. */
   readonly healthyAfter: number;
 }
 
@@ -31,7 +31,7 @@ export function createNodeHealth(thresholds: HealthThresholds): NodeHealth {
       const { avgLatencyMs } = node;
       const consecutiveAnswers = node.consecutiveAnswers + 1;
       const isHealthy = node.status === "healthy" || consecutiveAnswers >= thresholds.healthyAfter;
-      // Written out: a spread costs several times as much, and every ping that is answered comes here.
+      // The fields are listed because a spread is several times slower, and this runs for every ping.
       return {
         id: node.id,
         status: isHealthy ? "healthy" : "degraded",
@@ -63,7 +63,7 @@ export function createNodeHealth(thresholds: HealthThresholds): NodeHealth {
   };
 }
 
-/** @param errors so many in a row */
+/** @param errors the number of consecutive errors */
 export function statusAfterErrors(
   status: NodeStatus,
   errors: number,

@@ -3,13 +3,13 @@ import type { CacheErrorCode, WireErrorKind } from "../errors.ts";
 /** Why a frame was thrown away. */
 export type RejectedFrameKind = WireErrorKind | "unknown-node" | "former-life";
 
-/** What a journal on disk counts. */
+/** The counters of the write-ahead log. */
 export interface DiskCounts {
   /** Appends to the write-ahead log that were rejected because the disk was full. */
   readonly refused: number;
   /** Writes, syncs and rewrites that failed for another reason. */
   readonly failures: number;
-  /** How often the journal was written anew: because it had grown, or after a failure. */
+  /** How often the log was rewritten, because it had grown or after a failure. */
   readonly rewrites: number;
   /** Why the node cannot write at the moment. Absent while it can. */
   readonly problem?: "full" | "failed";
@@ -28,37 +28,42 @@ export interface Discard {
    * - `outdated-log`: the write-ahead log was an older copy of the node's own log.
    */
   readonly reason:
-    "damaged-log" | "lost-majority" | "superseded" | "fenced" | "other-cluster" | "outdated-log";
+    | "damaged-log"
+    | "lost-majority"
+    | "superseded"
+    | "fenced"
+    | "other-cluster"
+    | "outdated-log";
   /** How many records were dropped. For a damaged log, only the readable ones count. */
   readonly records: number;
   /** An explanation for the operator. */
   readonly detail: string;
 }
 
-/** What `getOrLoad` counts. */
+/** The counters of `getOrLoad`. */
 export interface LoadingCounts {
-  /** Of the hits, those whose time to be loaded anew had come. */
+  /** Hits whose value was due for a refresh. */
   readonly stale: number;
-  /** Of the misses, those of which the loader had said before that there is no value. */
+  /** Misses for which the loader had recently reported that there is no value. */
   readonly negatives: number;
-  /** Loads that ended well, the refreshing of stale values too. */
+  /** Successful loads, including refreshes of stale values. */
   readonly loads: number;
   readonly loadErrors: number;
   /** Loads that never ran because of `limits.loadsMax`. Absent until there is one. */
   readonly shed?: number;
 }
 
-/** What a policy with primaries counts, on one node. */
+/** One node's failover counters, for a policy with primaries. */
 export interface FailoverCounts {
   /** Keys that this node took over. */
   readonly takeovers: number;
-  /** Keys that it had led and another node took over. */
+  /** Keys that another node took over from this node. */
   readonly deposed: number;
-  /** Writes that it had acknowledged and its successors had not found. */
+  /** Writes that this node had acknowledged and its successors did not have. */
   readonly writesLost: number;
 }
 
-/** What a cache counts. `hits + misses + getErrors` is the number of gets that ended. */
+/** The counters of a cache. `hits + misses + getErrors` is the number of gets that have ended. */
 export interface Statistics {
   readonly hits: number;
   readonly misses: number;
@@ -68,42 +73,42 @@ export interface Statistics {
   readonly writes: number;
   /** Sets, deletes and touches that ended in an error, whether or not they may have happened. */
   readonly writeErrors: number;
-  /** Records dropped to make room. */
+  /** Records evicted to free capacity. */
   readonly evictions: number;
-  /** Records dropped because their time was over. */
+  /** Records dropped because they had expired. */
   readonly expirations: number;
-  /** Everything refused or failed, by kind; bad arguments too, which never become an operation. */
+  /** All rejected or failed calls by kind, including those with invalid arguments. */
   readonly failures: Readonly<Partial<Record<CacheErrorCode | "unexpected", number>>>;
   readonly rejectedFrames: Readonly<Partial<Record<RejectedFrameKind, number>>>;
-  /** Entries that the journal refused. */
+  /** Entries that the audit log rejected. */
   readonly journalErrors: number;
-  /** Only once a loader was used. */
+  /** Absent until a loader has been used. */
   readonly loading?: LoadingCounts | undefined;
-  /** Writes that were refused since their stamps were ahead of this node's clock, once there is one. */
+  /** Writes rejected because their timestamps were ahead of this node's clock. Absent until there is one. */
   readonly stampsAhead?: number | undefined;
-  /** Only with a journal on disk. */
+  /** Absent unless the node has a write-ahead log. */
   readonly disk?: DiskCounts | undefined;
   /** How often this node has discarded data, and the latest occasion. Absent until it has. */
   readonly discards?: number | undefined;
   readonly lastDiscard?: Discard | undefined;
-  /** Compare-and-sets that found another version than the expected one, if there were any. */
+  /** Compare-and-sets that did not find the expected version. Absent until there is one. */
   readonly conflicts?: number | undefined;
-  /** How often the policy threw what is no error of the cache, in an answer or in an operation; if it ever did. */
+  /** Unexpected exceptions from the policy, in a request handler or an operation. Absent until there is one. */
   readonly policyErrors?: number | undefined;
-  /** Only where keys were taken over. */
+  /** Absent until a key has been taken over. */
   readonly failover?: FailoverCounts | undefined;
 }
 
-/** The counts, and what follows from them and from the state at one moment. */
+/** A snapshot of the counters, with figures derived from them and from the node's state. */
 export interface StatisticsReport extends Omit<Statistics, "failures"> {
   /** Gets, sets and deletes that ended in an error. */
   readonly failures: number;
   readonly failuresByKind: Statistics["failures"];
-  /** Hits, those of near copies too, of all hits and misses; 0 before the first. */
+  /** The share of hits, including near copy hits, among all hits and misses. 0 before the first read. */
   readonly hitRate: number;
-  /** Records held, live or not. */
+  /** The number of stored records, including tombstones and expired ones. */
   readonly cacheSize: number;
-  /** Peers, and those among them that are healthy. */
+  /** The number of peers. `healthyNodes` counts the healthy ones among them. */
   readonly nodeCount: number;
   readonly healthyNodes: number;
 }
@@ -121,7 +126,7 @@ export const NO_STATISTICS: Statistics = {
   journalErrors: 0,
 };
 
-/** Statistics of their own to change. Written out for the reason given at the state's `copyOf`. */
+/** Returns a mutable copy. The fields are listed because a spread is several times slower. */
 export function copyOfStatistics(stats: Statistics): {
   -readonly [Name in keyof Statistics]: Statistics[Name];
 } {

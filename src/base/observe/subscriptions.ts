@@ -6,13 +6,13 @@ import { type CacheEvent, selectsOperations } from "./events.ts";
 export type EventFilters = Omit<AuditFilters, "since">;
 export type EventListener = (event: CacheEvent) => void;
 
-/** Who is notified of events as they happen. */
+/** Delivers events to listeners as they happen. */
 export interface Subscriptions {
-  /** Returns a way to end it. The same listener may subscribe several times. */
+  /** Returns a function that unsubscribes. The same listener may subscribe several times. */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
-  /** Whether anybody listens for the start or the end of operations. */
+  /** Whether any listener wants the start or end events of operations. */
   wantOperations(): boolean;
-  /** Never throws: watching must not change what is watched. */
+  /** Notifies the listeners. Never throws, so that a listener cannot affect the cache. */
   emit(event: CacheEvent): void;
 }
 
@@ -22,7 +22,7 @@ interface Subscription {
 }
 
 export function createSubscriptions(first: EventListener | undefined): Subscriptions {
-  // Replaced, not changed: ending a subscription while an event is emitted skips no listener.
+  // The array is replaced rather than mutated, so that unsubscribing during an event skips no listener.
   let subscriptions: readonly Subscription[] = first === undefined ? [] : [{ listener: first, filters: {} }];
   let operationListeners = subscriptions.length;
 
@@ -48,10 +48,10 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
         if (!isOf(event, filters)) continue;
         try {
           const reported: unknown = listener(event);
-          // A rejection that nobody handles ends the process.
+          // An unhandled rejection would end the process.
           if (reported instanceof Promise) reported.catch(() => {});
         } catch {
-          // A listener that fails must not keep the others from hearing, nor the cache from working.
+          // A failing listener must not affect other listeners or the cache.
         }
       }
     },

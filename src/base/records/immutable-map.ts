@@ -1,7 +1,7 @@
 /**
- * Makes a class a `Map` of Immutable.js, which the public state promises for its records. That library derives all its methods from
- * `get`, `set`, `remove` and three internal ones, so this file depends on its exact version. Methods that change many keys, such as
- * `filter` and `withMutations`, take O(size) and return an ordinary `Map`.
+ * A base class that makes its subclass an Immutable.js `Map`, which is the public type of the state's records. That library
+ * derives all its methods from `get`, `set`, `remove` and three internal ones, so this file depends on its exact version. Bulk
+ * methods such as `filter` and `withMutations` take O(size) and return an ordinary `Map`.
  */
 import { Map, Seq } from "immutable";
 

@@ -1,15 +1,15 @@
-/** How much room a record takes. */
+/** Computes the size of a record. */
 import { isGenerationKey } from "../key-names.ts";
 import type { CacheRecord } from "../record.ts";
 
 export type Content = Pick<CacheRecord, "key" | "value">;
 
-/** What a packed record takes besides its key and value, with its share of the trie. */
+/** The heap overhead of a packed record besides its key and value, including its share of the trie. */
 const OVERHEAD_BYTES = 96;
 /** Up to this length a loop is faster than a call into Node. */
 const SHORT_TEXT = 24;
 
-/** Of the key and the value as UTF-8; 0 without a value. `limits.bytesMax` counts these. */
+/** Returns the UTF-8 size of the key and value, or 0 if there is no value. `limits.bytesMax` counts these bytes. */
 export function bytesOf(record: Content | undefined): number {
   return record === undefined || record.value === null
     ? 0
@@ -21,7 +21,7 @@ export function isLarger(record: Content, before: Content | undefined): boolean 
   return bytesOf(record) > bytesOf(before);
 }
 
-/** An estimate. A string that is not ASCII may take two bytes for every character. */
+/** Estimates a record's heap size. A string that is not ASCII may take two bytes per character. */
 export function heapBytesOf({ key, value }: Content, bytes: number = bytesOf({ key, value })): number {
   const length = key.length + (value?.length ?? 0);
   return OVERHEAD_BYTES + ((value === null ? utf8Length(key) : bytes) === length ? length : 2 * length);

@@ -27,30 +27,30 @@ export interface RecordPage {
   readonly next: number | null;
 }
 
-/** What a map shares with all that were derived from it. */
+/** The state that a map shares with all maps derived from it. */
 interface Lineage {
   packer: Packer | null;
   onWork: ((records: number, keyCharacters: number) => void) | undefined;
 }
 
-/** Records that are gone for readers, and wait for `sweep`. */
+/** Describes the records that readers no longer see, but that `sweep` has not freed yet. */
 interface Hidden {
   /** A key that is written after a rule was made is exempt from it. */
   readonly rules: readonly { readonly isKept: (key: string) => boolean; readonly exempt: Set<string> }[];
-  /** None has a lower hash. */
+  /** No hidden record has a key hash below this. */
   readonly from: number;
 }
 
-/** A smaller map keeps objects, which are faster to read, and copies what it changes. */
+/** Maps of this size or more pack their records. Smaller ones keep objects, which are faster to read, and copy on write. */
 const PACKED_FROM = 1024;
-/** Besides its own records, an earlier map keeps at most this share of their bytes alive. */
+/** The undo log that an old map keeps alive is limited to this share of its records' bytes. */
 const UNDO_SHARE = 0.5;
-/** Bounds the time of its first read as well. */
+/** An absolute limit on the undo log, which also bounds the time for the first read of an old map. */
 const UNDO_BYTES_MAX = 16_777_216;
 const NO_ENTRIES = new TrieVersion();
 const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
-/** The lowest bit of a mark. The others are the slot. */
+/** The lowest bit of a mark. The other bits hold the eviction slot. */
 const VOTED = 1;
 
 /**
@@ -63,7 +63,7 @@ export type RecordMap = TrieMap & Map<string, CacheRecord>;
 const asRecordMap = (map: unknown): RecordMap => map as RecordMap;
 
 class TrieMap extends ImmutableMap {
-  /** This and the other totals include hidden records. */
+  /** The number of records. This and the other totals include hidden records. */
   size = 0;
   #valueCount = 0;
   #bytes = 0;
@@ -73,10 +73,10 @@ class TrieMap extends ImmutableMap {
   #trie = NO_ENTRIES;
   #hidden: Hidden | null = null;
   readonly #lineage: Lineage;
-  // The last lookup: one operation asks for its key many times.
+  // These fields cache the last lookup, because one operation reads its key many times.
   #key: string | null = null;
   #hash = 0;
-  /** Null while only the key, its hash and its record are known. */
+  /** The root in which the cached key was located. Null if only its hash and record are cached. */
   #root: TrieNode | null = null;
   #cells = EMPTY.cells;
   #place = -1;
@@ -98,7 +98,7 @@ class TrieMap extends ImmutableMap {
     return map;
   }
 
-  /** O(1), unless it is another kind of map. */
+  /** Converts a map to a `RecordMap`. O(1) if it already is one. */
   static from(records: Map<string, CacheRecord>): RecordMap {
     return (records as unknown) instanceof TrieMap ? asRecordMap(records) : RecordMap.of(records.values());
   }
@@ -107,7 +107,7 @@ class TrieMap extends ImmutableMap {
     return this.#valueCount;
   }
 
-  /** See `bytesOf`. */
+  /** The total size of the records, as `bytesOf` counts it. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -121,12 +121,12 @@ class TrieMap extends ImmutableMap {
     return this.#tombstoneHeapBytes;
   }
 
-  /** The highest counter of any version that it ever had. */
+  /** The highest version counter of any record that this map or its predecessors have held. */
   get counterMax(): number {
     return this.#counterMax;
   }
 
-  /** The earliest expiry of a value; Infinity for none. */
+  /** The earliest expiry time of any value, or Infinity if there is none. */
   get valueEndMs(): number {
     return this.#trie.root.valueEndMs;
   }
@@ -144,7 +144,7 @@ class TrieMap extends ImmutableMap {
     this.#lineage.onWork = onWork;
   }
 
-  /** No records, with the same meter. */
+  /** Returns an empty map with the same meter. */
   emptied(): RecordMap {
     return asRecordMap(new TrieMap({ packer: null, onWork: this.#lineage.onWork }));
   }
@@ -161,16 +161,16 @@ class TrieMap extends ImmutableMap {
   }
 
   /**
-   * In the place of whatever the key has.
-   * @param packed the same record as `packer` has packed it
+   * Returns a map with the record added, replacing any record of its key.
+   * @param packed the same record, already packed by `packer`
    */
   put(record: CacheRecord, packed?: Entry): this {
     return this.#put(record, packed, this.#with(this.#trie));
   }
 
   /**
-   * The same without a new map, for whoever has made this one and has not given it away.
-   * @param origin the map from which this one was made
+   * Like `put`, but mutates this map. Only its creator may call this, before sharing it.
+   * @param origin the map from which this one was derived
    */
   putInPlace(record: CacheRecord, origin: TrieMap): this {
     return this.#put(record, undefined, this, origin.#trie);
@@ -190,7 +190,7 @@ class TrieMap extends ImmutableMap {
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
-    // Also behind the sweep, since another rule would make it begin again.
+    // Exempt the key even if the sweep has passed it, since another rule would restart the sweep.
     if (this.#isHidden(key, HASH_MAX)) {
       const { rules, from } = this.#hidden as Hidden;
       next.#hidden = {
@@ -206,7 +206,7 @@ class TrieMap extends ImmutableMap {
   }
 
   set(key: string, record: CacheRecord): this {
-    // A program may put anything into its snapshot.
+    // A caller may put any value into its snapshot. Anything but a valid record falls back to an ordinary `Map`.
     if (record?.key === key && record.version !== undefined) return this.put(record);
     return (asRecordMap(this) as Map<string, CacheRecord>).withMutations((draft) =>
       draft.set(key, record),
@@ -225,7 +225,7 @@ class TrieMap extends ImmutableMap {
     return this.remove(key);
   }
 
-  /** Looks at `countMax` of the selected records, and at more only to keep those of one hash together. */
+  /** Returns a page of `countMax` selected records, or slightly more so that records with the same hash stay together. */
   page(selection: Partial<Selection>, countMax = Infinity): RecordPage {
     return this.#page(selection, countMax, false);
   }
@@ -243,14 +243,20 @@ class TrieMap extends ImmutableMap {
     for (const record of this.values()) yield [record.key, record];
   }
 
-  /** Removes all other keys in O(1), but frees nothing: `sweep` does. @param isKept must never change its answer */
+  /**
+   * Hides all other keys in O(1). They are freed later by `sweep`.
+   * @param isKept must always return the same result for a key
+   */
   keepOnly(isKept: (key: string) => boolean): this {
     const next = this.#with(this.#trie);
     next.#hidden = { rules: [...(this.#hidden?.rules ?? []), { isKept, exempt: Set<string>() }], from: 0 };
     return next;
   }
 
-  /** `keepOnly` and the whole sweep. @param giveWay awaited between its steps */
+  /**
+   * Runs `keepOnly` and then the whole sweep.
+   * @param giveWay awaited between the sweep's steps
+   */
   async only(isKept: (key: string) => boolean, giveWay?: () => Promise<void> | null): Promise<RecordMap> {
     for (let map = asRecordMap(this.keepOnly(isKept)); ; await giveWay?.()) {
       map = map.sweep(SWEPT_TOGETHER).swept;
@@ -258,7 +264,7 @@ class TrieMap extends ImmutableMap {
     }
   }
 
-  /** Frees the hidden ones among the next `countMax` records. */
+  /** Frees the hidden records among the next `countMax`. */
   sweep(countMax: number): { readonly swept: RecordMap; readonly dropped: readonly CacheRecord[] } {
     if (this.#hidden === null) return { swept: asRecordMap(this), dropped: [] };
     const { rules, from } = this.#hidden;
@@ -268,7 +274,7 @@ class TrieMap extends ImmutableMap {
     return { swept: asRecordMap(swept), dropped };
   }
 
-  /** Whether this version is held, with a vote. The vote ends when the record is replaced or removed. */
+  /** Whether this version is stored and marked as voted for. The mark is cleared when the record is replaced or removed. */
   isVoted({ key, version }: CacheRecord): boolean {
     if ((this.#markOf(key) & VOTED) === 0) return false;
     const held = this.get(key);
@@ -284,7 +290,7 @@ class TrieMap extends ImmutableMap {
     return key === this.#key ? this.#hash : hashText(key);
   }
 
-  /** 0 for none. A key keeps its slot until it is removed, also while it is hidden. */
+  /** Returns the key's eviction slot, or 0 if it has none. A key keeps its slot until it is removed, even while it is hidden. */
   slotOf(key: string): number {
     return this.#markOf(key) >> 1;
   }
@@ -326,7 +332,7 @@ class TrieMap extends ImmutableMap {
     return { records, next: isLast ? null : last };
   }
 
-  /** Hidden or not. */
+  /** Looks up the key's record, even if it is hidden. */
   #find(key: string): CacheRecord | undefined {
     if (key === this.#key && this.#record !== undefined) return this.#record;
     this.#seek(key);
@@ -378,7 +384,7 @@ class TrieMap extends ImmutableMap {
     this.#heapBytes += sign * heapBytes;
   }
 
-  /** The trie with another entry for the key. */
+  /** Returns the trie with the key's entry replaced, or removed if `entry` is null. */
   #changed(key: string, entry: Entry | null, mark: number): TrieVersion {
     this.#seek(key);
     const undoBytesMax = this.size < PACKED_FROM ? 0 : Math.min(UNDO_BYTES_MAX, UNDO_SHARE * this.#heapBytes);

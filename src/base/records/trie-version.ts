@@ -1,19 +1,19 @@
 /**
- * An immutable trie that a write changes in place. The version before it keeps how to undo that, and gets a trie of its own only if it is
- * read again (after H. Baker, "Shallow binding makes functional arrays fast", 1991). Copying a path for each write would leave the garbage
- * collector three times as much to move. A batch of writes makes one version, with one undo list.
+ * A persistent trie that is updated in place. The previous version keeps an undo list, and rebuilds its own trie only if it is
+ * read again (after H. Baker, "Shallow binding makes functional arrays fast", 1991). Path copying would triple the garbage
+ * collector's work. A batch of writes makes one version, with one undo list.
  */
 import { type Entry, keyOf, lengthOf } from "./packing.ts";
 import { changed, EMPTY, ENTRY, leafAt, MARK, placeIn, type TrieNode } from "./trie.ts";
 
-/** Versions that share their nodes. Whoever keeps one keeps the undo log up to the last of them, so that has a limit. */
+/** A run of versions that share their nodes. Holding one keeps all later undo lists alive, so their total size is limited. */
 interface Series {
   undoBytesLeft: number;
 }
 
 /** Heap bytes of a version with an empty undo list, and of each change in that list besides its text. */
 const OVERHEAD_BYTES = { version: 104, change: 48 };
-/** In the place of a mark: the change has added the entry. */
+/** A mark value in an undo list that means that the change added the entry. */
 const ADDED = -1;
 const UNDO_STRIDE = 3;
 
@@ -30,14 +30,14 @@ export class TrieVersion {
     this.series = series;
   }
 
-  /** Valid until the next change. The first read of an earlier version takes O(changes since then), and gives another object. */
+  /** The root, valid until the next change. The first read of an old version rebuilds it in O(changes since then). */
   get root(): TrieNode {
     return this.nodes ?? this.restore();
   }
 
   /**
-   * See `changed`.
-   * @param undoBytesMax the limit of the undo log, if a new one begins. With 0, each change copies its path.
+   * Returns the next version, with one entry changed as `changed` describes.
+   * @param undoBytesMax the limit of the undo log, if a new series begins. With 0, each change copies its path.
    */
   with(hash: number, place: number, entry: Entry | null, mark: number, undoBytesMax: number): TrieVersion {
     const { root } = this;
@@ -50,8 +50,8 @@ export class TrieVersion {
   }
 
   /**
-   * Adds a change to this version, which nobody else may hold yet. Returns false, and changes nothing, unless the undo list of
-   * `previous` can take the change.
+   * Adds a change to this version, which must not be shared yet. Returns false, and changes nothing, if the undo list of
+   * `previous` cannot take the change.
    */
   amend(previous: TrieVersion, hash: number, place: number, entry: Entry, mark: number): boolean {
     const { nodes, series } = this;
@@ -76,7 +76,7 @@ export class TrieVersion {
     const undone: TrieVersion[] = [this];
     let later = this.next as TrieVersion;
     for (; later.nodes === null; later = later.next as TrieVersion) undone.push(later);
-    // Both tries have those nodes from now on.
+    // Both tries share nodes from now on, so stop changing them in place.
     this.series.undoBytesLeft = 0;
     const owner = {};
     let root = later.nodes;

@@ -1,7 +1,8 @@
 /**
- * A trie of entries, in the order of their keys' hashes. A change touches one path, and nothing is ever rehashed.
+ * A trie of entries, ordered by key hash. A change touches one path, and nothing is ever rehashed.
  *
- * Each node knows the earliest expiry below it, of values and of tombstones apart. So a walk for what has expired skips the rest.
+ * Each node stores the earliest expiry below it, separately for values and tombstones, so a scan for expired entries skips the
+ * rest.
  */
 import { BRANCHES, DEPTH_MAX } from "../tree-path.ts";
 import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
@@ -9,13 +10,13 @@ import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
 export interface TrieNode {
   /** Null for a leaf. */
   readonly children: TrieNode[] | null;
-  /** Of a leaf: `hash, entry, mark` for each key, ascending. Hashes are signed here, so that V8 does not box them. */
+  /** A leaf's `hash, entry, mark` triples, in ascending hash order. Hashes are stored signed, so that V8 does not box them. */
   cells: Cell[];
-  /** Infinity where there is none. */
+  /** The earliest expiry of any value below this node, or Infinity if there is none. */
   valueEndMs: number;
   tombstoneEndMs: number;
   readonly depth: number;
-  /** Who may change it in place. */
+  /** The token of the only writer that may change this node in place. */
   readonly owner: object;
 }
 
@@ -43,7 +44,7 @@ export function leafAt(root: TrieNode, hash: number): TrieNode {
   return node;
 }
 
-/** Where the key is, or the complement (`~`) of where it belongs. */
+/** Returns the key's offset in the leaf or, if it is absent, the complement (`~`) of its insertion point. */
 export function placeIn({ cells, depth }: TrieNode, hash: number, key: string): number {
   // Hashes are spread evenly, so the search starts next to its goal, and touches one or two cache lines of a leaf.
   const share = ((hash << (4 * depth)) >>> 16) / 65_536;
@@ -57,9 +58,10 @@ export function placeIn({ cells, depth }: TrieNode, hash: number, key: string): 
 }
 
 /**
- * @param place as `placeIn` has said
- * @param entry null removes the one that is there
- * @param owner its nodes are changed in place, and others are copied for it
+ * Returns the trie with one entry added, replaced or removed.
+ * @param place the result of `placeIn`
+ * @param entry the new entry, or null to remove the existing one
+ * @param owner nodes with this owner are changed in place, and others are copied
  */
 export function changed(
   node: TrieNode,
@@ -90,7 +92,7 @@ export function changed(
   return own;
 }
 
-/** Visits in ascending order, while `visit` returns true. Returns whether it came to the end. */
+/** Visits the selected entries in hash order until `visit` returns false. Returns whether it reached the end. */
 export function walk(
   node: TrieNode,
   selection: Selection,
@@ -127,7 +129,7 @@ function changeLeaf(
 ): void {
   const { cells } = leaf;
   const replacedEndMs = place < 0 ? NaN : endOf(cells[place + ENTRY] as Entry);
-  // An array that grows in place takes half as much again.
+  // Copy to an exact size, because an array that grows in place over-allocates by half.
   if (entry === null) leaf.cells = cells.toSpliced(place, STRIDE);
   else if (place < 0) leaf.cells = cells.toSpliced(~place, 0, hash | 0, entry, mark);
   else {
@@ -139,7 +141,7 @@ function changeLeaf(
   else if (entry !== null) noteEntry(leaf, entry);
 }
 
-/** A child that is still too full is split by its next change. */
+/** Splits a leaf that is too full. A child that is still too full is split on its next change. */
 function split(leaf: TrieNode): TrieNode {
   const { cells, depth, owner } = leaf;
   if (cells.length <= LEAF_MAX * STRIDE || depth === DEPTH_MAX) return leaf;

@@ -1,9 +1,8 @@
 /**
- * A network within one process: for trying the cache out, for tests, and for programs that want several caches to
- * share one store.
+ * A network within one process, for trying out the cache, for tests, and for programs that run several nodes.
  *
- * Frames arrive in order, one turn of the promise queue after they were sent, or `latencyMs` later by the clock.
- * Nothing is lost but what cannot arrive: a node that has left, a link that is cut.
+ * Frames arrive in order, in the next microtask or after `latencyMs`. They are lost only if the receiver has left or the link is
+ * cut.
  */
 import { type Clock, createSystemClock, ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -13,20 +12,20 @@ import type { Transport } from "./transport.ts";
 export interface InMemoryNetworkOptions {
   /** The names of all nodes that may ever join. */
   readonly nodes: readonly string[];
-  /** By which `latencyMs` pass; that of the system by default. */
+  /** The clock that times `latencyMs`. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** How long frames take, in whole milliseconds each way; 0 by default. */
+  /** The one-way latency of frames, in whole milliseconds. Default: 0. */
   readonly latencyMs?: number | undefined;
 }
 
 export interface InMemoryNetwork {
-  /** The node's end of the network. Joining again is a restart: what was under way to its former incarnation is lost. */
+  /** Returns the node's transport. Joining again is a restart, and frames in flight to the earlier incarnation are lost. */
   join(node: string): Transport;
-  /** The node is gone: its peers are notified, and so is any node that sends to it from now on. */
+  /** Removes the node. Its peers get a connection reset now, and whenever they send to it. */
   leave(node: string): void;
-  /** Cuts every link between the two groups, in both directions; silently, as a partition does. */
+  /** Silently cuts every link between the two groups in both directions, like a network partition. */
   cut(group: readonly string[], others: readonly string[]): void;
-  /** Mends every link. */
+  /** Restores all links. */
   heal(): void;
 }
 
@@ -35,7 +34,7 @@ interface Endpoint {
   reset: ((peer: string) => void) | null;
 }
 
-/** @throws InvalidArgumentError without the names of the nodes */
+/** @throws InvalidArgumentError if `nodes` is missing or an option is invalid */
 export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemoryNetwork {
   requireOptions("", options, ["nodes", "clock", "latencyMs"]);
   const { nodes, latencyMs = 0 } = options ?? {};

@@ -1,13 +1,13 @@
 import type { Clock } from "@phyxius/clock";
 import type { Rpc } from "./rpc.ts";
 
-/** Longer than anything asks without asking again, but for comparisons: those with a peer are made in turn with all others. */
+/** No request should stay open longer than this without being reissued, except tree comparisons, which rotate among the peers. */
 const LONG_MS = 2200;
 
 /**
- * Counts the requests that were made long ago and still wait. Nobody notes when they were made, so this compares with what it was
- * called when it was called before.
- * @param turnsMs how long it takes to compare with everybody once
+ * Returns a leak check that counts old unanswered requests. Requests have no timestamps, so it dates them by its own earlier
+ * calls.
+ * @param turnsMs returns how long one rotation of tree comparisons takes
  */
 export function createLongUnanswered(
   clock: Pick<Clock, "now">,

@@ -1,8 +1,9 @@
 /**
- * Sends a long value once. After that a message names it by an id, or has a patch from the value before. This lies below all policies,
- * which see whole records only. `docs/decisions/0055-long-values.md` says why.
+ * Sends a long value only once. Later messages refer to it by an id, or carry a patch from the previous value. This layer is
+ * below all policies, which see only whole records. `docs/decisions/0055-long-values.md` says why.
  *
- * A node that does not know an id holds the message back and asks the sender. To the rest of the node that message is late, or lost.
+ * A node that does not know an id holds the message back and requests the value. To higher layers the message is just late or
+ * lost.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Json, Message } from "../../base/messages.ts";
@@ -21,21 +22,21 @@ import type { Outgoing } from "./outgoing.ts";
 
 export interface LongValueOptions {
   readonly clock: Pick<Clock, "now">;
-  /** Of the latest values of all keys. Earlier ones may take half as much besides. */
+  /** The limit on the total length of all keys' latest values. Earlier values may take half as much again. */
   readonly charactersMax: number;
-  /** After so long it may ask for a value again. */
+  /** The delay before a missing value is requested again. */
   readonly retryMs: number;
-  /** A message is held back for no longer. */
+  /** The longest time that a message is held back. */
   readonly heldMsMax: number;
 }
 
-/** What it needs of RPC. */
+/** The parts of the RPC layer that `LongValues` uses. */
 export interface LongValueHost {
   readonly self: string;
   readonly incarnation: () => number;
   readonly latestOf: (peer: string) => number;
   readonly encode: (message: Message) => Outgoing;
-  /** Sends it as it is. */
+  /** Sends a message without shortening it. */
   readonly transmit: (to: string, message: Outgoing) => void;
   /** Handles a message whose records are whole. */
   readonly handle: (from: string, message: Message, epoch: number) => void;
@@ -43,11 +44,11 @@ export interface LongValueHost {
 
 interface Known {
   readonly value: string;
-  /** Nodes that have read the same value from their journals give it different ids. This node sends the first. */
+  /** The value's ids. Nodes that read the same value from their logs give it different ids, and this node sends the first. */
   readonly ids: [string, ...string[]];
-  /** How it follows from the value before. */
+  /** The id of the previous value and the patch from it, if there is one. */
   readonly change: readonly [base: string, patch: Patch] | null;
-  /** The peers that have sent it, or were sent it. */
+  /** The peers that have sent or been sent this value. */
   readonly holders: Set<string>;
 }
 
@@ -78,14 +79,17 @@ function isInvolved(record: ReferringRecord | null): boolean {
 export class LongValues {
   private readonly host: LongValueHost;
   private readonly options: LongValueOptions;
-  /** By key. Mostly these are the strings that the store holds too. */
+  /** The latest long value of each key. These are mostly the same string objects that the store holds. */
   private readonly latest: RecentValues<Known>;
-  /** By `nameOf`: those that were replaced by a patch lately. */
+  /** The values that a patch has recently replaced, keyed by `nameOf`. */
   private readonly earlier: RecentValues<Known>;
-  /** The incarnation in which each peer has shown that it reads references. Earlier releases refuse them as malformed. */
+  /** The incarnation in which each peer has shown that it understands references. Earlier releases reject them as malformed. */
   private readonly readers = new Map<string, number>();
   private held: Held[] = [];
-  /** By `nameOf`. A link drops a question that is sent again while a long answer arrives, if it is the same frame. */
+  /**
+   * The open requests for values, keyed by `nameOf`. A retry reuses the frame, so a link can drop it while a long response
+   * arrives.
+   */
   private readonly asked = new Map<string, { readonly question: Outgoing; atMs: number }>();
   private count = 0;
 
@@ -96,10 +100,10 @@ export class LongValues {
     this.earlier = new RecentValues(options.charactersMax / 2);
   }
 
-  /** The message as that peer gets it. */
+  /** Returns the message for this peer, with long values replaced by references or patches where possible. */
   shorten(to: string, outgoing: Outgoing): Outgoing {
     if (this.readers.get(to) !== this.host.latestOf(to)) return outgoing;
-    // Repair meets the keys that are being written, but it must not fill the memory with all others.
+    // Repair may use the values that are already cached, but must not fill the cache with all others.
     const isRepair = outgoing.message.type === "pull-reply";
     let form = "";
     const message = withRecords(outgoing.message, (record) => {
@@ -135,13 +139,13 @@ export class LongValues {
     this.release();
   }
 
-  /** The peer has gone, and may come back as an earlier release. */
+  /** Discards a disconnected peer's state, since it may come back with an earlier release. */
   forget(peer: string): void {
     this.readers.delete(peer);
     this.held = this.held.filter(({ from }) => from !== peer);
   }
 
-  /** Handles the messages whose values are all known, and asks for what the others lack. */
+  /** Delivers the held messages whose values are all known, and requests the values that the others lack. */
   private release(): void {
     const { monoMs } = this.options.clock.now();
     const ready: Held[] = [];
@@ -178,7 +182,7 @@ export class LongValues {
     for (const { from, message, epoch } of ready) this.host.handle(from, message, epoch);
   }
 
-  /** Null if this node knows neither the value nor its base. */
+  /** Returns the record's full value, or null if this node knows neither the value nor its patch's base. */
   private resolve(from: string, { key, value, reference }: ReferringRecord): string | null {
     const [id, baseId, patch] = readReference(reference);
     if (id === undefined) return null;
@@ -196,7 +200,7 @@ export class LongValues {
     return known.value;
   }
 
-  /** Sends the value that was asked for, or else the latest, from which later patches follow. */
+  /** Sends the requested value. If it is no longer known, sends the latest one, on which later patches are based. */
   private answer(to: string, [key, id, ...has]: readonly Json[]): void {
     if (typeof key !== "string" || typeof id !== "string") return;
     const wanted = this.find(key, id);
@@ -220,7 +224,7 @@ export class LongValues {
     const before = last?.change ? this.find(key, last.change[0]) : undefined;
     if (before !== undefined && isSameText(before.value, value)) return before;
     const { self, incarnation } = this.host;
-    // A node that has lost its memory may begin with the number of an earlier incarnation.
+    // The id includes the wall time, because a node that has lost its memory may reuse an incarnation number.
     const id = `${self}@${incarnation()}#${++this.count} ${Math.floor(this.options.clock.now().wallMs)}`;
     const patch = last === undefined ? null : patchBetween(last.value, value);
     return this.add(key, id, value, last === undefined || patch === null ? null : [last.ids[0], patch]);
@@ -241,8 +245,9 @@ export class LongValues {
   }
 
   /**
-   * A reply to no request, which earlier releases ignore. Empty, it says that this node reads references. With a body it asks for a value:
-   * the key, the id, and the ids that this node has. With a record it is the answer.
+   * Builds a control message, disguised as a reply to no request so that earlier releases ignore it. An empty one announces
+   * support for references. A body requests a value: the key, the id, and the ids that this node has. A record delivers the
+   * value.
    */
   private notice(to: string, record: ReferringRecord | null, body: Json): Outgoing {
     const { encode, incarnation, latestOf } = this.host;
@@ -255,7 +260,7 @@ function nameOf(key: string, id: string): string {
   return `${id}\n${key}`;
 }
 
-/** Empty for what is malformed. */
+/** Parses a reference. Returns an empty tuple if it is malformed. */
 function readReference(reference = ""): readonly [id?: string, base?: string, patch?: Patch] {
   try {
     const [id, base, patch] = JSON.parse(reference) as unknown[];

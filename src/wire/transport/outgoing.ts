@@ -1,7 +1,7 @@
 import type { Codec } from "../codec.ts";
 import type { Message } from "../../base/messages.ts";
 
-/** A message to one or several peers, as bytes in the wire version of each: made once where all speak the same. */
+/** A message to one or more peers. It is encoded once, unless the peers use different wire versions. */
 export class Outgoing {
   // `declare` and assignment: V8 defines class fields slower than it assigns them.
   declare private readonly codec: Codec;
@@ -20,14 +20,14 @@ export class Outgoing {
     this.other = null;
   }
 
-  /** The same in other words, such as without a long value: made once while peers get the same form. */
+  /** Returns a variant of the message, such as one without a long value. It is reused while peers get the same `form`. */
   inForm(form: string, message: Message): Outgoing {
     if (this.other?.form !== form)
       this.other = { form, outgoing: new Outgoing(this.codec, message, this.epoch) };
     return this.other.outgoing;
   }
 
-  /** @param version that the receiver speaks; undefined while nothing was heard of it */
+  /** @param version the receiver's wire version, or undefined if nothing has been received from it */
   frameIn(version: number | undefined): Uint8Array {
     if (this.frame === null || version !== this.version) {
       this.frame = this.codec.encode(this.message, this.epoch, version);

@@ -1,10 +1,9 @@
 /**
- * What waits for replies, by request number. Numbers are given out in order and most are forgotten soon, so a ring of slots
- * serves: O(1), and nothing is allocated for a call. (A `Map` that is filled and emptied all the time leaves old
- * tables behind, and each keeps what it held from being collected for a while.)
+ * The calls that wait for replies, by request number. Numbers are sequential and most calls are short, so a ring of slots gives
+ * O(1) without allocation. A `Map` with heavy churn would leave old tables behind that keep their entries alive.
  *
- * Some calls wait for hours, for a machine that is gone. Once the ring has so many slots that only they can be in the way,
- * they go to a map: otherwise the ring would have to grow by a slot for each request that was made since.
+ * Some calls wait for hours, for a machine that is down. Once the ring has reached its maximum size, such calls move to a map, or
+ * the ring would have to grow by a slot for every later request.
  */
 import { SIZES } from "../../base/sizes.ts";
 
@@ -16,9 +15,9 @@ export interface PendingCalls<Call> {
   set(request: number, call: Call): void;
   get(request: number): Call | undefined;
   delete(request: number): void;
-  /** Those waiting now; changes made meanwhile are not seen. */
+  /** Returns a snapshot of the waiting calls. */
   all(): Call[];
-  /** How many are waiting whose numbers are not above that, of those that count. */
+  /** Counts the waiting calls with numbers up to `request` that satisfy `counts`. */
   countUpTo(request: number, counts?: (call: Call) => boolean): number;
   clear(): void;
 }
@@ -29,7 +28,7 @@ export function createPendingCalls<Call>(slotsMax: number = SIZES.callSlots): Pe
   return new CallRing<Call>(slotsMax);
 }
 
-/** Copied for each ring: that is far cheaper than filling one. */
+/** Each ring copies these arrays, which is far cheaper than filling new ones. */
 const NO_CALLS: readonly undefined[] = Array.from({ length: SLOTS_FIRST }, () => undefined);
 const NO_REQUESTS: readonly number[] = Array.from({ length: SLOTS_FIRST }, () => -1);
 
@@ -37,7 +36,7 @@ class CallRing<Call> implements PendingCalls<Call> {
   private calls: (Call | undefined)[] = NO_CALLS.slice();
   /** The number of the call in each slot. */
   private requests: number[] = NO_REQUESTS.slice();
-  /** Those that had to make room. */
+  /** Old calls whose slots were needed for newer ones. */
   private readonly old = new Map<number, Call>();
   private readonly slotsMax: number;
   private slotsUsed = 0;
@@ -55,7 +54,7 @@ class CallRing<Call> implements PendingCalls<Call> {
   }
 
   set(request: number, call: Call): void {
-    // Somebody else may wait for the same replies from now on.
+    // The new call may replace an earlier listener for the same request.
     if (this.old.size > 0) this.old.delete(request);
     let slot = this.slotOf(request);
     while (this.isTaken(slot, request) && this.calls.length < this.slotsMax) {
@@ -110,7 +109,7 @@ class CallRing<Call> implements PendingCalls<Call> {
     return this.calls[slot] !== undefined && this.requests[slot] !== request;
   }
 
-  /** Doubles. Those in different slots stay apart. */
+  /** Doubles the ring. Calls in different slots cannot collide afterwards. */
   private grow(): void {
     const { calls, requests } = this;
     this.calls = calls.concat(calls).fill(undefined);

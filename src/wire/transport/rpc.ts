@@ -16,71 +16,65 @@ import { WireError } from "../wire-error.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { Configuration } from "../../base/configuration.ts";
 
-/** Somebody who waits for replies to one request, from one peer or from several. */
+/** Receives the replies to one request, from one or more peers. */
 export interface PendingCall {
   onReply(from: string, reply: ReplyMessage): void;
-  /** The peer's connection is gone; it may never have seen the request. */
+  /** Called when the connection to a peer is reset. The peer may never have seen the request. */
   onReset(peer: string): void;
-  /** An answer has come from an incarnation of the peer that is over. */
+  /** Called when a reply arrives from an incarnation that is known to have ended. */
   onOutdated?(from: string): void;
-  /** This node has moved on to another configuration, and whoever was asked may refuse. */
+  /** Called when this node enters another configuration, after which peers may reject the request. */
   onMove?(): void;
-  /** It may wait until then without asking again, in monotonic time. */
+  /** The monotonic time until which the call may wait without resending, before it counts as a leak. */
   readonly waitsUntilMs?: number;
 }
 
-/** Answers a request at once; null when it is answered later, with `send`, or not at all. */
+/** Handles a request and returns the reply, or null if there is none or it will be sent later with `send`. */
 export type AnswerRequest = (from: string, request: RequestMessage) => ReplyMessage | null;
 
-/**
- * Requests and replies over datagrams. Serving a request is one synchronous pass (decode, answer, encode, send);
- * no promise is made but for a caller that waits.
- */
+/** Requests and replies over datagrams. A request is decoded, handled and answered synchronously. Only `ask` creates a promise. */
 export interface Rpc {
-  /** This node's incarnation; goes into every message it sends, whatever the message says itself. */
+  /** This node's incarnation. It overrides the incarnation field of every outgoing message. */
   readonly incarnation: number;
-  /** Goes on in another incarnation. Whatever is pending must be asked anew: see `Membership.renew`. */
+  /** Switches to another incarnation. Pending requests must then be sent again: see `Membership.renew`. */
   become(incarnation: number): void;
   /** A number for the next request, never used before in this incarnation. */
   nextRequest(): number;
-  /** Of the configuration in which this node is now, whenever it is sent. */
+  /** Prepares a message for sending. It keeps this node's current epoch, even if it is sent later. */
   encode(message: Message): Outgoing;
-  /** What this node says in its present incarnation. The message itself, as long as it has had one only. */
+  /** Returns the message with this node's current incarnation. It is copied only if its own differs. */
   inThisLife<Said extends Message>(message: Said): Said;
-  /** In the latest wire version that the peer speaks too, as far as it has been heard of. */
+  /** Sends the message in the latest wire version that the peer is known to support. */
   send(to: string, message: Outgoing): void;
-  /** Sends the peer, unasked, all incarnations that are known here. */
+  /** Sends the peer an unsolicited list of all incarnations that this node knows. */
   tellLives(peer: string): void;
   /** Replies to `request` go to `call` until it is forgotten. */
   expect(request: number, call: PendingCall): void;
   forget(request: number): void;
-  /** Whether somebody waits for replies to it. */
+  /** Whether a call is waiting for replies to the request. */
   awaits(request: number): boolean;
   /** How many requests have no answer yet. */
   readonly unanswered: number;
   /** The number of the last request. */
   readonly lastRequest: number;
-  /** How many up to that number have no answer yet, and were not meant to wait beyond that time. */
+  /** Counts the unanswered requests up to this number, except those allowed to wait beyond `monoMs`. */
   readonly unansweredUpTo: (request: number, monoMs: number) => number;
   /**
-   * Asks one peer and waits, however long it takes: silence is not an error.
-   * @throws ConnectionResetError when the peer is known to have gone away
+   * Sends a request to one peer and waits for its reply, without a timeout.
+   * @throws ConnectionResetError if the connection to the peer is reset
    */
   ask(peer: string, request: RequestMessage): Promise<ReplyMessage>;
-  /**
-   * Drops what still comes of requests to store or to change something, up to that number, from that incarnation of the peer:
-   * nobody waits for an answer any more.
-   */
+  /** Drops any further write requests up to this number from this incarnation of the peer, which no longer waits for them. */
   ignoreUpTo(peer: string, incarnation: number, request: number): void;
-  /** The latest that `ignoreUpTo` was notified of the peer. */
+  /** Returns the highest bound that `ignoreUpTo` has received for the peer. */
   ignoredOf(peer: string): { readonly incarnation: number; readonly request: number } | undefined;
-  /** A reply that did not come over the network: this node's own. */
+  /** Delivers this node's own reply without going through the network. */
   deliver(from: string, reply: ReplyMessage): void;
-  /** Drops all that is pending; what arrives from now on is ignored. */
+  /** Drops all pending calls, and ignores all further messages. */
   stop(): void;
 }
 
-/** What RPC needs of `Incarnations`, which describes these members. */
+/** The part of `Incarnations` that the RPC layer uses. See that interface for documentation. */
 interface RpcIncarnations {
   readonly restarted: readonly KnownIncarnation[];
   latestOf(node: string): number;
@@ -89,7 +83,7 @@ interface RpcIncarnations {
   learnAll(known: readonly KnownIncarnation[]): void;
 }
 
-/** What RPC needs of `Membership`, which describes these members. */
+/** The part of `Membership` that the RPC layer uses. See that interface for documentation. */
 interface RpcMembership {
   readonly configuration: Configuration;
   readonly epoch: number;
@@ -97,7 +91,7 @@ interface RpcMembership {
   onMove(callback: () => void): void;
 }
 
-/** What RPC needs of `Fence`, which describes these members. */
+/** The part of `Fence` that the RPC layer uses. See that class for documentation. */
 interface RpcFence {
   epochFor(node: string): number | null;
   lift(): void;
@@ -110,15 +104,15 @@ export interface RpcOptions {
   readonly incarnations: RpcIncarnations;
   readonly membership: RpcMembership;
   readonly fence?: RpcFence | undefined;
-  /** A peer is in a newer configuration. */
+  /** Called when a frame shows that a peer is in a newer configuration. */
   readonly onBehind: (peer: string) => void;
   readonly answer: AnswerRequest;
   readonly onRejected: (from: string, problem: WireError | "unknown-node" | "former-life") => void;
-  /** Notified of each frame, since its checksum covers all of it. */
+  /** Called with the size of each frame, to account for the cost of its checksum. */
   readonly onWork?: Hooks["onWork"];
-  /** Without it, long values are always sent whole. */
+  /** If omitted, long values are always sent whole. */
   readonly longValues?: LongValueOptions | undefined;
-  /** See `createPendingCalls`. */
+  /** The maximum size of the ring of pending calls. See `PendingCalls`. */
   readonly slotsMax?: number | undefined;
 }
 
@@ -127,12 +121,12 @@ export function createRpc(options: RpcOptions): Rpc {
   const { fence } = options;
   let peers = new Set(transport.peers);
   const pending = createPendingCalls<PendingCall>(options.slotsMax);
-  /** The latest wire version that a peer's present incarnation and this node speak; of those that were heard. */
+  /** For each peer that has sent a frame, the latest wire version that both nodes support. */
   const spoken = new Map<string, number>();
-  /** By peer: see `ignoreUpTo`. */
+  /** For each peer, the bound set by `ignoreUpTo`. */
   const ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
   let isStopped = false;
-  /** Null until there is one. */
+  /** Created when the first long value is sent or received. */
   let longValues: LongValues | null = null;
 
   function longValuesFor(message: Message): LongValues | null {
@@ -145,7 +139,7 @@ export function createRpc(options: RpcOptions): Rpc {
         encode,
         transmit,
         handle(from, whole, epoch) {
-          // It may have been held back.
+          // Repeat the checks, because the message may have been held back.
           if (!isStopped && peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
             handle(from, whole, epoch);
         },
@@ -170,7 +164,7 @@ export function createRpc(options: RpcOptions): Rpc {
       if (!isAnswer) return probe(from, message);
       fence.lift();
     }
-    // Before anything else: an answer must not be given, nor counted, in ignorance of an incarnation it comes from.
+    // Learn the sender's incarnation first, because replies must report it and quorums must take it into account.
     if (!incarnations.hear(from, message.incarnation)) {
       refuseFormerIncarnation(from, message);
       return;
@@ -216,9 +210,8 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   /**
-   * A request of another epoch than this node's. An older one is refused, and told why: what this node has given to
-   * the replicas of its keys since must stay complete. A newer one waits until this node knows the configuration: it
-   * will be sent again. A question would not be, so whoever asks it is told to ask anew.
+   * Handles a request from another epoch. An older one is rejected with the current configuration, so that handovers stay
+   * complete. A newer one is dropped, since the sender retries. Questions are not retried, so they are rejected in both cases.
    */
   function answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
     if (!dependsOnEpoch(request)) return answer(from, request);
@@ -233,8 +226,8 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   /**
-   * What is under way from an incarnation that is over is as good as lost. If the sender is alive all the same, it has taken too
-   * low a number, and learns so from the refusal.
+   * Treats a message from an ended incarnation as lost. If the sender is alive, it has chosen too low an incarnation number, and
+   * learns that from the rejection.
    */
   function refuseFormerIncarnation(from: string, message: Message): void {
     onRejected(from, "former-life");
@@ -269,14 +262,14 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   function settle(from: string, reply: ReplyMessage): void {
-    // To a question of this node's former incarnation: it is not ours, though the numbers may be the same.
+    // Ignore replies to this node's earlier incarnations, whose request numbers may collide with current ones.
     if (reply.requester === rpc.incarnation) take(from, reply);
   }
 
   function take(from: string, reply: ReplyMessage): void {
     const { incarnation } = rpc;
     incarnations.learnAll(reply.known);
-    // It was notified of a later incarnation of its own, and has begun another one.
+    // The reply revealed a later incarnation of this node, which has therefore started a new one.
     if (rpc.incarnation !== incarnation) return;
     if (reply.type === "configuration") membership.adopt(reply.configuration);
     pending.get(reply.request)?.onReply(from, reply);
@@ -291,7 +284,7 @@ export function createRpc(options: RpcOptions): Rpc {
   transport.onFrame(receive);
   transport.onReset((peer) => {
     if (isStopped) return;
-    // It may come back as an earlier release.
+    // The peer may come back with an earlier release.
     spoken.delete(peer);
     longValues?.forget(peer);
     incarnations.noteDown(peer);
@@ -314,7 +307,7 @@ export function createRpc(options: RpcOptions): Rpc {
     },
     expect: (request, call) => pending.set(request, call),
     forget: (request) => pending.delete(request),
-    // A node that has stopped sends nothing.
+    // A stopped node has dropped its calls but sends nothing, so report them as awaited.
     awaits: (request) => isStopped || pending.get(request) !== undefined,
     lastRequest: 0,
     unansweredUpTo: (request, monoMs) =>
