@@ -5,11 +5,10 @@ import type { AtomOptions, AtomSnapshot, Change, UpdateOptions } from "./atom.ts
 import { AtomReentrancyError, type AtomBusyWith } from "./atom-reentrancy-error.ts";
 
 /**
- * The value itself, its last states and its watchers. A class, because the fields of one are found faster than
- * the variables of a closure, and every update touches most of them.
+ * An atom's value, history and watchers. It is a class because fields are faster to access than closure variables.
  *
- * The states lie in a ring: values and times in two plain arrays, while the versions follow from the newest (they
- * are consecutive). So a change allocates nothing; snapshots are made when asked for.
+ * The history is a ring of values and times in two arrays, and versions are derived from the newest. So a change allocates
+ * nothing, and snapshots are created on demand.
  */
 export class AtomCell<T> {
   declare value: T;
@@ -21,7 +20,7 @@ export class AtomCell<T> {
   declare private readonly ringSize: number;
   declare private values: T[];
   declare private ats: Instant[];
-  /** Where in the ring the newest state is. */
+  /** The ring index of the newest state. */
   declare private newest: number;
 
   constructor(initial: T, clock: Clock, options: AtomOptions<T>) {
@@ -31,7 +30,7 @@ export class AtomCell<T> {
     this.clock = clock;
     this.equals = equals;
     this.busyWith = undefined;
-    // The current snapshot is always there, so a history of none is a history of one.
+    // The ring always holds the current state, so its size is at least 1.
     this.ringSize = Math.max(1, historySize);
     this.values = [initial];
     this.ats = [clock.now()];
@@ -40,7 +39,7 @@ export class AtomCell<T> {
       try {
         onWatcherError?.(error, change);
       } catch {
-        // The change has happened and the other watchers have a right to it; there is nobody left to tell.
+        // Ignore the error: the change has happened, and the other watchers must still be notified.
       }
     });
   }
@@ -99,7 +98,7 @@ export class AtomCell<T> {
     return equals === undefined ? Object.is(current, next) : equals(current, next);
   }
 
-  /** Everything that can throw comes first: from the first assignment on, the change happens as a whole. */
+  /** Everything that can throw comes before the first assignment, so a change is all or nothing. */
   private change(next: T, options: UpdateOptions | undefined): T {
     const from = this.value;
     if (this.areEqual(from, next)) return from;

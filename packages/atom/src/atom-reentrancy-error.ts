@@ -1,10 +1,9 @@
-/** Who was at work when an update came in between. */
+/** What the atom was running when a nested update was attempted. */
 export type AtomBusyWith = "watcher" | "update";
 
 /**
- * An update was made from inside a watcher, or from inside the function of another update, of the same atom.
- * The first would let the watchers behind it see changes out of order; the second would be lost, as the outer
- * update overwrites it. The atom is unchanged by the refused update.
+ * An atom was updated from inside one of its own watchers or update functions. In a watcher, later watchers would see changes out
+ * of order. In an update function, the outer update would overwrite the change. The rejected update has no effect.
  */
 export class AtomReentrancyError extends Error {
   override readonly name = "AtomReentrancyError";

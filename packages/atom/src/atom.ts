@@ -8,59 +8,58 @@ export interface AtomSnapshot<T> {
   readonly at: Instant;
 }
 
-/** What a watcher is told. */
+/** The change that a watcher receives. */
 export interface Change<T> {
   readonly from: T;
   readonly to: T;
   readonly versionFrom: number;
   readonly versionTo: number;
   readonly at: Instant;
-  /** What the update gave as its reason; undefined when it gave none. */
+  /** The `cause` that was passed to the update, if any. */
   readonly cause: unknown;
 }
 
 export interface UpdateOptions {
-  /** Whatever explains the change. Handed on to the watchers, kept nowhere. */
+  /** Any value that explains the change. It is passed to the watchers and not stored. */
   readonly cause?: unknown;
 }
 
-/** May be asynchronous; nobody waits for it, but its rejection is reported like an error it throws. */
+/** A watcher may be asynchronous. It is not awaited, but a rejection is reported like a thrown error. */
 export type Watcher<T> = (change: Change<T>) => void | Promise<void>;
 
 export interface AtomOptions<T> {
-  /** Whether an update would change nothing. `Object.is` by default. */
+  /** Compares values. An update to an equal value is skipped. Default: `Object.is`. */
   readonly equals?: ((current: T, next: T) => boolean) | undefined;
   /** The version of the initial value. 0 by default. */
   readonly baseVersion?: number | undefined;
   /** How many snapshots to keep, the current one included: a whole number, or `Infinity`. 1 by default. */
   readonly historySize?: number | undefined;
-  /** Learns of the errors of watchers, which otherwise go nowhere. What it throws itself is dropped. */
+  /** Receives the errors of watchers, which are otherwise ignored. Its own errors are ignored too. */
   readonly onWatcherError?: ((error: unknown, change: Change<T>) => void) | undefined;
 }
 
 /**
- * A value that changes in one step, numbered and dated, in front of witnesses.
+ * A value that changes atomically. Each change has a version and a timestamp, and is reported to watchers.
  *
- * Every update throws an `AtomReentrancyError` from inside a watcher of the same atom, or from inside the
- * function of another update of it.
+ * An update from inside one of the atom's own watchers or update functions throws an `AtomReentrancyError`.
  */
 export interface Atom<T> {
   deref(): T;
   /** The same as `deref`. */
   get(): T;
   version(): number;
-  /** Replaces the value by what `fn` makes of it, and returns the value that holds now. */
+  /** Replaces the value with the result of `fn`, and returns the current value. */
   swap(fn: (current: T) => T, options?: UpdateOptions): T;
   /** The same as `swap`. */
   update(fn: (current: T) => T, options?: UpdateOptions): T;
-  /** Replaces the value whatever it was, and returns the value that holds now. */
+  /** Replaces the value unconditionally, and returns the current value. */
   reset(value: T, options?: UpdateOptions): T;
   /** Replaces the value if it equals `expected`, and tells whether it did. */
   compareAndSet(expected: T, next: T, options?: UpdateOptions): boolean;
   snapshot(): AtomSnapshot<T>;
   /**
-   * Calls `fn` after each change, synchronously, after the watchers that were there before. Watching again
-   * with the same function changes nothing. The result ends it.
+   * Calls `fn` synchronously after each change, in order of registration. Registering the same function again has no effect.
+   * Returns a function that removes the watcher.
    */
   watch(fn: Watcher<T>): () => void;
   /** The last snapshots, oldest first; the last one is the current. */

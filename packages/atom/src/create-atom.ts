@@ -19,10 +19,7 @@ function checkOptions(clock: Clock | undefined, options: AtomOptions<never>): vo
   }
 }
 
-/**
- * Makes an atom. Without a clock it makes itself a system clock; pass one to share a monotonic track, and
- * always where time is not real.
- */
+/** Creates an atom. Without a clock it creates its own system clock. Pass one to share monotonic time, or to simulate time. */
 export function createAtom<T>(initial: T, clock?: Clock, options: AtomOptions<NoInfer<T>> = {}): Atom<T> {
   checkOptions(clock, options);
   const cell = new AtomCell<T>(initial, clock ?? createSystemClock(), options);

@@ -1,6 +1,6 @@
 /**
- * The checks that every package makes of what it is given. Each throws an `InvalidArgumentError` that names the
- * argument as the caller spells it, before anything has changed.
+ * Argument checks shared by all packages. Each throws an `InvalidArgumentError` that names the argument, before anything has
+ * changed.
  */
 import type { Clock } from "./clock.ts";
 import { InvalidArgumentError } from "./invalid-argument.ts";
@@ -16,7 +16,7 @@ export function requireFunction(argument: string, value: unknown): void {
     throw new InvalidArgumentError("The argument must be a function", argument, value);
 }
 
-/** Whatever tells the time will do: a program may bring a clock of its own. */
+/** Accepts any object with a `now` method, so that callers can supply their own clock. */
 export function requireClock(argument: string, value: unknown): void {
   if (typeof (value as Clock | null | undefined)?.now !== "function")
     throw new InvalidArgumentError("The argument must be a clock", argument, value);

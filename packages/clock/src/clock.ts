@@ -1,27 +1,27 @@
-/** Milliseconds: a duration, or a point of one of a clock's two tracks. */
+/** Milliseconds: a duration, or a wall or monotonic time. */
 export type Millis = number & { readonly __unit: "ms" };
 
-/** One moment on both tracks: the wall (comparable between machines, may jump) and the monotonic (never does). */
+/** One moment as wall time, which is comparable between machines but may jump, and as monotonic time, which never jumps. */
 export interface Instant {
   readonly wallMs: Millis;
   readonly monoMs: Millis;
 }
 
 export interface DeadlineTarget {
-  /** A point of the wall track. A plain number, because it is nearly always the result of arithmetic. */
+  /** A wall time. It is a plain number because it is nearly always the result of arithmetic. */
   readonly wallMs: number;
 }
 
 export interface TimerHandle {
-  /** Stops the timer for good. Harmless the second time. */
+  /** Stops the timer permanently. Calling it again has no effect. */
   cancel(): void;
 }
 
 /**
- * Time as something that is passed in.
+ * An injectable source of time and timers.
  *
- * Durations are whole milliseconds. A duration that is NaN, infinite or fractional is an
- * `InvalidArgumentError`: thrown by `interval`, and the rejection of the promise elsewhere.
+ * Durations are whole milliseconds. A NaN, infinite or fractional duration causes an `InvalidArgumentError`, which `interval`
+ * throws and the other methods reject with.
  */
 export interface Clock {
   now(): Instant;
@@ -29,25 +29,22 @@ export interface Clock {
   sleep(duration: Millis): Promise<void>;
   /** The same as `sleep`. */
   timeout(duration: Millis): Promise<void>;
-  /** Resolves when the wall track reaches the target, however that comes about. */
+  /** Resolves when the wall clock reaches the target, even if it gets there by a jump. */
   deadline(target: DeadlineTarget): Promise<void>;
   /** Calls back every `period` until cancelled. Throws when `period` is not positive. */
   interval(period: Millis, callback: () => void | Promise<void>): TimerHandle;
-  /**
-   * The same time with timers that do not keep the process alive, for work that nobody waits for. Left out where no
-   * timer does.
-   */
+  /** A view of this clock whose timers do not keep the process alive, for background work. Omitted if no timer does anyway. */
   readonly background?: Clock | undefined;
   /**
-   * For work that may be one of very many pieces in a row: null if it can go on, and otherwise a promise to wait for, so that
-   * timers and sockets have their turn. Left out where a turn of the event loop takes no time.
+   * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a promise to await.
+   * Omitted if event loop turns take no time, as in a simulation.
    */
   readonly giveWay?: (() => Promise<void> | null) | undefined;
-  /** Calls back when the event loop has handled the input that is ready now. Left out where `giveWay` is. */
+  /** Calls back after the event loop has handled the input that is ready now. Omitted whenever `giveWay` is. */
   readonly nextTurn?: ((callback: () => void) => void) | undefined;
 }
 
-/** The clock for work that nobody waits for: a process that has nothing else to do may end. */
+/** Returns the clock to use for background work, whose timers do not keep the process alive. */
 export function inBackground(clock: Clock): Clock {
   return clock.background ?? clock;
 }

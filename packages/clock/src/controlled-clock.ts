@@ -7,7 +7,7 @@ import type { TimerHost } from "./timer-host.ts";
 import { createTimerQueue, type QueueEntry } from "./timer-queue.ts";
 
 export interface ControlledClockOptions {
-  /** Where both tracks start. 0 by default. */
+  /** The initial wall and monotonic time. Default: 0. */
   readonly initialTime?: number | undefined;
   readonly emit?: EmitFn<ClockEvent> | undefined;
 }
@@ -15,24 +15,24 @@ export interface ControlledClockOptions {
 /** A clock that stands still until it is told to move. */
 export interface ControlledClock extends Clock {
   /**
-   * Moves both tracks by `duration`. Every timer that becomes due on the way fires synchronously, at its own
-   * due time: the earliest first, and of those due together the one that was registered first.
+   * Advances wall and monotonic time by `duration`. Timers fire synchronously at their own due times, earliest first, and in
+   * order of registration on a tie.
    */
   advanceBy(duration: number): void;
   /** The same as `advanceBy`. */
   advance(duration: number): void;
-  /** Moves on until the monotonic track shows `monoMs`. Does nothing when it is there or beyond. */
+  /** Advances until the monotonic time is `monoMs`. Does nothing if it is already there or beyond. */
   advanceTo(monoMs: number): void;
   /** Moves on to the next due time and fires what is due then. Does nothing when no timer is pending. */
   tick(): void;
   /**
-   * Sets the wall track, forwards or backwards; the monotonic track and what waits on it notice nothing. Fires
-   * the deadlines that are due after a jump forwards; after one backwards they are due as much later.
+   * Sets the wall time forwards or backwards, without affecting monotonic time or its timers. A forward jump fires the deadlines
+   * that become due, and a backward jump postpones them.
    */
   jumpWallTime(wallMs: number): void;
-  /** Sleeps, deadlines and intervals that are waiting. */
+  /** Counts the pending sleeps, deadlines and intervals. */
   getPendingTimerCount(): number;
-  /** Resolves when every promise callback set off so far, and all that those set off, have run. */
+  /** Resolves when all pending promise callbacks have run, including any that they trigger. */
   flush(): Promise<void>;
 }
 
@@ -54,17 +54,16 @@ export function createControlledClock(options: number | ControlledClockOptions =
   const { initialTime = 0, emit } = typeof options === "number" ? { initialTime: options } : options;
   requireFinite(initialTime, typeof options === "number" ? "initialTime" : "options.initialTime");
 
-  // Two heaps, because a jump moves all deadlines against all other timers at once: each heap keeps its order,
-  // and only their tops need comparing. One counter over both is the order of registration.
+  // Wall and monotonic timers have separate heaps, so that a wall clock jump reorders neither. A shared counter breaks ties.
   const monoTimers = createTimerQueue<ControlledTimer>();
   const wallTimers = createTimerQueue<ControlledTimer>();
   let registrations = 0;
 
   let monoMs = initialTime;
-  // The wall track runs parallel to the monotonic one from where they were last set against each other.
+  // Wall time advances in step with monotonic time from this pair of values, which each jump resets.
   let wallBaseMs = initialTime;
   let monoBaseMs = initialTime;
-  /** Made when first asked for and shared until time moves: instants are frozen. */
+  /** The cached, frozen result of `now`, valid until time moves. */
   let instant: Instant | undefined;
 
   function wallMsNow(): number {
@@ -93,7 +92,7 @@ export function createControlledClock(options: number | ControlledClockOptions =
     },
   };
 
-  /** When a timer is due on the monotonic track, as the wall track runs now. */
+  /** Returns the monotonic time at which a timer is due, given the current wall clock offset. */
   function dueMonoMs(timer: ControlledTimer): number {
     return timer.isOnWall ? monoBaseMs + (timer.due - wallBaseMs) : timer.due;
   }
@@ -106,7 +105,7 @@ export function createControlledClock(options: number | ControlledClockOptions =
     return aheadMs < 0 || (aheadMs === 0 && onWall.tie < onMono.tie) ? onWall : onMono;
   }
 
-  /** Never goes back: a callback may have moved the clock past the due time of the timer that comes next. */
+  /** Never moves time backwards, since a callback may have advanced the clock past the next timer's due time. */
   function moveTo(targetMonoMs: number): void {
     if (targetMonoMs <= monoMs) return;
     monoMs = targetMonoMs;

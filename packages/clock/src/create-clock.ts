@@ -5,26 +5,26 @@ import { InvalidArgumentError } from "./invalid-argument.ts";
 import type { TimerHost } from "./timer-host.ts";
 
 /**
- * How an interval meets a tick that it cannot have on time.
+ * How an interval handles a tick that cannot run on time.
  *
- * - `every`: each tick of the cadence calls back, also while an earlier (asynchronous) callback is unfinished.
- *   What a test or a simulation wants: the number of ticks follows from the time alone.
- * - `skip`: ticks never overlap and never pile up. One that comes while the last callback is unfinished, or
- *   that was missed because the machine was busy, is left out. What a program in the real world wants.
+ * - `every`: each tick calls back, even if an earlier asynchronous callback is unfinished. The number of ticks then depends only
+ *   on the time, which suits tests and simulations.
+ * - `skip`: a tick is skipped if the last callback is unfinished or the machine was busy, so ticks never overlap or pile up. This
+ *   suits production.
  */
 export type LateTicks = "every" | "skip";
 
 export interface CreateClockOptions {
   readonly emit?: EmitFn<ClockEvent> | undefined;
-  /** `every` by default. */
+  /** How intervals handle late ticks. Default: `every`. */
   readonly lateTicks?: LateTicks | undefined;
 }
 
 const DURATION_RULE = "A duration must be whole milliseconds";
 
 /**
- * Makes a `Clock` of a host's time and timers: the argument checks, the events and the cadence of intervals
- * are here, once, for the system clock, the controlled clock and any clock of your own.
+ * Builds a `Clock` from a host's time and one-shot timers. It adds the argument checks, events and intervals that the system
+ * clock, the controlled clock and custom clocks share.
  */
 export function createClock<Timer>(host: TimerHost<Timer>, options: CreateClockOptions = {}): Clock {
   const { emit, lateTicks = "every" } = options;
@@ -44,7 +44,7 @@ export function createClock<Timer>(host: TimerHost<Timer>, options: CreateClockO
     emit({ type: "time:sleep:start", durationMs: duration, at: start });
     return new Promise((resolve) => {
       host.start("mono", dueMs, () => {
-        // First of all, so that a hook that throws does not cost the sleeper its wake-up.
+        // Resolve first, so that the sleeper wakes even if the hook throws.
         resolve();
         const at = host.now();
         emit({ type: "time:sleep:end", durationMs: duration, actualMs: at.monoMs - start.monoMs, at });

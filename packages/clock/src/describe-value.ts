@@ -6,8 +6,8 @@ function shorten(text: string): string {
 }
 
 /**
- * A value as one short line for an error message. It calls no method of the value and follows no reference, so
- * that a circular value, or one whose `toString` throws, cannot break the report of its own fault.
+ * Describes a value in one short line for an error message. It calls no methods and follows no references, so circular values and
+ * throwing `toString` methods are safe.
  */
 export function describeValue(value: unknown): string {
   switch (typeof value) {
@@ -28,7 +28,7 @@ export function describeValue(value: unknown): string {
     case "boolean":
     case "number":
     case "symbol":
-      // -0 prints as 0 otherwise, and is worth seeing where it is the fault.
+      // `String` prints -0 as 0, which would hide the cause of the error.
       return Object.is(value, -0) ? "-0" : String(value);
   }
 }

@@ -1,16 +1,16 @@
 import type { ProcessTime } from "./process-time.ts";
 
 /**
- * Makes the `giveWay` of the system clock. Promises that settle one after the other all run in one turn of the event loop,
- * however many they are, and keep timers and sockets waiting. Undefined where nobody can wait for the next turn.
+ * Creates the system clock's `giveWay`. A chain of promises runs within one turn of the event loop, however long it is, and
+ * starves timers and sockets. Returns undefined if the platform cannot wait for the next turn.
  */
 export function createGiveWay(time: ProcessTime): (() => Promise<void> | null) | undefined {
   const { nextTurn, turnMs, atOnce } = time;
   if (nextTurn === undefined) return undefined;
-  /** Since when the present turn lasts, as far as anybody has asked. */
+  /** When `giveWay` was first called in the current turn, or null if it has not been. */
   let sinceMs: number | null = null;
   let waiting: (() => void)[] = [];
-  /** How many of them have gone on. */
+  /** The number of entries at the front of `waiting` that have been resumed. */
   let gone = 0;
 
   function onTurn(): void {
@@ -18,7 +18,7 @@ export function createGiveWay(time: ProcessTime): (() => Promise<void> | null) |
     if (waiting.length === 0) return;
     const next = waiting.slice(gone, gone + atOnce);
     gone += next.length;
-    // Not every time, since there may be very many.
+    // Compact the queue only occasionally, since it may be very long.
     if (2 * gone >= waiting.length) {
       waiting = waiting.slice(gone);
       gone = 0;

@@ -5,23 +5,20 @@ import type { TimerHost } from "./timer-host.ts";
 export interface IntervalOptions<Timer> {
   readonly host: TimerHost<Timer>;
   readonly emit: EmitFn<ClockEvent> | undefined;
-  /** Whether a tick is left out that comes too late or while the last callback is unfinished. */
+  /** Whether to skip a tick that is late, or that comes while the last callback is unfinished. */
   readonly skipsLate: boolean;
 }
 
-/**
- * One interval: its cadence, its count and its end. A class, and not a closure: programs and simulations set them
- * by the million, each for one wait.
- */
+/** A repeating timer. It is a class rather than a closure because programs and simulations create millions of them. */
 export class Interval<Timer> implements TimerHandle {
-  /** A function of its own, so that it can be handed on without its interval. */
+  /** A bound function, so that it can be passed around on its own. */
   declare readonly cancel: () => void;
   declare private readonly options: IntervalOptions<Timer>;
   declare private readonly period: number;
   declare private readonly callback: () => void | Promise<void>;
   declare private readonly originMs: number;
   declare private readonly timer: Timer;
-  /** Which multiple of the period the timer waits for. Counting, not adding up, keeps the cadence exact. */
+  /** The multiple of the period that the timer waits for. Multiplying rather than accumulating avoids drift. */
   declare private beat: number;
   declare private ticks: number;
   declare private isLive: boolean;
@@ -38,8 +35,8 @@ export class Interval<Timer> implements TimerHandle {
     this.ticks = 0;
     this.isLive = true;
     this.isUnfinished = false;
-    // By way of a constant: a function that is written where a property is assigned, V8 puts among the long-lived
-    // objects from the start, where it would keep this interval and all it knows for long after its end.
+    // Assign through a constant. V8 allocates a function literal that is assigned directly to a property in the old generation,
+    // where it would keep this interval alive long after it ends.
     const cancel = () => this.end();
     this.cancel = cancel;
     if (emit !== undefined) emit({ type: "time:interval:set", intervalMs: period, at: start });
@@ -57,7 +54,7 @@ export class Interval<Timer> implements TimerHandle {
 
   private ring(): void {
     const { host, emit } = this.options;
-    // Before the callback: it may cancel, it may throw, and it may itself move a controlled clock on.
+    // Rearm before the callback, which may cancel the interval, throw, or advance a controlled clock.
     this.beat = this.nextBeat();
     host.restart(this.timer, this.originMs + this.beat * this.period);
     if (this.isUnfinished) return;

@@ -1,7 +1,7 @@
 import { describeValue } from "./describe-value.ts";
 
 /**
- * The one error for bad input in all `@phyxius` packages. Whoever throws it has changed nothing.
+ * The error for invalid input in all `@phyxius` packages. A function that throws it has changed nothing.
  *
  * @example
  * clock.interval(ms(-5), tick);
@@ -9,9 +9,9 @@ import { describeValue } from "./describe-value.ts";
  */
 export class InvalidArgumentError extends RangeError {
   override readonly name: string = "InvalidArgumentError";
-  /** The argument or option at fault, as the caller spells it: `period`, `options.maxEntries`. */
+  /** The name of the invalid argument or option, such as `period` or `options.maxEntries`. */
   readonly argument: string;
-  /** What was given. */
+  /** The invalid value. */
   readonly value: unknown;
 
   constructor(requirement: string, argument: string, value: unknown, options?: ErrorOptions) {

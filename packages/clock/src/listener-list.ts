@@ -1,23 +1,22 @@
-/** Hears of something. May be asynchronous; nobody waits for it. */
+/** An event listener. It may be asynchronous, but is not awaited. */
 export type Listener<Event> = (event: Event) => void | Promise<void>;
 
 /**
- * Listeners in the order in which they came. The list is replaced when one comes or goes, so that telling them
- * needs no copy: one that comes meanwhile waits for the next event, one that goes meanwhile is not called any
- * more. Adding the same function again changes nothing.
+ * A copy-on-write list of listeners, in order of registration. A listener added during an event first receives the next one, and
+ * one removed during an event is not called any more. Adding the same function again has no effect.
  *
- * `notify` costs O(listeners) and allocates nothing; `add` and the function it returns cost O(listeners).
+ * `notify` allocates nothing. All operations take O(listeners).
  */
 export interface ListenerList<Event> {
   readonly size: number;
-  /** Returns what removes the listener again; harmless the second time. */
+  /** Returns a function that removes the listener. Calling that again has no effect. */
   add(listener: Listener<Event>): () => void;
   notify(event: Event): void;
 }
 
-/** A class, and not a closure: every atom and every journal has one. */
+/** This is a class rather than a closure to keep it cheap, because every atom and journal has one. */
 class Listeners<Event> implements ListenerList<Event> {
-  // A plain property, because whoever has something to tell reads it each time.
+  // `size` is a field rather than a getter, because it is read before every event.
   declare size: number;
   declare private listeners: readonly Listener<Event>[];
   declare private readonly onError: (error: unknown, event: Event) => void;
@@ -66,7 +65,7 @@ class Listeners<Event> implements ListenerList<Event> {
 
 const NOBODY: readonly never[] = [];
 
-/** `onError` hears what listeners throw, and what the promises that they return reject with. */
+/** `onError` receives the errors that listeners throw or reject with. */
 export function createListenerList<Event>(
   onError: (error: unknown, event: Event) => void,
 ): ListenerList<Event> {

@@ -1,19 +1,19 @@
 /**
- * A timer that rings once and can be cancelled, on any clock.
+ * A cancellable one-shot timer for any clock.
  *
- * `Clock.sleep` cannot be cancelled, so a wait that is not needed any more would stay behind as a pending timer.
- * An interval that cancels itself at its first tick is a one-shot timer that leaves nothing behind.
+ * `Clock.sleep` cannot be cancelled, so an abandoned wait would remain as a pending timer. An interval that cancels itself at its
+ * first tick avoids that.
  */
 import type { Clock, Millis, TimerHandle } from "./clock.ts";
 
-/** Whoever waits. An object and not a callback: who waits by the thousand is an object anyway. */
+/** The target of a timer. It is an object rather than a callback, which saves a closure for callers that are objects already. */
 export interface Waiter {
   onDue(): void;
 }
 
 /**
- * Calls `waiter.onDue()` once, after `durationMs` rounded up to a whole millisecond, at least one. The result calls
- * it off, and is harmless afterwards.
+ * Calls `waiter.onDue()` once, after `durationMs` rounded up to a whole millisecond, and at least 1. Returns a handle to cancel
+ * it.
  */
 export function startTimer(clock: Clock, durationMs: number, waiter: Waiter): TimerHandle {
   const wholeMs = Math.max(1, Math.ceil(durationMs)) as Millis;
@@ -25,7 +25,7 @@ export function startTimer(clock: Clock, durationMs: number, waiter: Waiter): Ti
   return handle;
 }
 
-/** For a clock that can only `sleep`: the timer stays, but nobody hears it. */
+/** The fallback for a clock that has only `sleep`. Cancelling leaves the timer pending, but suppresses the callback. */
 function startUncancellable(clock: Clock, wholeMs: Millis, waiter: Waiter): TimerHandle {
   let isLive = true;
   void clock.sleep(wholeMs).then(() => {

@@ -1,38 +1,38 @@
-/** The time as a process finds it: the clocks of its computer, and the timers of its event loop. */
+/** The platform's clocks and event loop timers, as the system clock uses them. */
 export interface ProcessTime {
-  /** As `performance.now`: since some moment, and never back. */
+  /** Returns monotonic time from an arbitrary origin, like `performance.now`. */
   monoMs(): number;
-  /** As `Date.now`. */
+  /** Returns the wall time, like `Date.now`. */
   wallMs(): number;
-  /** As `setTimeout`, which may come a little early. Returns a handle for `stopTimer`. */
+  /** Starts a timer like `setTimeout`, which may fire slightly early. Returns a handle for `stopTimer`. */
   startTimer<Argument>(
     ring: (argument: Argument) => void,
     delayMs: number,
     argument: Argument,
     keepsAlive: boolean,
   ): unknown;
-  /** Harmless when it has rung. */
+  /** Cancels a timer. Has no effect if it has already fired. */
   stopTimer(handle: unknown): void;
-  /** Calls back when all promises have settled that can now. */
+  /** Calls back after all pending promise jobs have run. */
   afterPromises(callback: () => void): void;
   /** Calls back in the next turn of the event loop. Left out where there is no way to wait for one. */
   readonly nextTurn?: ((callback: () => void) => void) | undefined;
-  /** After so long a turn of the event loop, whatever can wait lets others have theirs. */
+  /** Once a turn of the event loop has lasted this long, `giveWay` makes callers wait for the next one. */
   readonly turnMs: number;
-  /** How many of those who gave way go on in one turn. */
+  /** The number of waiting `giveWay` callers that resume in one turn. */
   readonly atOnce: number;
 }
 
 /**
- * That of this process. It is the only place of the package that touches real time; all globals are looked up when used, so that
- * a simulator or a test can replace them.
+ * The real time of this process, and the package's only access to it. Globals are looked up on each use, so that a simulator or
+ * test can replace them.
  */
 export const PROCESS_TIME: ProcessTime = {
   monoMs: () => performance.now(),
   wallMs: () => Date.now(),
   startTimer(ring, delayMs, argument, keepsAlive) {
     const handle = setTimeout(ring, delayMs, argument);
-    // Elsewhere than in Node it is a number, and nothing waits for it anyway.
+    // Outside Node.js the handle is a number, and timers keep nothing alive.
     if (!keepsAlive && typeof handle === "object") handle.unref();
     return handle;
   },

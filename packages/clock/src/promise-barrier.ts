@@ -1,13 +1,10 @@
-/**
- * Taken when the module loads, because a simulator may later forbid `process.nextTick` to the code it runs.
- * It is no source of time.
- */
+/** Captured when the module loads, because a simulator may later block `process.nextTick`. It is not a source of time. */
 const nextTick =
   typeof process === "object" && typeof process.nextTick === "function"
     ? (process.nextTick.bind(process) as (callback: () => void) => void)
     : afterThisTask;
 
-/** Where there is no Node: a message is a task of its own, and those wait until no promise job is left. */
+/** The fallback outside Node.js. A message is a separate task, so it runs only after all promise jobs. */
 function afterThisTask(callback: () => void): void {
   const { port1, port2 } = new MessageChannel();
   port1.addEventListener("message", () => {
@@ -19,12 +16,10 @@ function afterThisTask(callback: () => void): void {
 }
 
 /**
- * Resolves when every promise callback that is ready, and all that those make ready in turn, has run: an exact
- * barrier, not a number of turns.
+ * Resolves when all pending promise callbacks have run, including any that they trigger.
  *
- * Node empties the queue of promise jobs before it looks at the queue of `nextTick`. So a tick that is asked
- * for *from within a promise job* runs exactly when no job is left. The `await` gets us into one; asked for
- * from plain code, the tick would run before the first job.
+ * Once Node.js is running promise jobs, it drains them all before the `nextTick` queue. The first `await` enters a promise job,
+ * so the tick runs exactly when none is left. Scheduled from synchronous code, it would run before the first job.
  */
 export async function promiseBarrier(): Promise<void> {
   await Promise.resolve();

@@ -8,11 +8,11 @@ import type { Track } from "./timer-host.ts";
 export interface SystemClockOptions {
   readonly emit?: EmitFn<ClockEvent> | undefined;
   /**
-   * `now` gives the same moment to all that happens in one go, until the event loop goes on. For programs that look at the time
-   * many times for every little thing they do.
+   * If true, `now` returns the same instant until the current task and its promise jobs have run. This suits programs that read
+   * the time very often.
    */
   readonly standsStill?: boolean | undefined;
-  /** For simulators: what the clock finds in place of the time of this process. */
+  /** Replaces the real time of this process, for simulators. */
   readonly time?: ProcessTime | undefined;
 }
 
@@ -24,31 +24,31 @@ interface SystemTimer {
   handle: unknown;
 }
 
-/** The longest delay `setTimeout` takes; a longer one it would turn into 1 ms. */
+/** The longest delay that `setTimeout` accepts. It treats a longer one as 1 ms. */
 const DELAY_MAX_MS = 2_147_483_647;
 
-/** Nobody tells us that the wall time was set, so a deadline looks again this often. */
+/** The system does not report wall clock changes, so a deadline rechecks the time at this interval. */
 const WALL_RECHECK_MS = 1_000;
 
 /**
- * The monotonic clock of most systems stands still while the machine sleeps, or while a virtual machine is paused, and the
- * wall clock is put right afterwards. So when the wall moves forward by so much, that time is taken to have passed.
+ * A forward wall clock jump of at least this size is added to monotonic time. On most systems the monotonic clock stops while the
+ * machine sleeps or is paused, and only the wall clock is corrected afterwards.
  */
 const SLEEP_MS_MIN = 1_000;
 const LOOKS_AGAIN = 4;
 
-/** The real clock. */
+/** Creates a clock that follows real time. */
 export function createSystemClock(options: SystemClockOptions = {}): Clock {
   const { time = PROCESS_TIME } = options;
   const originMs = time.monoMs();
   let sleptMs = 0;
-  /** What the wall showed more than the monotonic clock of the system when they were looked at last. */
+  /** The wall time minus the system's monotonic time, as of the last reading. */
   let aheadMs = time.wallMs() - originMs;
 
   function now(): Instant {
     let systemMs = time.monoMs();
     let wallMs = time.wallMs();
-    // The process may have been held up between the two; hardly ever so often in a row.
+    // A pause between the two readings looks like a sleep, so repeat them a few times before believing it.
     for (let looks = 0; looks < LOOKS_AGAIN && wallMs - systemMs - aheadMs >= SLEEP_MS_MIN; looks++) {
       systemMs = time.monoMs();
       wallMs = time.wallMs();
@@ -64,14 +64,14 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
 
   function arm(timer: SystemTimer): void {
     const delayMaxMs = timer.track === "mono" ? DELAY_MAX_MS : WALL_RECHECK_MS;
-    // It may be overdue by now, and newer versions of Node warn of a negative delay.
+    // The timer may be overdue by now, and newer versions of Node.js warn about a negative delay.
     const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs);
     timer.handle = time.startTimer(check, delayMs, timer, timer.keepsAlive);
   }
 
   function check(timer: SystemTimer): void {
     timer.handle = undefined;
-    // Not yet: the delay was cut, the wall was set back, or `setTimeout`, which rounds, came a little early.
+    // Rearm if the timer is early: its delay was capped, the wall clock was set back, or `setTimeout` rounded down.
     if (remainingMs(timer) > 0) arm(timer);
     else timer.ring();
   }
@@ -106,7 +106,7 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
   function nowInOneGo(): Instant {
     if (moment === null) {
       moment = now();
-      // After the promises that settle now.
+      // The cached instant lasts until the pending promise jobs have run.
       time.afterPromises(forget);
     }
     return moment;

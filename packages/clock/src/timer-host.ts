@@ -1,28 +1,27 @@
 import type { Instant } from "./clock.ts";
 
-/** Which of a clock's two tracks a timer waits for. */
+/** Whether a timer waits for monotonic or wall time. */
 export type Track = "mono" | "wall";
 
 /**
- * The little that a clock must have of its own: the time, and one-shot timers on either track. `createClock`
- * makes a whole `Clock` of it, so that every clock checks, emits and ticks alike.
+ * The minimum that a clock implementation provides: the time, and one-shot timers. `createClock` builds a full `Clock` from it.
  *
- * `Timer` is whatever the host hands out; nobody else looks into it.
+ * `Timer` is the host's own handle type, which is opaque to other code.
  */
 export interface TimerHost<Timer> {
   now(): Instant;
   /**
-   * Rings once, when `track` reaches `atMs` (which lies ahead), never before `start` has returned.
-   * A timer on the wall track must follow the jumps of that track, in both directions.
+   * Calls `ring` once, when `track` reaches the future time `atMs`, and never before `start` has returned. A wall timer must
+   * follow wall clock jumps in both directions.
    */
   start(track: Track, atMs: number, ring: () => void): Timer;
-  /** Lets a timer that just rang ring again at `atMs`. It keeps its place among those due at the same time. */
+  /** Rearms a timer that has just fired. It keeps its order among timers with the same due time. */
   restart(timer: Timer, atMs: number): void;
-  /** The timer must not ring any more, and leaves nothing behind. */
+  /** Cancels the timer and releases its resources. */
   stop(timer: Timer): void;
   /**
-   * Somebody waits for a time that has come already, by this function of the clock. A clock on which no time passes
-   * meanwhile can notice here that the waiting goes on for ever. Resolved at once if it is left out.
+   * Called for a wait whose time has already come, with the clock method that was used. A virtual clock can detect here that a
+   * program loops without time passing. If omitted, such waits resolve at once.
    */
   noWait?(by: (...args: never[]) => Promise<void>): Promise<void>;
 }

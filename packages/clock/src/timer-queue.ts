@@ -9,11 +9,11 @@
 
 /** What the queue needs to know of a timer. The queue owns `sequence` and `place`. */
 export interface QueueEntry {
-  /** When it is due, in whatever unit the owner counts. */
+  /** When the timer is due, in any unit that the owner chooses. */
   due: number;
   /** Orders entries that are due at the same time; 0 keeps the order of insertion. */
   tie: number;
-  /** Order of insertion, the last resort. Set by `push`. */
+  /** The insertion order, which breaks the remaining ties. Set by `push`. */
   sequence: number;
   /** Where the entry is in the heap, or -1 when it is not queued. Kept by the queue. */
   place: number;
@@ -24,9 +24,9 @@ export interface TimerQueue<T extends QueueEntry> {
   push(entry: T): void;
   peek(): T | undefined;
   pop(): T | undefined;
-  /** Takes the entry out, wherever it is. False when it was not queued. */
+  /** Removes the entry. Returns false if it was not queued. */
   remove(entry: T): boolean;
-  /** Takes out every entry that matches, in O(n). Returns how many. */
+  /** Removes every matching entry in O(n), and returns their number. */
   removeWhere(matches: (entry: T) => boolean): number;
   clear(): void;
 }
@@ -40,7 +40,7 @@ function isBefore(a: QueueEntry, b: QueueEntry): boolean {
   return a.sequence < b.sequence;
 }
 
-/** A class, and not a closure: many queues of one shape keep their call sites fast. */
+/** This is a class so that all queues share one V8 hidden class, which keeps call sites fast. */
 class FourAryHeap<T extends QueueEntry> implements TimerQueue<T> {
   private readonly heap: T[] = [];
   private nextSequence = 0;

@@ -1,8 +1,8 @@
 /**
- * A flag that goes up once, and tells whoever asked to be told.
+ * A one-way cancellation flag with listeners. A token with a parent is cancelled along with it.
  *
- * `onCancel` and its unsubscribe cost O(1), `cancel` O(listeners). A token nobody listens to holds no list.
- * A token with a parent goes up with it; the link is one listener at the parent until the token is cancelled.
+ * `onCancel` and unsubscribing take O(1), and `cancel` takes O(listeners). A child is one listener on its parent until it is
+ * cancelled.
  */
 import { type IdSource, standaloneId } from "./ids.ts";
 
@@ -71,7 +71,7 @@ export function createCancelToken(parent?: CancelToken): CancelToken {
   return new CancelTokenImpl(parent, standaloneId);
 }
 
-/** A token that takes its id, if anybody asks for it, from the run it belongs to. */
+/** Creates a token whose id is generated lazily by the run that it belongs to. */
 export function createOwnedCancelToken(idSource: IdSource): CancelToken {
   return new CancelTokenImpl(undefined, idSource);
 }
@@ -80,7 +80,7 @@ function callQuietly(callback: () => void): void {
   try {
     callback();
   } catch {
-    // One listener must not keep the others from hearing.
+    // A failing listener must not keep the others from being called.
   }
 }
 

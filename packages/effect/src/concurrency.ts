@@ -1,4 +1,4 @@
-/** Programs that run other programs as children: `timeout`, `all`, `race`. Each ends only after all of them. */
+/** Programs that run other programs as children: `timeout`, `all` and `race`. Each ends only after all its children have. */
 import type { EmitFn } from "./events.ts";
 import { FiberRuntime } from "./fiber-runtime.ts";
 import { launch } from "./launch.ts";
@@ -7,13 +7,13 @@ import { type Exit, type Program, wait } from "./program.ts";
 import { report } from "./report.ts";
 import { ok } from "./result.ts";
 
-/** A program together with who wants to hear of it. */
+/** A program with its event hook. */
 export interface Branch {
   readonly program: Program;
   readonly emit: EmitFn | undefined;
 }
 
-/** The source as a child with a deadline. Its timer comes first: of two things due together it is the earlier. */
+/** Runs the source as a child with a deadline. The deadline's timer starts first, so it wins a tie with the source's timers. */
 export function timeoutProgram(source: Program, timeoutMs: number, emit: EmitFn | undefined): Program {
   return wait((_fiber, context, resume) => {
     const child = FiberRuntime.childOf(context);
@@ -24,7 +24,7 @@ export function timeoutProgram(source: Program, timeoutMs: number, emit: EmitFn 
     tell("effect:timeout:start");
     if (timeoutMs > 0) limit();
     child.start(source);
-    // Without any time, only what needs no waiting at all is through by now.
+    // With a zero timeout, the source succeeds only if it has already finished synchronously.
     if (timeoutMs === 0) limit();
     child.onExit(resume);
     return undefined;
@@ -70,7 +70,7 @@ export function raceProgram(branches: readonly Branch[]): Program {
   });
 }
 
-/** Every branch starts, in order, even when an early one decides the matter at once: it is interrupted then. */
+/** Starts every branch in order, even if an early one has already decided the result. The rest are interrupted afterwards. */
 function startAll(branches: readonly Branch[], context: OperationContext): FiberRuntime[] {
   return branches.map(({ program, emit }) => {
     const child = FiberRuntime.childOf(context);

@@ -1,4 +1,3 @@
-/** The ways to make an effect. */
 import { InvalidArgumentError } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 import { allProgram, raceProgram, type Branch } from "./concurrency.ts";
@@ -11,9 +10,9 @@ import type { EffectEnv } from "./operation-context.ts";
 import type { Effect, EffectOptions, Fiber } from "./types.ts";
 
 /**
- * An effect that calls a function. The function may return a `Result` or simply a value, or a promise of
- * either; what it throws becomes an `Err`. When interrupted, the effect does not wait for the function: it
- * can only be asked to stop, by `env.cancel` and by nested runs that reject.
+ * Creates an effect that calls a function. The function may return a `Result` or a plain value, or a promise of either, and a
+ * thrown error becomes an `Err`. An interrupted effect does not wait for the function, which learns of it through `env.cancel`
+ * and through nested runs that reject.
  */
 export function effect<E, A>(
   fn: (env: EffectEnv) => Promise<Result<E, A>> | Result<E, A>,
@@ -43,7 +42,7 @@ export function fromPromise<A>(
   if (typeof promise === "function") return valueEffect(promise, options);
   if (!isPromiseLike(promise))
     throw new InvalidArgumentError("The value must be a promise", "promise", promise);
-  // The effect answers for the promise from now on, also if it rejects before anybody runs the effect.
+  // Avoid an unhandled rejection if the promise rejects before the effect is run.
   promise.then(undefined, () => {});
   return valueEffect(() => promise, options);
 }
@@ -59,13 +58,13 @@ function valueEffect<A>(fn: () => PromiseLike<A>, options: EffectOptions | undef
   return new EffectImpl(promise, options?.emit);
 }
 
-/** Waits on the clock of the environment; zero does not wait. Interrupted, it leaves no timer behind. */
+/** Waits on the environment's clock, or not at all for zero. An interruption cancels the timer. */
 export function sleep(ms: number, options?: EffectOptions): Effect<never, void> {
   requireDuration("ms", ms);
   return new EffectImpl<never, void>(sleepProgram(ms), options?.emit);
 }
 
-/** Runs all at once and gives their values in order. The first error interrupts the rest. */
+/** Runs the effects concurrently and returns their values in order. The first error interrupts the rest. */
 export function all<E, A>(effects: readonly Effect<E, A>[], options?: EffectOptions): Effect<E, A[]>;
 export function all<const T extends readonly Effect<unknown, unknown>[]>(
   effects: T,
@@ -78,7 +77,7 @@ export function all(
   return new EffectImpl(allProgram(branchesOf(effects)), options?.emit);
 }
 
-/** Runs all at once; the first to finish wins, with a value or an error, and the losers are interrupted. */
+/** Runs the effects concurrently. The first to finish wins, with a value or an error, and the others are interrupted. */
 export function race<T extends readonly Effect<unknown, unknown>[]>(
   effects: T,
   options?: EffectOptions,
@@ -87,8 +86,8 @@ export function race<T extends readonly Effect<unknown, unknown>[]>(
 }
 
 /**
- * Acquires, uses, releases. Once acquired it is released exactly once, however the use ends. Neither acquire nor
- * release can be interrupted: an interrupt that comes during one of them takes effect right after it.
+ * Acquires a resource, uses it, and releases it exactly once, however the use ends. Acquire and release cannot be interrupted: an
+ * interruption during either takes effect right after it.
  */
 export function acquireUseRelease<E1, R, E2, A>(
   acquire: Effect<E1, R>,
@@ -110,7 +109,7 @@ export function acquireUseRelease<E1, R, E2, A>(
   );
 }
 
-/** A handle for work that is already running: its promise, and what cancels it. */
+/** Wraps work that is already running in a fiber handle, given its promise and a function that cancels it. */
 export function createFiber<E, A>(promise: Promise<Result<E, A>>, cancel: () => void): Fiber<E, A> {
   if (!isPromiseLike(promise))
     throw new InvalidArgumentError("The value must be a promise", "promise", promise);

@@ -1,8 +1,7 @@
 /**
- * The operation behind a call of `runEffect`: one function, its context and the promise of its outcome.
+ * The operation behind a call of `runEffect`: one function, its context, and the promise of its outcome.
  *
- * This is on the path of every client operation, so a call that needs nothing allocates nothing but its
- * operation, its context and its promise: no timer, no listener, no map.
+ * Every client operation passes through here, so a plain call allocates only those three objects, and no timer, listener or map.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";
@@ -24,7 +23,7 @@ export class EffectRun<A> extends Operation {
   declare private resolve: (value: A) => void;
   declare private reject: (error: unknown) => void;
 
-  /** `outer` is where to look up values further out. Positions, because an object of options is one more object. */
+  /** `outer` supplies the inherited values. The parameters are positional to avoid allocating an options object. */
   constructor(
     owner: Operation | undefined,
     clock: Clock | undefined,
@@ -67,7 +66,7 @@ export class EffectRun<A> extends Operation {
 
   interrupt(reason?: Error): void {
     if (!this.isRunning) return;
-    // Nobody need be waiting for an operation that was ended from outside; that is no unhandled rejection.
+    // The caller may no longer await an interrupted operation, so avoid an unhandled rejection.
     this.promise?.catch(ignore);
     this.abort(reason ?? new EffectInterruptedError());
   }

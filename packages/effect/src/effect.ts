@@ -1,7 +1,7 @@
 /**
- * Effects: descriptions of work that can be combined, bounded, retried, interrupted and cleaned up after.
+ * Effects are descriptions of work that can be combined, time-limited, retried, interrupted and cleaned up.
  *
- * An effect is a program and, perhaps, somebody who wants to hear of its runs. All methods make new effects.
+ * An effect consists of a program and an optional event hook. It is immutable, so its combinators return new effects.
  */
 import { InvalidArgumentError } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
@@ -53,7 +53,7 @@ export class EffectImpl<E, A> implements Effect<E, A> {
       } else if (exit._tag === "Err") {
         reject(toThrown(exit));
       } else {
-        // Nobody need be waiting for a run that was ended from outside; that is no unhandled rejection.
+        // The caller may no longer await an interrupted run, so avoid an unhandled rejection.
         promise.catch(ignore);
         reject(new EffectInterruptedError());
       }
@@ -129,7 +129,7 @@ export function asEffect<E, A>(program: Program): Effect<E, A> {
   return new EffectImpl<E, A>(program);
 }
 
-/** The program of an effect that somebody's function returned. */
+/** Returns the program of an effect that a user's callback returned. Throws if it is not an effect. */
 export function programOf(effect: Effect<unknown, unknown>): Program {
   return implementationOf("effect", effect).program;
 }

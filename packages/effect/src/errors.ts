@@ -1,4 +1,4 @@
-/** The errors of this package, and the way from an `Err` to a thrown error. */
+/** The errors of this package, and conversions between an `Err` and a thrown error. */
 import { type Err, type Result, defect, err, isDefect } from "./result.ts";
 
 /** The failure of `Effect.timeout`. */
@@ -6,7 +6,7 @@ export interface Timeout {
   readonly _tag: "Timeout";
 }
 
-/** What the result of an interrupted effect carries. */
+/** The error in the result of an interrupted effect. */
 export interface Interrupted {
   readonly _tag: "Interrupted";
 }
@@ -44,7 +44,7 @@ export class EffectFailureError extends Error {
   }
 }
 
-/** `{ _tag: "Timeout" }`, which also knows its `timeoutMs` without showing it. */
+/** Returns `{ _tag: "Timeout" }`, with `timeoutMs` as a non-enumerable property. */
 export function timeoutFailure(timeoutMs: number): Timeout {
   const failure: Timeout = { _tag: "Timeout" };
   Object.defineProperty(failure, "timeoutMs", { value: timeoutMs });
@@ -55,7 +55,7 @@ export function interruptedFailure(): Interrupted {
   return { _tag: "Interrupted" };
 }
 
-/** Errors that `run` threw for a failure: they are no defects when they surface in the effect that ran it. */
+/** The errors that `run` threw for a failure. They do not count as defects when an enclosing effect catches them. */
 const thrownFailures = new WeakSet<Error>();
 
 /** The error that `run` throws for an `Err`. */
@@ -65,7 +65,7 @@ export function toThrown(result: Err<unknown>): Error {
   return error;
 }
 
-/** The `Err` for something caught: a defect, unless a nested `run` threw it for a failure. */
+/** Converts a caught error to an `Err`. It is a defect, unless a nested `run` threw it for a failure. */
 export function caught(error: unknown): Result<unknown, never> {
   return error instanceof Error && thrownFailures.has(error) ? err(error) : defect(error);
 }

@@ -1,4 +1,4 @@
-/** What effects report of themselves, to whoever asked with `emit`. */
+/** The events that effects pass to their `emit` hook. */
 export type EffectEvent = { readonly effectId: string; readonly timestamp: number } & (
   | { readonly type: "effect:start" }
   | { readonly type: "effect:success" }
@@ -11,5 +11,5 @@ export type EffectEvent = { readonly effectId: string; readonly timestamp: numbe
   | { readonly type: "effect:retry:exhausted"; readonly attempts: number }
 );
 
-/** Errors that an `emit` throws are swallowed: watching must not change what is watched. */
+/** An event hook. Its errors are ignored, so that it cannot affect the effect. */
 export type EmitFn = (event: EffectEvent) => void;

@@ -1,11 +1,11 @@
 /**
- * The interpreter: carries out one program, step by step, as one operation.
+ * The interpreter, which executes one program as one operation.
  *
- * It goes on synchronously for as long as it can and suspends at a promise or a wait; so a chain of any length
- * needs no more promise jobs than the user's own promises do, and any depth of recursion no stack.
+ * It runs synchronously until it reaches a promise or a wait. So it adds no promise jobs to the user's own, and recursion of any
+ * depth uses no stack.
  *
- * Interruption in one place: `interrupt` asks; the loop obeys as soon as no shield is up, by abandoning the
- * wait, raising the token, ending the children, and then unwinding the frames with `INTERRUPTED`.
+ * `interrupt` only requests an interruption. Once no shield is active, the loop abandons its wait, cancels the token, ends the
+ * children, and unwinds the frames with `INTERRUPTED`.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";
@@ -27,7 +27,7 @@ import {
 } from "./program.ts";
 import { type Cause, type Result, err, isPromiseLike, isResult, ok } from "./result.ts";
 
-/** What is to be done with the exit of the program that was started above it. */
+/** A stack frame: what to do with the exit of the program that runs above it. */
 type Frame =
   | { readonly kind: "then"; readonly next: Continue }
   | { readonly kind: "restore"; readonly context: OperationContext }
@@ -53,7 +53,7 @@ export interface FiberOptions {
 
 export class FiberRuntime extends Operation {
   readonly context: OperationContext;
-  /** How it ended, once it has. */
+  /** The fiber's exit, or undefined until it has ended. */
   exit: Exit | undefined;
   private current: OperationContext;
   private nextProgram: Program | undefined;
@@ -68,7 +68,7 @@ export class FiberRuntime extends Operation {
   private isInterruptAsked = false;
   private isUnwinding = false;
   private interruptReason: Error | undefined;
-  /** Set when it was its own deadline that interrupted it. */
+  /** The timeout, if the fiber was interrupted by its own deadline. */
   private lateMs: number | undefined;
 
   constructor(options: FiberOptions) {
@@ -76,7 +76,7 @@ export class FiberRuntime extends Operation {
     this.context = this.current = new OperationContext(this, options.clock, options.outer);
   }
 
-  /** A child with the clock and the values of this context. Nothing runs until `start`. */
+  /** Creates a child that inherits this context's clock and values. Nothing runs until `start`. */
   static childOf(parent: OperationContext): FiberRuntime {
     return new FiberRuntime({ owner: parent.operation, outer: parent, clock: parent.clock });
   }
@@ -106,7 +106,7 @@ export class FiberRuntime extends Operation {
     return runNested(context, timeoutMs, fn);
   }
 
-  /** Calls back with the exit: when it has ended, or at once if it has. */
+  /** Calls back with the exit when the fiber ends, or at once if it already has. */
   onExit(observer: (exit: Exit) => void): () => void {
     if (this.exit !== undefined) {
       observer(this.exit);
@@ -265,7 +265,7 @@ export class FiberRuntime extends Operation {
           return;
         }
         this.frames.push({ kind: "release", resource: exit.value, release: frame.release });
-        // When an interrupt is waiting, the loop sees it before it gets to `use`.
+        // Skip `use` if an interruption is pending.
         if (this.mustUnwind) this.nextExit = exit;
         else this.proceed(() => frame.use(exit.value));
         return;
@@ -302,7 +302,7 @@ export class FiberRuntime extends Operation {
     }
   }
 
-  /** Runs a clean-up that nothing can interrupt and whose errors change nothing, then goes on with the exit. */
+  /** Runs a cleanup that cannot be interrupted and whose errors are ignored, then continues with `exit`. */
   private runShielded(cleanup: () => Program, exit: Exit): void {
     this.frames.push({ kind: "unshield", context: this.current, exit });
     this.shields++;

@@ -1,4 +1,4 @@
-/** Handles of running effects: of a forked one, or of any promise that somebody can cancel. */
+/** Fiber handles, for a forked effect or for any cancellable promise. */
 import { caught } from "./errors.ts";
 import type { EmitFn } from "./events.ts";
 import { FiberRuntime } from "./fiber-runtime.ts";
@@ -9,10 +9,10 @@ import { type Program, exitToResult, wait } from "./program.ts";
 import { type Result, ok } from "./result.ts";
 import type { Effect, Fiber } from "./types.ts";
 
-/** Turns a program into an effect. Passed in, because effects fork fibers and fibers are made of effects. */
+/** Turns a program into an effect. It is injected to avoid an import cycle between effects and fibers. */
 export type AsEffect = <E, A>(program: Program) => Effect<E, A>;
 
-/** Starts the source as a child and results in its handle. */
+/** Returns a program that starts the source as a child and yields its handle. */
 export function forkProgram(source: Program, emit: EmitFn | undefined, asEffect: AsEffect): Program {
   return wait((_fiber, context, resume) => {
     const child = FiberRuntime.childOf(context);
@@ -26,7 +26,7 @@ function handleOf(target: FiberRuntime, asEffect: AsEffect): Fiber<unknown, unkn
   const join = wait((_fiber, _context, resume) => target.onExit((exit) => resume(exitToResult(exit))));
   const interrupt = wait((fiber, _context, resume) => {
     target.interrupt();
-    // Whoever interrupts itself, or what it is part of, cannot wait for its own end.
+    // A fiber that interrupts itself or an ancestor cannot wait for that to end.
     if (!fiber.isWithin(target)) return target.onExit(() => resume(ok(undefined)));
     resume(ok(undefined));
     return undefined;
@@ -47,7 +47,7 @@ function handleOf(target: FiberRuntime, asEffect: AsEffect): Fiber<unknown, unkn
   return handle;
 }
 
-/** A handle for a promise of a result and the function that cancels it. A rejection joins as a defect. */
+/** Creates a handle from a result promise and a function that cancels it. `join` reports a rejection as a defect. */
 export function standaloneFiber<E, A>(
   promise: Promise<Result<E, A>>,
   cancel: () => void,

@@ -1,9 +1,8 @@
 /**
- * A stack of finalizers, run exactly once, in reverse order, with the cause of the end.
+ * A stack of finalizers, which run exactly once, in reverse order, with the cause of the end.
  *
- * `push` costs O(1), `close` O(finalizers). Errors of a finalizer are swallowed: the clean-up of one thing
- * must not keep the others from being cleaned up. A finalizer pushed after the end runs at once: whoever
- * pushes it has just got hold of something that nobody else will release.
+ * `push` takes O(1), and `close` O(finalizers). A finalizer's errors are ignored, so that the others still run. A finalizer
+ * pushed after the end runs at once, since nothing else would release its resource.
  */
 import { type Cause, isPromiseLike } from "./result.ts";
 
@@ -15,14 +14,14 @@ interface Pushed {
 }
 
 export class FinalizerScope {
-  // `declare` and assignment, because many client operations have one: see `Operation`.
+  // The fields use `declare` and assignment for speed, because many client operations have a scope: see `Operation`.
   declare private top: Pushed | undefined;
   declare private endedWith: Cause | undefined;
-  /** Somebody has closed it by hand. */
+  /** The promise from an explicit call of `close`, if there was one. */
   declare private closing: Promise<void> | undefined;
-  /** The finalizer that is being waited for. */
+  /** The promise of the asynchronous finalizer that is running. */
   declare private pending: PromiseLike<void> | undefined;
-  /** Where all that is pushed belongs by now. */
+  /** The scope that receives all finalizers after `moveTo`. */
   declare private heir: FinalizerScope | undefined;
 
   constructor() {
@@ -47,8 +46,8 @@ export class FinalizerScope {
   }
 
   /**
-   * Resolves when every finalizer has run. Closing again gives the same promise; what closes of itself, at the end
-   * of its operation, cannot be waited for (a finalizer that did so would wait for itself).
+   * Resolves when every finalizer has run, and returns the same promise if called again. If the scope is already closing with its
+   * operation, it resolves at once, because a finalizer that awaited it would deadlock.
    */
   close(cause: Cause): Promise<void> {
     if (this.closing !== undefined) return this.closing;
@@ -56,15 +55,15 @@ export class FinalizerScope {
     return (this.closing = new Promise((resolve) => this.closeThen(cause, resolve)));
   }
 
-  /** The same with a callback, called at once when no finalizer needs to wait. */
+  /** Like `close`, with a callback that is called synchronously if no finalizer is asynchronous. */
   closeThen(cause: Cause, done: () => void): void {
     if (this.closeNow(cause)) done();
     else this.whenClosed(done);
   }
 
-  /** Closes it. False when something has to be waited for, of which `whenClosed` then tells the end. */
+  /** Closes the scope. Returns false if a finalizer is asynchronous; then use `whenClosed` to wait. */
   closeNow(cause: Cause): boolean {
-    // When somebody has closed it by hand, they may not be through with it.
+    // An explicit `close` may still be in progress.
     if (this.endedWith !== undefined) return this.closing === undefined;
     this.endedWith = cause;
     return this.runAll(cause);
@@ -75,7 +74,7 @@ export class FinalizerScope {
     else void this.closing.then(done);
   }
 
-  /** Hands every finalizer on, in order, also those that are still to come, and ends without running any. */
+  /** Moves all current and future finalizers to another scope, in order, without running any. */
   moveTo(other: FinalizerScope): void {
     const pushed: Pushed[] = [];
     for (let each = this.top; each !== undefined; each = each.below) pushed.push(each);
@@ -91,7 +90,7 @@ export class FinalizerScope {
     });
   }
 
-  /** Runs what is left. False when it has come to one that must be waited for. */
+  /** Runs the remaining finalizers. Returns false on reaching an asynchronous one. */
   private runAll(cause: Cause): boolean {
     for (let next = this.top; next !== undefined; next = this.top) {
       this.top = next.below;
@@ -102,13 +101,13 @@ export class FinalizerScope {
   }
 }
 
-/** A promise that never rejects, or undefined when the finalizer is finished already. */
+/** Runs a finalizer. Returns a promise that never rejects, or undefined if it finished synchronously. */
 function start(finalizer: Finalizer, cause: Cause): PromiseLike<void> | undefined {
   try {
     const pending: unknown = finalizer(cause);
     if (isPromiseLike(pending)) return pending.then(ignore, ignore);
   } catch {
-    // Swallowed, as promised above.
+    // Ignore the error, so that the other finalizers still run.
   }
   return undefined;
 }

@@ -1,16 +1,14 @@
-/**
- * Whoever receives the handle of a running fiber owns the fiber: one that is returned outlives the operation that forked it.
- */
+/** A running fiber belongs to the operation that receives its handle, so a returned fiber outlives the operation that forked it. */
 import type { Operation } from "./operation.ts";
 
-/** Which operation a handle stands for. Handles are the keys, so this keeps nothing alive. */
+/** Maps each handle to its operation, without keeping the handle alive. */
 const operations = new WeakMap<object, Operation>();
 
 export function registerHandle(handle: object, operation: Operation): void {
   operations.set(handle, operation);
 }
 
-/** The operation ends with this value, which may be a handle or a list of them. */
+/** Moves any fibers in an operation's result, which may be a handle or a list of handles, to the operation's owner. */
 export function handOver(value: unknown, from: Operation): void {
   for (const item of Array.isArray(value) ? (value as unknown[]) : [value]) {
     const child = operations.get(item as object);

@@ -1,9 +1,8 @@
 /**
- * Where identifiers come from.
+ * Identifier generation.
  *
- * Everything that belongs to a run takes its identifiers from that run: from the generator it was given, or
- * from a counter that starts at 1 with each run, so that two identical runs show identical identifiers.
- * Identifiers are made when somebody first reads them, never before.
+ * Each run uses the generator that it was given, or its own counter starting at 1, so identical runs have identical identifiers.
+ * An identifier is generated when it is first read.
  */
 export type IdGenerator = () => string;
 
@@ -12,8 +11,5 @@ export type IdSource = (kind: string) => string;
 
 let standaloneCount = 0;
 
-/**
- * For tokens, scopes and fibers that somebody makes by hand, outside any run: they must differ from one
- * another, and there is no run to count them. No run ever reads or moves this counter.
- */
+/** Generates unique ids for tokens, scopes and fibers that are created outside any run. Runs never use this counter. */
 export const standaloneId: IdSource = (kind) => `${kind}-standalone-${++standaloneCount}`;

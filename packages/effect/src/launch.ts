@@ -1,4 +1,4 @@
-/** From a program to a running fiber, a child of the operation whose context is handed in, or a root. */
+/** Starts a program as a fiber: a child of the given context's operation, or else a root. */
 import type { Clock } from "@phyxius/clock";
 import type { CancelToken } from "./cancel-token.ts";
 import type { Context } from "./context.ts";
@@ -10,7 +10,7 @@ import { type Unstamped, report } from "./report.ts";
 import { isDefect } from "./result.ts";
 import type { RunOptions } from "./types.ts";
 
-/** A new fiber for a run in this surrounding, or undefined when the surrounding starts nothing more. */
+/** Creates a fiber for a run with these options or this context. Returns undefined if they are already cancelled or ended. */
 export function createFiberIn(surrounding: RunOptions | Context | undefined): FiberRuntime | undefined {
   if (surrounding instanceof OperationContext)
     return surrounding.admitsChildren ? FiberRuntime.childOf(surrounding) : undefined;
@@ -25,7 +25,7 @@ export function createFiberIn(surrounding: RunOptions | Context | undefined): Fi
   return fiber;
 }
 
-/** Starts the fiber, with the events of a run. */
+/** Starts the fiber, and emits its start and end events. */
 export function launch(fiber: FiberRuntime, program: Program, emit: EmitFn | undefined): void {
   if (emit !== undefined) {
     report(emit, fiber.context, { type: "effect:start" });

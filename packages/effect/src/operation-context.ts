@@ -1,8 +1,8 @@
 /**
- * What code inside an operation sees of it: clock, cancel token, scope and values.
+ * The view that code has of its operation: the clock, cancel token, scope and values.
  *
- * The same object is the `env` of an effect and the `context` of `runEffect`. Handing it to a nested run is what
- * makes that run a child. Values are looked up along the chain of contexts, O(depth); nothing is copied.
+ * The same object is an effect's `env` and the `context` of `runEffect`. Passing it to a nested run makes that run a child.
+ * Values are not copied, but looked up along the chain of contexts in O(depth).
  */
 import type { Clock } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
@@ -13,28 +13,28 @@ import type { Operation } from "./operation.ts";
 import { findOwn, listOwn, type OwnValues, setOwn } from "./own-values.ts";
 import { isPromiseLike } from "./result.ts";
 
-/** What an effect's function is given. */
+/** The argument of an effect's function. */
 export interface EffectEnv extends Context {
   get<T = unknown>(this: void, key: string): T | undefined;
   readonly clock: Clock | undefined;
-  /** Raised when the operation is interrupted. */
+  /** The token that is cancelled when the operation is interrupted. */
   readonly cancel: CancelToken;
-  /** What is to be done when the operation ends. */
+  /** The finalizers that run when the operation ends. */
   readonly scope: FinalizerScope;
-  /** The same operation with one more value; this context stays as it is. */
+  /** Returns a context for the same operation with one more value. This context is unchanged. */
   with<T>(this: void, key: string, value: T): EffectEnv;
   /** Milliseconds until the deadline of this operation or of one it is part of; `undefined` without any. */
   remainingMs(this: void): number | undefined;
 }
 
-/** What the function of `runEffect` is given. Pass it on, and nested runs belong to this operation. */
+/** The argument of `runEffect`'s function. Nested runs that receive it become children of this operation. */
 export interface RunContext extends EffectEnv {
-  /** Sets a value of this operation: seen by it and by what it runs with this context, not outside. */
+  /** Sets a value that is visible to this operation and its nested runs. */
   set(this: void, key: string, value: unknown): void;
   with<T>(this: void, key: string, value: T): RunContext;
-  /** Runs the finalizer when the operation ends, last come first served, before the caller hears of it. */
+  /** Registers a finalizer. Finalizers run in reverse order when the operation ends, before the caller gets the result. */
   defer(this: void, finalizer: Finalizer): void;
-  /** The operation must end within `ms` from now. A deadline is never moved back, only forward. */
+  /** Sets the operation's deadline to `ms` from now, unless it already has an earlier one. */
   timeout(this: void, ms: number): void;
   /** Runs a piece of work that must end within `ms`, as an operation nested in this one. */
   timeout<A>(this: void, ms: number, work: Work<A>): Promise<A>;
@@ -42,7 +42,7 @@ export interface RunContext extends EffectEnv {
 
 type Work<A> = ((context: RunContext) => Promise<A> | A) | PromiseLike<A>;
 
-/** What a part of an operation has for itself instead of sharing the operation's. */
+/** Overrides the operation's cancel token or scope for one part of the operation. */
 interface Shield {
   readonly token: CancelToken | undefined;
   readonly scope: FinalizerScope | undefined;
@@ -58,7 +58,7 @@ interface NestingOperation extends Operation {
 }
 
 export class OperationContext implements RunContext {
-  // `declare` and assignment, because a context is made for every client operation: see `Operation`.
+  // The fields use `declare` and assignment for speed, because every client operation has a context: see `Operation`.
   declare readonly operation: NestingOperation;
   declare clock: Clock | undefined;
   declare private readonly outer: Context | undefined;
@@ -87,8 +87,7 @@ export class OperationContext implements RunContext {
     return values;
   }
 
-  // The methods are read as functions of their own, so that `({ get, defer }) => ...` works. They are made when they
-  // are read: most operations never read most of them.
+  // These getters return bound functions, so that `({ get, defer }) => ...` works. They are lazy because most are rarely used.
 
   get get() {
     return <T = unknown>(key: string): T | undefined => this.find<T>(key);
@@ -126,7 +125,7 @@ export class OperationContext implements RunContext {
     }) as RunContext["timeout"];
   }
 
-  /** What `get` gives, for those who have the context in hand. */
+  /** Like `get`, without allocating a bound function. */
   find<T>(key: string): T | undefined {
     if (key === "clock") return this.clock as T | undefined;
     const found = findOwn(this.own, key);
@@ -143,7 +142,7 @@ export class OperationContext implements RunContext {
   /** Not `async`: that would wrap the promise of the nested run in one whose interruption is an unhandled rejection. */
   private runWithin<A>(ms: number, work: Work<A>): Promise<A> {
     try {
-      // The operation answers for the promise from now on, also if it ends without having waited for it.
+      // Avoid an unhandled rejection if the operation ends without having awaited the promise.
       if (isPromiseLike(work)) work.then(undefined, ignore);
       requireDuration("ms", ms);
       const fn = isPromiseLike(work) ? async () => work : work;
@@ -154,14 +153,14 @@ export class OperationContext implements RunContext {
     }
   }
 
-  /** The same operation, with finalizers of its own. */
+  /** Returns a context for the same operation with a separate finalizer scope. */
   withScope(scope: FinalizerScope): OperationContext {
     const derived = this.derive();
     derived.shield = { token: this.shield?.token, scope };
     return derived;
   }
 
-  /** The same operation, for code that must not be interrupted: its token stays down. */
+  /** Returns a context for code that must not be interrupted. Its cancel token is never cancelled. */
   shielded(): OperationContext {
     const derived = this.derive();
     const token = createOwnedCancelToken((kind) => this.operation.makeId(kind));
@@ -173,7 +172,7 @@ export class OperationContext implements RunContext {
     return this.shield?.token === undefined ? this.operation.admitsChildren : !this.operation.isEnded;
   }
 
-  /** The clock that waits use, made up if need be. */
+  /** Returns the clock for waits, which defaults to a system clock. */
   waitClock(): Clock {
     return this.clock ?? this.operation.fallbackClock();
   }

@@ -1,10 +1,8 @@
 /**
- * One lifetime: what it belongs to, what it started, what must be cleaned up, and how it ends.
+ * The lifetime of a fiber or a `runEffect` call: its owner, its children, its finalizers and its end.
  *
- * Fibers and `runEffect` calls are operations. The rule that makes concurrency structured is in `endWith`:
- * an operation ends only after all it started has ended and all its finalizers have run.
- *
- * A fresh operation is a few fields. Everything else appears with its first use, in `Belongings`.
+ * `endWith` enforces structured concurrency: an operation ends only after all its children have ended and its finalizers have
+ * run. A new operation has only a few fields. The rest are in `Belongings`, which is allocated on first use.
  */
 import { createSystemClock, type Clock } from "@phyxius/clock";
 import type { Waiter } from "@phyxius/clock/one-shot-timer";
@@ -14,23 +12,23 @@ import type { IdGenerator } from "./ids.ts";
 import type { Cause } from "./result.ts";
 import { SharedTimer } from "./shared-timer.ts";
 
-/** What an operation may come to have. */
+/** The lazily allocated state of an operation. */
 class Belongings {
   /** The head of a list that runs through `olderSibling`. */
   declare youngestChild: Operation | undefined;
-  /** Waits until the last child has ended. */
+  /** The callback for when the last child has ended. */
   declare whenChildless: (() => void) | undefined;
-  /** Those that were interrupted for that and have not ended. Others may have come since. */
+  /** The interrupted children that have not ended yet. Children started since then are not included. */
   declare ending: Set<Operation> | undefined;
   declare token: CancelToken | undefined;
   declare scope: FinalizerScope | undefined;
   declare id: string | undefined;
   declare deadline: Deadline | undefined;
-  /** The timer that one of its children has started last. */
+  /** The deadline timer that a child started most recently, which its siblings may share. */
   declare childTimer: SharedTimer | undefined;
-  /** Only the root's is used, unless it was promoted to be a root of its own. */
+  /** The state shared by the whole run. It is set only on a root operation. */
   declare shared: Shared | undefined;
-  /** For it and all it starts. */
+  /** The id generator for this operation and its descendants. */
   declare generateId: IdGenerator | undefined;
 
   constructor() {
@@ -52,7 +50,7 @@ interface Deadline {
   readonly monoMs: number;
   readonly timeoutMs: number;
   readonly onExpire: (() => void) | undefined;
-  /** None when there is no time at all. */
+  /** Undefined for a zero timeout. */
   readonly timer: SharedTimer | undefined;
   readonly place: number;
 }
@@ -71,12 +69,11 @@ export abstract class Operation implements Waiter {
   // `declare` and assignment: V8 initialises class fields of derived classes much slower than it assigns.
   declare private owner: Operation | undefined;
   declare private belongings: Belongings | undefined;
-  /** Where it is in its life; when it is over, how it ended. */
+  /** The operation's phase or, once it has ended, the cause. */
   declare private phase: "running" | "ending" | Cause;
-  /** From the moment it is interrupted, its own code may start nothing more. */
+  /** Once the operation is interrupted, its own code may start no more children. */
   declare private isInterrupted: boolean;
-  // A list through the children themselves, and not a set: a long-lived parent of many short-lived children
-  // would have its set's tables outlive them, and with the tables what they held. Cut on removal, both ways.
+  // Children form an intrusive linked list. A `Set` in a long-lived parent would leave old tables that keep ended children alive.
   declare private olderSibling: Operation | undefined;
   declare private youngerSibling: Operation | undefined;
 
@@ -91,15 +88,15 @@ export abstract class Operation implements Waiter {
     owner?.addChild(this);
   }
 
-  /** Somebody wants it to end now. Harmless at any time, and more than once. */
+  /** Requests that the operation end now. Safe to call at any time, and more than once. */
   abstract interrupt(reason?: Error): void;
 
-  /** False when it is about to end for another reason already. */
+  /** False if the operation is already ending for another reason. */
   protected get canExpire(): boolean {
     return this.isRunning;
   }
 
-  /** Its time is up. */
+  /** Ends the operation because its deadline has passed. */
   protected abstract expire(timeoutMs: number): void;
 
   get isRunning(): boolean {
@@ -133,7 +130,7 @@ export abstract class Operation implements Waiter {
     return own.scope;
   }
 
-  /** Made when first read. */
+  /** The operation's id, generated when it is first read. */
   get id(): string {
     return (this.own.id ??= this.makeId("effect"));
   }
@@ -143,14 +140,14 @@ export abstract class Operation implements Waiter {
     return generateId === undefined ? `${kind}-${++this.shared.idCount}` : generateId();
   }
 
-  /** The clock of last resort: made when a wait first needs one and none was given. */
+  /** Returns a system clock, created on first use, for runs that were given no clock. */
   fallbackClock(): Clock {
     return (this.shared.systemClock ??= createSystemClock());
   }
 
   /**
-   * Milliseconds until the nearest deadline of this operation and all it is part of. Whole ones, as every duration is, and rounded
-   * up, as timers are: 0 only when the time is up.
+   * Returns the milliseconds until the nearest deadline of this operation or its ancestors. The result is rounded up like a
+   * timer's delay, so it is 0 only when the time is up.
    */
   remainingMs(): number | undefined {
     let remainingMs: number | undefined;
@@ -165,8 +162,8 @@ export abstract class Operation implements Waiter {
   }
 
   /**
-   * It must come to an end of its own within `timeoutMs` from now, or it is ended. An earlier deadline stays. What
-   * comes after its own end, the ending of children and the finalizers, is given the time it needs.
+   * Sets a deadline `timeoutMs` from now, unless there is an earlier one. The deadline does not limit the cleanup of children and
+   * finalizers after the operation's own work has ended.
    */
   limit(clock: Clock, timeoutMs: number, onExpire?: () => void): void {
     if (!this.isRunning) return;
@@ -189,7 +186,7 @@ export abstract class Operation implements Waiter {
     return family.childTimer;
   }
 
-  /** The time of its deadline has come. */
+  /** Called when the deadline's timer fires. */
   onDue(): void {
     const deadline = this.belongings?.deadline;
     if (deadline === undefined || !this.canExpire) return;
@@ -207,7 +204,7 @@ export abstract class Operation implements Waiter {
     return this.owner === other;
   }
 
-  /** Makes it a child of this operation's owner; without one it is on its own from now on. */
+  /** Moves a child to this operation's owner, or makes it a root if there is none. */
   promote(child: Operation): void {
     const heir = this.owner;
     if (heir === undefined) child.own.shared = this.shared;
@@ -215,24 +212,25 @@ export abstract class Operation implements Waiter {
     this.removeChild(child);
     child.owner = heir;
     heir?.addChild(child);
-    // Only if the heir is ending this operation: one that it has started since is part of its clean-up.
+    // Interrupt the child only if the new owner is interrupting this operation. An operation started since is part of its
+    // cleanup.
     if (heir?.isInterrupted === true && heir.own.ending?.has(this) === true) child.interrupt();
   }
 
-  /** How it ends is decided: nothing that comes later changes it. */
+  /** Fixes the operation's outcome, so that later events cannot change it. */
   protected decide(): void {
     this.phase = "ending";
     cancel(this.belongings?.deadline);
   }
 
-  /** Raises the token, so that cooperating code stops, and interrupts everything it started. */
+  /** Cancels the token, so that cooperating code stops, and interrupts all children. */
   protected interruptWithin(reason: Error | undefined, done: () => void): void {
     this.isInterrupted = true;
     this.belongings?.token?.cancel();
     this.interruptChildren(reason, done);
   }
 
-  /** Ends it on the spot if nothing needs to end or be cleaned up first. Tell the result then, and `leaveOwner`. */
+  /** Ends the operation now if it has no children or finalizers. If this returns true, deliver the result and call `leaveOwner`. */
   protected endAtOnce(cause: Cause): boolean {
     const { belongings } = this;
     if (belongings !== undefined) {
@@ -243,12 +241,12 @@ export abstract class Operation implements Waiter {
     return true;
   }
 
-  /** Comes after its result is told, because an owner that waits for its last child ends within this call. */
+  /** Call this after delivering the result, because an owner that waits for its last child ends within this call. */
   protected leaveOwner(): void {
     this.owner?.removeChild(this);
   }
 
-  /** Ends it: children first, then the finalizers, then whatever those started. Calls `done` when all is over. */
+  /** Ends the children, runs the finalizers, ends any children that those started, and then calls `done`. */
   protected endWith(cause: Cause, done: () => void): void {
     if (this.endAtOnce(cause)) {
       this.end(cause, done);
@@ -276,7 +274,7 @@ export abstract class Operation implements Waiter {
     this.leaveOwner();
   }
 
-  /** Its own, or that of the nearest operation around it that has one. */
+  /** The id generator of this operation or of its nearest ancestor that has one. */
   private get generateId(): IdGenerator | undefined {
     for (let operation: Operation | undefined = this; operation !== undefined; operation = operation.owner)
       if (operation.belongings?.generateId !== undefined) return operation.belongings.generateId;
@@ -305,7 +303,7 @@ export abstract class Operation implements Waiter {
       children.push(child);
     }
     belongings.ending = new Set(children);
-    // The youngest first, as with finalizers. A child that ends at once leaves the list, so we walk a copy.
+    // Interrupt the youngest first, as with finalizers. Iterate over a copy, because a child may leave the list at once.
     for (const child of children) child.interrupt(reason);
   }
 
@@ -329,7 +327,7 @@ export abstract class Operation implements Waiter {
     if (done === undefined) return;
     own.ending?.delete(child);
     if (hasChildren(own)) {
-      // The clean-up of the others may have needed those that came since. Now nothing does.
+      // Children that were started during the cleanup are no longer needed, so interrupt them too.
       if (own.ending?.size === 0) this.interruptChildren(undefined, done);
       return;
     }

@@ -1,6 +1,6 @@
 /**
- * The values that one context sets itself. Nearly always there are one or two, so they are a list, the newest
- * first; only the context with many gets a map. Looking up and setting cost O(1).
+ * The values set on one context. There are usually one or two, so they form a linked list, newest first, which becomes a map if
+ * it grows. Lookups and updates take O(1).
  */
 export type OwnValues = OwnValue | Map<string, OwnValue>;
 
@@ -8,7 +8,7 @@ export interface OwnValue {
   readonly key: string;
   value: unknown;
   readonly older: OwnValue | undefined;
-  /** Of the list from here on. */
+  /** The length of the list from this node on. */
   readonly length: number;
 }
 
@@ -22,7 +22,7 @@ export function findOwn(own: OwnValues | undefined, key: string): OwnValue | und
   return found;
 }
 
-/** Returns what `own` is from now on. */
+/** Sets a value, and returns the collection to use from now on. */
 export function setOwn(own: OwnValues | undefined, key: string, value: unknown): OwnValues {
   const found = findOwn(own, key);
   if (found !== undefined) {
@@ -34,7 +34,7 @@ export function setOwn(own: OwnValues | undefined, key: string, value: unknown):
   return added.length <= LIST_LENGTH_MAX ? added : new Map(listOwn(added).map((each) => [each.key, each]));
 }
 
-/** In the order in which they were first set. */
+/** Returns the values in the order in which they were first set. */
 export function listOwn(own: OwnValues | undefined): OwnValue[] {
   if (own instanceof Map) return [...own.values()];
   const all: OwnValue[] = [];

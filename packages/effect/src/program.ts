@@ -6,14 +6,14 @@ import type { EffectEnv, OperationContext } from "./operation-context.ts";
 import { type Cause, type Result, err } from "./result.ts";
 import type { Operation } from "./operation.ts";
 
-/** How a fiber, or a step of it, comes out. Interruption is no error: nothing catches it, nothing retries it. */
+/** The outcome of a fiber or of one step. Interruption is not an error, so it is never caught or retried. */
 export type Exit = Result<unknown, unknown> | typeof INTERRUPTED;
 
 export const INTERRUPTED = { _tag: "Interrupted" } as const;
 
 export type EffectFn<E, A> = (env: EffectEnv) => Promise<Result<E, A>> | Promise<A> | Result<E, A> | A;
 
-/** Starts a wait; calls `resume` once when it is over. Returns how to abandon it, if there is anything to do. */
+/** Starts a wait, and calls `resume` once when it ends. May return a function that abandons the wait. */
 export type StartWait = (
   fiber: Operation,
   context: OperationContext,
@@ -21,13 +21,13 @@ export type StartWait = (
 ) => (() => void) | undefined;
 
 export type Program =
-  /** Is what it is. */
+  /** Yields a known result. */
   | { readonly kind: "done"; readonly result: Result<unknown, unknown> }
-  /** Calls somebody's function. */
+  /** Calls a user's function. */
   | { readonly kind: "call"; readonly fn: (env: EffectEnv) => unknown }
   /** Waits for a callback. */
   | { readonly kind: "wait"; readonly start: StartWait }
-  /** Runs a program, then goes on with what its result leads to. */
+  /** Runs a program, then continues with the program that `next` returns for its result. */
   | { readonly kind: "then"; readonly source: Program; readonly next: Continue }
   /** Runs a program in a context derived from the current one. */
   | {
@@ -35,7 +35,7 @@ export type Program =
       readonly source: Program;
       readonly derive: (context: OperationContext) => OperationContext;
     }
-  /** Runs a program with finalizers of its own: handed on if it succeeds, run at once if it does not. */
+  /** Runs a program with its own finalizers. They move to the outer scope on success, and run at once otherwise. */
   | { readonly kind: "scoped"; readonly source: Program }
   /** Runs the clean-up if the source is interrupted. */
   | { readonly kind: "onInterrupt"; readonly source: Program; readonly cleanup: () => Program }
@@ -47,7 +47,7 @@ export type Program =
       readonly release: (resource: unknown, cause: Cause) => Program;
     };
 
-/** Says how to go on after a result; `undefined` lets the result stand. May throw: that is a defect. */
+/** Returns the program to run after a result, or `undefined` to keep the result. An exception becomes a defect. */
 export type Continue = (result: Result<unknown, unknown>, context: OperationContext) => Program | undefined;
 
 export function done(result: Result<unknown, unknown>): Program {
@@ -62,7 +62,7 @@ export function andThen(source: Program, next: Continue): Program {
   return { kind: "then", source, next };
 }
 
-/** The result that an exit is to the outside world. */
+/** Converts an exit to a public result, in which an interruption is an `Err`. */
 export function exitToResult(exit: Exit): Result<unknown, unknown> {
   return exit._tag === "Interrupted" ? err(interruptedFailure()) : exit;
 }

@@ -1,8 +1,8 @@
-/** Telling whoever asked with `emit`. */
+/** Delivers events to an `emit` hook. */
 import type { EffectEvent, EmitFn } from "./events.ts";
 import type { OperationContext } from "./operation-context.ts";
 
-/** Omits the part that `report` adds. */
+/** An event without the fields that `report` adds. */
 export type Unstamped<Event> = Event extends unknown ? Omit<Event, "effectId" | "timestamp"> : never;
 
 /** Adds the id of the operation and the time, and swallows what `emit` throws. */
@@ -11,6 +11,6 @@ export function report(emit: EmitFn, context: OperationContext, event: Unstamped
   try {
     emit({ ...event, effectId, timestamp: context.waitClock().now().wallMs });
   } catch {
-    // Watching must not change what is watched.
+    // A failing hook must not affect the effect.
   }
 }

@@ -1,15 +1,16 @@
 /**
- * What an effect comes to: a value, or an error.
+ * The result of an effect: a value or an error.
  *
- * An error is either a *failure* (returned: `{ _tag: "Err", error }`, or `fail(error)`) or a *defect* (thrown).
- * Both are an `Err`, both can be caught, and `isDefect` still tells them apart, all the way to the caller.
+ * An error is a *failure* if it was returned, as `{ _tag: "Err", error }` or `fail(error)`, and a *defect* if it was thrown. Both
+ * are an `Err` and can be caught, and `isDefect` tells them apart.
  */
 export type Result<E, A> =
-  { readonly _tag: "Ok"; readonly value: A } | { readonly _tag: "Err"; readonly error: E };
+  | { readonly _tag: "Ok"; readonly value: A }
+  | { readonly _tag: "Err"; readonly error: E };
 
 export type Err<E> = { readonly _tag: "Err"; readonly error: E };
 
-/** How an operation ended, as its finalizers are told. */
+/** How an operation ended. Its finalizers receive this. */
 export type Cause = "ok" | "error" | "interrupted";
 
 const DEFECT = Symbol("phyxius.effect.defect");
@@ -22,14 +23,14 @@ export function err<E>(error: E): Err<E> {
   return { _tag: "Err", error };
 }
 
-/** An `Err` whose error was thrown. The mark cannot be seen by `toEqual`, `JSON` or a spread. */
+/** Creates an `Err` for a thrown error. The marker is invisible to `toEqual`, JSON and spreads. */
 export function defect(error: unknown): Err<unknown> {
   const result = { _tag: "Err" as const, error };
   Object.defineProperty(result, DEFECT, { value: true });
   return result;
 }
 
-/** True when the error of this result was thrown by somebody's code rather than returned as a failure. */
+/** Whether the result's error was thrown, rather than returned as a failure. */
 export function isDefect(result: Result<unknown, unknown>): boolean {
   return DEFECT in result;
 }

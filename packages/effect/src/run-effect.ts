@@ -1,4 +1,4 @@
-/** `runEffect`: an ordinary async function as an operation, with a context of its own. */
+/** `runEffect` runs an ordinary async function as an operation with its own context. */
 import { InvalidArgumentError, type Clock } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 import type { Context } from "./context.ts";
@@ -10,12 +10,12 @@ import { OperationContext, type RunContext } from "./operation-context.ts";
 
 export interface RunEffectOptions {
   readonly clock?: Clock | undefined;
-  /** The context of the operation that this one is part of, or just values for it to start with. */
+  /** The context of the parent operation, or a plain context with initial values. */
   readonly context?: Context | undefined;
   readonly emit?: EmitFn | undefined;
   /**
-   * Gives up after this long: the promise rejects with a `TimeoutError` after the finalizers ran. With zero the
-   * time is up before the function is called. A nested operation never has longer than the one around it.
+   * After this long, the finalizers run and the promise rejects with a `TimeoutError`. With 0, the function is never called. A
+   * nested operation is also bound by its parent's deadline.
    */
   readonly timeoutMs?: number | undefined;
   /** Makes the identifiers of this run and its children. A counter by default. */
@@ -23,15 +23,14 @@ export interface RunEffectOptions {
 }
 
 /**
- * Runs the function. The promise settles after all it started has ended and its finalizers have run; it rejects
- * with what the function threw, with a `TimeoutError` at its deadline, or with an `InterruptedError` when the
- * operation it is part of ends.
+ * Runs the function as an operation. The promise settles after its children have ended and its finalizers have run. It rejects
+ * with the function's error, with a `TimeoutError` at the deadline, or with an `InterruptedError` if the parent operation ends.
  */
 export function runEffect<A>(
   fn: (context: RunContext) => Promise<A> | A,
   options?: RunEffectOptions,
 ): Promise<A> {
-  // The plain call has a way of its own, without the `try`, which would keep V8 from making one piece of it.
+  // A fast path for calls without options. It avoids the `try`, which would keep V8 from inlining the call.
   if (options === undefined && typeof fn === "function")
     return new EffectRun<A>(undefined, undefined, undefined).start(fn, undefined);
   try {

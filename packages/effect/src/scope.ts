@@ -1,4 +1,4 @@
-/** A cancellable scope with a name, kept for programs that use it; effects themselves use `FinalizerScope`. */
+/** A cancellable scope with an id, kept for compatibility. Effects themselves use `FinalizerScope`. */
 import { type CancelToken, createCancelToken } from "./cancel-token.ts";
 import { standaloneId } from "./ids.ts";
 

@@ -7,7 +7,7 @@ export class SharedTimer implements Waiter {
   private readonly startedMs: number;
   private readonly durationMs: number;
   private readonly timer: TimerHandle;
-  /** Undefined in the place of one that has left. */
+  /** A slot becomes undefined when its waiter leaves. */
   private readonly waiters: (Waiter | undefined)[] = [];
   private waiting = 0;
 
@@ -27,13 +27,13 @@ export class SharedTimer implements Waiter {
     );
   }
 
-  /** Returns the place to `leave`. */
+  /** Adds a waiter, and returns the slot to pass to `leave`. */
   join(waiter: Waiter): number {
     this.waiting++;
     return this.waiters.push(waiter) - 1;
   }
 
-  /** Harmless at any time, and more than once. */
+  /** Removes a waiter. Safe to call at any time, and more than once. */
   leave(place: number): void {
     if (this.waiters[place] === undefined) return;
     this.waiters[place] = undefined;

@@ -1,14 +1,13 @@
 /**
- * Freezes a value and all it holds. Iterative and aware of what it has seen, so that neither depth nor a cycle
- * is a danger. A `Map` or `Set` cannot be frozen by the language; what it holds is, and its own methods that
- * would change it are covered.
+ * Freezes a value recursively, handling cycles and any depth. JavaScript cannot freeze the contents of a `Map` or `Set`, so their
+ * mutating methods are overridden instead.
  */
 export function deepFreeze<T>(root: T): T {
   const pending: unknown[] = [root];
   const seen = new Set<object>();
   while (pending.length > 0) {
     const value = pending.pop();
-    // Views of buffers refuse to be frozen.
+    // Typed arrays and other buffer views cannot be frozen.
     if (value === null || typeof value !== "object" || seen.has(value) || ArrayBuffer.isView(value)) continue;
     seen.add(value);
     if (value instanceof Map) {

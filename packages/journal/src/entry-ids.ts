@@ -1,8 +1,7 @@
 /**
- * The default identifiers of entries: `entry-0`, `entry-1`, …
+ * Generates the default entry ids: `entry-0`, `entry-1`, and so on.
  *
- * Turning a number into text is the dearest part of an append, so the last three digits come from a table, and what
- * stands before them is made once for a thousand entries.
+ * Formatting the number is the costliest part of an append, so the last three digits come from a table and the prefix is cached.
  */
 const BLOCK = 1_000;
 const LAST_DIGITS = Array.from({ length: BLOCK }, (_, number) => String(number).padStart(3, "0"));

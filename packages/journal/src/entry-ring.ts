@@ -1,14 +1,11 @@
 import type { JournalEntry } from "./journal-types.ts";
 
 /**
- * The entries of a journal, which are always consecutive: only the oldest is ever replaced. They lie in one array,
- * in order; from the moment the oldest is replaced for the first time, the array keeps its length and the order
- * begins anew at `oldestPlace`. An empty ring takes no room.
- *
- * `push` and `replaceOldest` cost O(1), but for the growing of the array, which is amortized; `get` costs O(1).
+ * Stores a journal's consecutive entries in one array. Once the oldest entry has been replaced, the array keeps its length and
+ * acts as a ring that starts at `oldestPlace`. All operations take amortized O(1).
  */
 export class EntryRing<T> {
-  /** The sequence of the oldest entry; of the next to come when there is none. */
+  /** The sequence number of the oldest entry, or of the next entry if the ring is empty. */
   declare firstSequence: number;
   declare private entries: JournalEntry<T>[];
   declare private oldestPlace: number;
@@ -27,12 +24,12 @@ export class EntryRing<T> {
     return this.firstSequence + this.entries.length;
   }
 
-  /** Takes the entry with the sequence `nextSequence`. Only for a ring in which nothing was ever replaced. */
+  /** Appends the entry numbered `nextSequence`. Not allowed once an entry has been replaced. */
   push(entry: JournalEntry<T>): void {
     this.entries.push(entry);
   }
 
-  /** The same, in the place of the oldest. */
+  /** Appends the next entry by overwriting the oldest. */
   replaceOldest(entry: JournalEntry<T>): void {
     const { entries, oldestPlace } = this;
     entries[oldestPlace] = entry;
@@ -45,11 +42,11 @@ export class EntryRing<T> {
     const { length } = entries;
     const place = this.oldestPlace + (sequence - this.firstSequence);
     const entry = entries[place < length ? place : place - length];
-    // What was asked for may be no sequence at all, or one that is not there.
+    // The requested sequence number may be invalid or out of range.
     return entry?.sequence === sequence ? entry : undefined;
   }
 
-  /** Drops all and lets go of the room they took. */
+  /** Drops all entries and frees their memory. */
   clear(): void {
     this.firstSequence = this.nextSequence;
     this.entries = [];

@@ -27,8 +27,8 @@ export class JournalOverflowError extends Error {
 }
 
 /**
- * The data of one entry could not be copied or could not go to or come from JSON: it is circular, holds what
- * JSON has no form for, or the serializer threw (then that is the `cause`). The journal is unchanged.
+ * An entry's data could not be cloned or converted to or from JSON. It is circular or has no JSON form, or the serializer threw
+ * the error in `cause`. The journal is unchanged.
  */
 export class JournalSerializationError extends InvalidArgumentError {
   override readonly name: string = "JournalSerializationError";

@@ -2,28 +2,28 @@ import type { Clock, Instant } from "@phyxius/clock";
 
 export interface JournalEntry<T> {
   readonly id: string;
-  /** Counts all appends of the journal from 0, the dropped and cleared ones too. */
+  /** The entry's position among all appends, from 0, including dropped and cleared entries. */
   readonly sequence: number;
   readonly timestamp: Instant;
   readonly data: T;
 }
 
 /**
- * What a full journal does with one more entry.
+ * What a full journal does on another append.
  *
- * - `none`: there is no bound, whatever `maxEntries` says.
- * - `bounded:drop_oldest`: it forgets the oldest.
- * - `bounded:error`: it refuses, with a `JournalOverflowError`.
+ * - `none`: the journal is unbounded, and ignores `maxEntries`.
+ * - `bounded:drop_oldest`: it drops the oldest entry.
+ * - `bounded:error`: it throws a `JournalOverflowError`.
  */
 export type OverflowPolicy = "none" | "bounded:drop_oldest" | "bounded:error";
 
-/** What a journal tells an `emit` hook. */
+/** The events that a journal passes to its `emit` hook. */
 export type JournalEvent =
   | { type: "journal:create"; journalId: string; at: Instant }
   | { type: "journal:append"; id: string; seq: number; size: number; at: Instant }
   | { type: "journal:subscriber:error"; seq: number; id: string; error: unknown; at: Instant }
   | { type: "journal:clear"; previousSize: number; at: Instant }
-  /** `droppedCount` is there when entries were dropped, not when one was refused. */
+  /** `droppedCount` is present if entries were dropped, and absent if an append was rejected. */
   | {
       type: "journal:overflow";
       policy: OverflowPolicy;
@@ -32,12 +32,12 @@ export type JournalEvent =
       at: Instant;
     };
 
-/** A hook for events. It must not throw: its error reaches whoever caused the event. */
+/** An event hook. It should not throw, because its error propagates to the code that caused the event. */
 export type EmitFn = (event: JournalEvent) => void;
 
 export type IdGenerator = () => string;
 
-/** Turns data into what JSON can carry, and back. */
+/** Converts entry data to and from JSON-compatible values. */
 export interface Serializer<T> {
   serialize(data: T): unknown;
   deserialize(data: unknown): T;
@@ -46,25 +46,25 @@ export interface Serializer<T> {
 export interface JournalOptions<T> {
   readonly clock: Clock;
   /**
-   * Gives each entry its id, and one to the journal itself for its `journal:create` event if there is an
-   * `emit`. By default ids follow from the sequence: `entry-0`, `entry-1`.
+   * Generates the id of each entry, and the journal's own id for its `journal:create` event. By default, entry ids follow the
+   * sequence number: `entry-0`, `entry-1`.
    */
   readonly idGenerator?: IdGenerator | undefined;
   readonly emit?: ((event: JournalEvent) => void) | undefined;
-  /** The bound of the two bounded policies, which need it. */
+  /** The maximum number of entries. Required by the two bounded overflow policies. */
   readonly maxEntries?: number | undefined;
-  /** `none` by default. */
+  /** What to do when the journal is full. Default: `none`. */
   readonly overflow?: OverflowPolicy | undefined;
   readonly serializer?: Serializer<T> | undefined;
 }
 
-/** May be asynchronous; nobody waits for it, but its rejection is reported like an error it throws. */
+/** A subscriber may be asynchronous. It is not awaited, but a rejection is reported like a thrown error. */
 export type Subscriber<T> = (entry: JournalEntry<T>) => void | Promise<void>;
 export type Unsubscribe = () => void;
 
 /** A deep, frozen copy of a journal. */
 export interface JournalSnapshot<T> {
-  /** The sequence of the first entry; of the next one to come when there is none. */
+  /** The sequence number of the first entry, or of the next entry if the journal is empty. */
   readonly firstSequence: number;
   /** The sequence of the last append ever; -1 before the first. */
   readonly lastSequence: number;
@@ -77,7 +77,7 @@ export interface SerializedEntry {
   readonly id: string;
   readonly sequence: number;
   readonly timestamp: { readonly wallMs: number; readonly monoMs: number };
-  /** Absent where the data is `undefined` and went through text. */
+  /** Absent after a round trip through JSON text if the data was `undefined`. */
   readonly data?: unknown;
 }
 

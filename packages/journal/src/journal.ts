@@ -20,23 +20,20 @@ import type {
 } from "./journal-types.ts";
 import { readSerializedJournal } from "./serialized-journal.ts";
 
-/**
- * An append-only log in memory. Everything that can fail in an operation comes before its first change, so
- * that a journal which has thrown is the journal it was.
- */
+/** An append-only log in memory. Each method validates before it changes anything, so an error leaves the journal unchanged. */
 export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   readonly #clock: Clock;
   readonly #idGenerator: IdGenerator | undefined;
   readonly #emit: EmitFn | undefined;
   readonly #overflow: OverflowPolicy;
-  /** Infinity where there is no bound. */
+  /** Infinity if the journal is unbounded. */
   readonly #maxEntries: number;
   readonly #serializer: Serializer<T> | undefined;
   readonly #subscribers: ListenerList<JournalEntry<T>>;
   readonly #entryIds = new EntryIds();
   #createdAt: Instant;
   #ring = new EntryRing<T>(0);
-  /** While subscribers and hooks are told of an append, made or refused. */
+  /** True while subscribers and hooks are being notified of an append or its rejection. */
   #isTelling = false;
 
   constructor(options: JournalOptions<T>) {
@@ -101,7 +98,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
     return this.#ring.size === 0;
   }
 
-  /** Forgets all entries. The sequence goes on. */
+  /** Removes all entries. Sequence numbers continue where they left off. */
   clear(): void {
     const previousSize = this.#ring.size;
     const at = this.#clock.now();
@@ -110,15 +107,15 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * Calls `fn` with each new entry, after the subscribers that were there before. Subscribing again with the
-   * same function changes nothing. The result ends it.
+   * Calls `fn` with each new entry, in order of subscription. Subscribing the same function again has no effect. Returns a
+   * function that unsubscribes.
    */
   subscribe(fn: Subscriber<T>): Unsubscribe {
     requireFunction("fn", fn);
     return this.#subscribers.add(fn);
   }
 
-  /** The entries, oldest first, that were there when it began and still are when it comes to them. */
+  /** Yields the entries that existed when iteration began, oldest first, skipping any that have been removed since. */
   *[Symbol.iterator](): IterableIterator<JournalEntry<T>> {
     const endSequence = this.#ring.nextSequence;
     let sequence = this.#ring.firstSequence;
@@ -130,7 +127,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
     }
   }
 
-  /** The data, oldest first, for which the predicate holds. */
+  /** Returns the data of the entries that match the predicate, oldest first. */
   filter<S extends T>(predicate: (data: T, entry: JournalEntry<T>) => data is S): S[];
   filter(predicate: (data: T, entry: JournalEntry<T>) => boolean): T[];
   filter(predicate: (data: T, entry: JournalEntry<T>) => boolean): T[] {
@@ -158,11 +155,10 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * The journal as plain data, for `JSON.stringify` and `Journal.fromJSON`. Without a serializer the data is
-   * passed on as it is, so only what JSON has a form for survives the way through text.
+   * Returns the journal as plain data, for `JSON.stringify` and `Journal.fromJSON`. Without a serializer, entry data is passed
+   * through unchanged, so only JSON-compatible data survives a round trip.
    *
-   * @throws JournalSerializationError when the data of an entry is circular or otherwise refused by JSON, or
-   * when the serializer throws.
+   * @throws JournalSerializationError if an entry's data is circular or otherwise not JSON-compatible, or the serializer throws.
    */
   toJSON(): SerializedJournal {
     return {
@@ -178,12 +174,11 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * The journal that `json` (what `toJSON` returned, also after a way through text, or that text) was taken
-   * from, with the options given now. A smaller bound applies at once.
+   * Restores a journal from the result of `toJSON`, or from its JSON text, with new options. A smaller bound applies at once.
    *
-   * @throws InvalidArgumentError when `json` is not of that shape; it names the place.
-   * @throws JournalSerializationError when the serializer throws.
-   * @throws JournalOverflowError when a `bounded:error` journal cannot hold all of it.
+   * @throws InvalidArgumentError if `json` is malformed. The message names the field.
+   * @throws JournalSerializationError if the serializer throws.
+   * @throws JournalOverflowError if a `bounded:error` journal cannot hold all entries.
    */
   static fromJSON<T>(json: SerializedJournal | string, options: JournalOptions<T>): Journal<T> {
     checkOptions(options);
@@ -254,7 +249,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
       }
     }
     try {
-      // Tried here, where the entry at fault can be named; later it would be one long text that fails.
+      // Check each entry here, so that the error can name the one at fault.
       JSON.stringify(json);
     } catch (cause) {
       throw new JournalSerializationError(
@@ -281,7 +276,7 @@ function toInstant({ wallMs, monoMs }: { wallMs: number; monoMs: number }): Inst
   return { wallMs, monoMs } as Instant;
 }
 
-/** All at once, so that what entries share stays shared; one by one only to name the one at fault. */
+/** Clones all entries together to preserve shared references. Clones them one by one only to find the one that fails. */
 function cloneEntries<T>(entries: readonly JournalEntry<T>[]): readonly JournalEntry<T>[] {
   try {
     return structuredClone(entries);

@@ -25,8 +25,8 @@ function requireInstant(value: unknown, argument: string): void {
 }
 
 /**
- * Checks what should have come from `toJSON` (or from `JSON.stringify` of a journal, as text) before anything
- * is built of it. The entries of a journal are consecutive and end right before `nextSequence`.
+ * Validates a serialized journal, given as data or as JSON text. Its entries must be consecutive and end just before
+ * `nextSequence`.
  */
 export function readSerializedJournal(json: unknown): SerializedJournal {
   let parsed = json;

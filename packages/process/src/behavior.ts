@@ -1,8 +1,7 @@
 /**
- * The one shape that both kinds of specification come down to.
+ * The common internal form of `ProcessSpec` and `HandlerSpec`.
  *
- * The functions stay methods of the specification: `spec.handle(…)` is called as written, so that `this` is the
- * specification for a method and whatever it was for an arrow function.
+ * Callbacks are invoked as methods of the specification, so `this` works as their author expects.
  */
 import type {
   HandlerSpec,
@@ -22,7 +21,7 @@ export interface Behavior<TMsg, TState, TCtx> {
   readonly supervision: SupervisionStrategy;
   readonly ctx: TCtx;
   init(tools: Tools<TMsg, TCtx>): TState | PromiseLike<TState>;
-  /** The next state, or undefined to keep it. */
+  /** Handles a message. Returns the next state, or undefined to keep the current one. */
   handle(state: TState, msg: TMsg, tools: Tools<TMsg, TCtx>): TState | void | PromiseLike<TState | void>;
   onStop(state: TState, reason: StopReason): unknown;
 }
@@ -30,7 +29,7 @@ export interface Behavior<TMsg, TState, TCtx> {
 const INBOX_MAX = 1_024;
 const NO_SUPERVISION: SupervisionStrategy = { type: "none" };
 
-/** The options of a specification as they were when it was given. */
+/** A snapshot of a specification's options, with defaults filled in. */
 class Options {
   declare readonly name: string;
   declare readonly maxInbox: number;

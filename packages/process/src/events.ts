@@ -1,4 +1,4 @@
-/** What processes report of themselves, to whoever asked with `emit`. */
+/** The events that processes pass to their `emit` hook. */
 import type { ProcessId } from "./process-id.ts";
 import type { EmitFn, MailboxPolicy, StopReason } from "./types.ts";
 
@@ -31,16 +31,16 @@ export type ProcessEvent = { readonly id: ProcessId } & (
   | { readonly type: "supervisor:giveup"; readonly attempts: number; readonly withinMs: number }
 );
 
-/** Watching must not change what is watched. */
+/** Calls the hook and ignores its errors, so that it cannot affect the process. */
 export function emitQuietly(emit: EmitFn, event: unknown): void {
   try {
     emit(event);
   } catch {
-    // Swallowed, as promised above.
+    // A failing hook must not affect the process.
   }
 }
 
-/** A short name for a message: its `type` if it has one, else what it is. */
+/** Returns a short name for a message: its `type` field, or else its class or primitive type. */
 export function messageType(msg: unknown): string {
   if (typeof msg !== "object" || msg === null) return typeof msg;
   if ("type" in msg && typeof msg.type === "string") return msg.type;

@@ -1,16 +1,16 @@
 import { Mailbox, type Queued } from "./mailbox.ts";
 
-/** What waits also knows its place in the order of all. */
+/** A queued item with its arrival number. */
 export interface Numbered<Item> extends Queued<Item> {
   readonly seq: number;
 }
 
 /**
- * All that waits for a process, in the order in which it came. What the process has scheduled for itself always finds room, and is
- * not dropped for others: if a tick were lost while many send, no other would follow it.
+ * A process's queue of messages, in arrival order. Messages that the process scheduled for itself are never rejected or dropped,
+ * because losing one tick would end a periodic task.
  */
 export class Inbox<Item extends Numbered<Item>> extends Mailbox<Item> {
-  /** Made for the first of them. */
+  /** The queue of self-scheduled messages, created on first use. */
   declare private scheduled: Mailbox<Item> | undefined;
 
   constructor(...options: ConstructorParameters<typeof Mailbox>) {
@@ -39,7 +39,7 @@ export class Inbox<Item extends Numbered<Item>> extends Mailbox<Item> {
       : this.take();
   }
 
-  /** Empties it, oldest first. */
+  /** Removes and returns all items, oldest first. */
   override drain(): Item[] {
     const items: Item[] = [];
     for (let item = this.takeNext(); item !== undefined; item = this.takeNext()) items.push(item);

@@ -1,4 +1,4 @@
-/** One life of a process: its state, and everything that must not outlive it. */
+/** One incarnation of a process: its state, and the timers, children and requests that end with it. */
 import type { TimerHandle } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 import { startTimer, type Waiter } from "@phyxius/clock/one-shot-timer";
@@ -13,12 +13,12 @@ import type { ProcessId } from "./process-id.ts";
 
 const ASK_TIMEOUT_MS = 5_000;
 
-/** A process as those see it who stop it with others. */
+/** A process as its parent or supervisor sees it. */
 export interface Child extends Linked<Child> {
   stop(reason: StopReason): Promise<void>;
 }
 
-/** What a life needs of its process. */
+/** The part of `Process` that an incarnation uses. */
 interface Owner<TMsg, TCtx> {
   readonly id: ProcessId;
   readonly behavior: { readonly ctx: TCtx };
@@ -33,8 +33,7 @@ interface Owner<TMsg, TCtx> {
 }
 
 export class Life<TMsg, TState, TCtx> {
-  // `declare` and assignment, here and in what a life is made of: V8 defines class fields slower than it assigns
-  // them, and short simulations do little else than to begin lives.
+  // The fields use `declare` and assignment, which V8 runs faster than class fields. Short simulations mostly start processes.
   declare readonly tools: Tools<TMsg, TCtx>;
   /** Set when `init` has succeeded. */
   declare state: { value: TState } | undefined;
@@ -67,7 +66,7 @@ export class Life<TMsg, TState, TCtx> {
   schedule(after: number, msg: TMsg): () => void {
     requireDuration("after", after);
     if (this.isOver) return ignore;
-    // `init` begins the ticks anew. A tick of the former life that still waits would double them.
+    // `init` restarts periodic messages, so drop any left over from the previous incarnation, or they would double.
     if (!this.hasScheduled && this.state === undefined) this.process.dropScheduled();
     this.hasScheduled = true;
     if (after === 0) {
@@ -94,15 +93,15 @@ export class Life<TMsg, TState, TCtx> {
     );
   }
 
-  /** Nothing that was scheduled will be delivered. */
+  /** Cancels all scheduled messages. */
   cancelTimers(): void {
     if (this.timers.isEmpty) return;
     for (const scheduled of this.timers.items()) scheduled.callOff();
   }
 
   /**
-   * Ends all it started, then tells the specification, if the life had begun. Calls `done` when all is over. Errors
-   * of `onStop` are reported, no more.
+   * Ends the incarnation's timers, requests and children, then calls `onStop` if `init` had succeeded, and finally `done`. Errors
+   * from `onStop` are only reported.
    */
   end(onStop: (state: TState) => unknown, onError: (error: unknown) => void, done: () => void): void {
     const { id } = this.process;
@@ -112,7 +111,7 @@ export class Life<TMsg, TState, TCtx> {
       () => new ProcessError(`The incarnation of ${id} that called ask() ended before the reply arrived`, id),
     );
     if (this.children.isEmpty) return this.bury(onStop, onError, done);
-    // The youngest first: a later child may lean on an earlier one.
+    // Stop the youngest child first, since it may depend on older ones.
     const stops = this.children
       .items()
       .reverse()
@@ -173,7 +172,7 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
   }
 }
 
-/** Made so that each tool may be taken out and used alone. */
+/** Builds the tools as standalone functions, so that callers can destructure them. */
 function createTools<TMsg, TCtx>(
   life: Life<TMsg, unknown, TCtx>,
   surroundings: Surroundings,
@@ -196,7 +195,7 @@ function createTools<TMsg, TCtx>(
       return target.ask((reply) => start(reply, ignore), timeout);
     },
   };
-  // A system clock is made only when somebody looks at the time.
+  // Create a system clock only if the process reads `clock`.
   if (givenClock === undefined)
     Object.defineProperty(tools, "clock", { get: () => surroundings.clock, enumerable: true });
   return tools as Tools<TMsg, TCtx>;

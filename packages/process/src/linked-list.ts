@@ -1,9 +1,7 @@
 /**
- * A list that runs through its items, which may leave it at any time.
+ * An intrusive linked list, whose items can be removed at any time. An item is in at most one list. All but `items` take O(1).
  *
- * A set would do, but what a long-lived process starts comes and goes by the million, and the tables of a set that
- * things come and go in keep alive for long what has gone. An item is in one list at a time. All cost O(1), but for
- * `items`.
+ * A `Set` with heavy churn would leave old tables behind that keep removed items alive.
  */
 export interface Linked<T> {
   older: T | undefined;
@@ -30,7 +28,7 @@ export class LinkedList<T extends Linked<T>> {
     this.newest = item;
   }
 
-  /** False when it is not in the list any more. */
+  /** Removes the item. Returns false if it was not in the list. */
   remove(item: T): boolean {
     if (!item.isListed) return false;
     const { older, newer } = item;
@@ -43,7 +41,7 @@ export class LinkedList<T extends Linked<T>> {
     return true;
   }
 
-  /** All of them, oldest first, whatever happens to the list meanwhile. */
+  /** Returns a snapshot of the items, oldest first. */
   items(): T[] {
     const items: T[] = [];
     for (let item = this.newest; item !== undefined; item = item.older) items.push(item);

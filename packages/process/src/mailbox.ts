@@ -1,10 +1,7 @@
-/**
- * A bounded queue: a list that runs through its items. Every operation costs O(1), also dropping the oldest of a
- * full one, and an empty mailbox takes no room, so that a thousand idle processes cost little.
- */
+/** A bounded queue, implemented as an intrusive linked list. Every operation takes O(1), and an empty mailbox needs no storage. */
 import type { MailboxPolicy } from "./types.ts";
 
-/** What can lie in a mailbox. The mailbox owns `next`. */
+/** An item that can be queued in a mailbox, which manages `next`. */
 export interface Queued<Item> {
   next: Item | undefined;
 }
@@ -28,12 +25,12 @@ export class Mailbox<Item extends Queued<Item>> {
     return this.size >= this.sizeMax;
   }
 
-  /** The oldest, which stays. */
+  /** The oldest item, without removing it. */
   get first(): Item | undefined {
     return this.oldest;
   }
 
-  /** Takes the item in. Returns what had to leave: nothing, the oldest item, or the new one. */
+  /** Adds the item. If the mailbox is full, returns the item that was dropped: the oldest or the new one. */
   put(item: Item): Item | undefined {
     const { isFull } = this;
     if (isFull && this.policy === "reject") return item;
@@ -55,7 +52,7 @@ export class Mailbox<Item extends Queued<Item>> {
     return item;
   }
 
-  /** Empties it, oldest first. */
+  /** Removes and returns all items, oldest first. */
   drain(): Item[] {
     const items: Item[] = [];
     for (let item = this.take(); item !== undefined; item = this.take()) items.push(item);

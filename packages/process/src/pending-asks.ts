@@ -1,4 +1,4 @@
-/** Questions that wait for their answer, each with a timer and a promise; one way to settle, exactly once. */
+/** Requests that wait for a reply. Each has a timeout and a promise, and is settled exactly once. */
 import type { Clock, TimerHandle } from "@phyxius/clock";
 import { startTimer, type Waiter } from "@phyxius/clock/one-shot-timer";
 import { LinkedList, type Linked } from "./linked-list.ts";
@@ -31,7 +31,7 @@ export class PendingAsk implements Linked<PendingAsk>, Waiter {
     if (this.close()) this.settlers.resolve(answer);
   }
 
-  /** The error is made only if somebody will see it. */
+  /** Rejects the request. The error is created only if the request is still open. */
   rejectWith(makeError: () => unknown): void {
     if (this.close()) this.settlers.reject(makeError());
   }
@@ -47,7 +47,7 @@ export class PendingAsk implements Linked<PendingAsk>, Waiter {
   }
 }
 
-/** The open questions of one asker. Holds nothing until the first one. */
+/** A set of open requests. It allocates nothing until the first one. */
 export class PendingAsks {
   declare private open: LinkedList<PendingAsk> | undefined;
 
@@ -55,10 +55,7 @@ export class PendingAsks {
     this.open = undefined;
   }
 
-  /**
-   * Opens a question, lets `start` send it, and gives the promise of its answer. The timer runs from now on and
-   * is gone as soon as the question is settled.
-   */
+  /** Opens a request, calls `start` to send it, and returns the promise of its reply. The timeout starts now. */
   ask<R>(options: AskOptions, start: (resolve: (answer: R) => void, ask: PendingAsk) => void): Promise<R> {
     const open = (this.open ??= new LinkedList());
     return new Promise((resolve, reject) => {
@@ -71,7 +68,7 @@ export class PendingAsks {
     });
   }
 
-  /** The oldest first. */
+  /** Rejects all open requests, oldest first. */
   rejectAll(makeError: () => unknown): void {
     if (this.open === undefined) return;
     for (const ask of this.open.items()) ask.rejectWith(makeError);

@@ -1,6 +1,6 @@
 import type { ProcessId } from "./process-id.ts";
 
-/** The answer to a question did not come in time. */
+/** No reply to an `ask` arrived in time. */
 export class TimeoutError extends Error {
   constructor(message: string) {
     super(message);

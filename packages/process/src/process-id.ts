@@ -1,9 +1,4 @@
-/**
- * Identifiers of processes.
- *
- * A supervisor counts its own, and processes spawned without one are counted by their clock: whatever makes a
- * run reproducible makes its identifiers the same each time. Nothing here is random.
- */
+/** Process identifiers. They are deterministic: each supervisor has a counter, and unsupervised processes share one per clock. */
 import type { Clock } from "@phyxius/clock";
 
 export type ProcessId = string & { readonly __brand: "ProcessId" };
@@ -12,12 +7,12 @@ export type GenerateProcessId = (name: string) => ProcessId;
 
 let standaloneCount = 0;
 
-/** The given text as an identifier, or a fresh one that no supervisor hands out. */
+/** Brands the text as a process id or, without one, generates an id that no supervisor uses. */
 export function createProcessId(value?: string): ProcessId {
   return (value ?? `process-standalone-${++standaloneCount}`) as ProcessId;
 }
 
-/** `name-1`, `name-2`, …: one counter for all names, so that the number alone tells processes apart. */
+/** Generates ids such as `name-1`. All names share one counter, so the number alone identifies a process. */
 export function createProcessCounter(): GenerateProcessId {
   let count = 0;
   return (name) => `${name}-${++count}` as ProcessId;

@@ -1,12 +1,10 @@
 /**
- * A process: a mailbox, a state, and one message at a time.
+ * A process has a mailbox and a state, and handles one message at a time.
  *
- * It lives one life after the other. A life begins with `init` and ends when it fails or is stopped; all that the
- * life started (scheduled messages, children, questions) ends with it. The address, the mailbox and the
- * questions of others stay from life to life.
+ * Each incarnation begins with `init`, and ends when it fails or is stopped. Its scheduled messages, children and outgoing
+ * requests end with it. The reference, the mailbox and incoming requests survive restarts.
  *
- * The pump is driven by promise jobs, one message a job, so that processes take turns. An idle process holds no
- * timer and no job.
+ * Each message is handled in its own promise job, so processes take turns. An idle process holds no timer or job.
  */
 import type { TimerHandle } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
@@ -32,7 +30,7 @@ class Item<TMsg> implements Numbered<Item<TMsg>> {
   declare next: Item<TMsg> | undefined;
   declare readonly msg: TMsg;
   declare readonly seq: number;
-  /** The question this message carries, if it is one. */
+  /** The pending request, if this message was sent with `ask`. */
   declare readonly ask: PendingAsk | undefined;
 
   constructor(msg: TMsg, seq: number, ask: PendingAsk | undefined) {
@@ -50,31 +48,31 @@ interface Stopping {
 }
 
 export class Process<TMsg, TState, TCtx> implements Child {
-  // `declare` and assignment: see `Life`.
+  // The fields use `declare` and assignment, which V8 runs faster than class fields.
   declare older: Child | undefined;
   declare newer: Child | undefined;
   declare isListed: boolean;
   declare readonly id: ProcessId;
   declare readonly behavior: Behavior<TMsg, TState, TCtx>;
   declare readonly surroundings: Surroundings;
-  /** Those who are stopped with it. It leaves them when it will never run again. */
+  /** The list of processes that are stopped together with this one. It leaves the list once it has ended for good. */
   declare private readonly siblings: LinkedList<Child> | undefined;
   declare private readonly mailbox: Inbox<Item<TMsg>>;
   declare private readonly asks: PendingAsks;
-  /** Only if somebody listens. */
+  /** Undefined unless there is an `emit` hook. */
   declare private readonly reporter: Reporter | undefined;
-  /** Made for the first failure. */
+  /** Created on the first failure. */
   declare private restarts: RestartPolicy | undefined;
   declare private status: ProcessStatus;
   declare private life: Life<TMsg, TState, TCtx> | undefined;
   declare private sequence: number;
   /**
-   * Somebody's function is running for this process: `init`, `handle` or what ends a life. From before its first event until after
-   * its last one, as whoever hears of it may stop the process.
+   * True while `init`, `handle` or the cleanup of an incarnation runs. This includes emitting their events, since a listener may
+   * stop the process.
    */
   declare private isBusy: boolean;
   declare private isTurnQueued: boolean;
-  /** It failed and will not be started again. */
+  /** True if the process has failed and will not be restarted. */
   declare private isDown: boolean;
   declare private restartTimer: TimerHandle | undefined;
   declare private stopping: Stopping | undefined;
@@ -111,23 +109,23 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.handle = undefined;
   }
 
-  /** The address that it has for others. */
+  /** The public reference to this process. */
   get ref(): ProcessRef<TMsg> {
     return (this.handle ??= this.createRef());
   }
 
-  /** Begins the first life. */
+  /** Starts the first incarnation. */
   start(): void {
     this.siblings?.add(this);
     this.begin();
   }
 
-  /** Takes out of the mailbox what it has scheduled for itself. */
+  /** Removes the self-scheduled messages from the mailbox. */
   dropScheduled(): void {
     this.mailbox.dropScheduled();
   }
 
-  /** A message that it has scheduled for itself. */
+  /** Enqueues a message that the process has scheduled for itself. */
   deliver(msg: TMsg): void {
     if (this.isDown || this.stopping !== undefined) return;
     this.mailbox.putScheduled(new Item(msg, ++this.sequence, undefined));
@@ -211,9 +209,9 @@ export class Process<TMsg, TState, TCtx> implements Child {
     void RESOLVED.then(this.turnJob ?? this.createTurnJob());
   }
 
-  /** One function for all turns. */
+  /** Creates the callback that all turns share. */
   private createTurnJob(): () => void {
-    // A constant first: see `Interval` of the clock package.
+    // Assign through a constant, so that V8 does not allocate the function in the old generation (see the clock's `Interval`).
     const turnJob = () => this.takeTurn();
     this.turnJob = turnJob;
     return turnJob;
@@ -291,7 +289,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
       this.restartTimer = startTimer(this.surroundings.clock, delayMs, { onDue: () => this.begin() });
       return;
     }
-    // A job of its own, so that others get their turn between a failure and the next life.
+    // Restart in a separate promise job, so that other processes can run between a failure and the restart.
     let isCanceled = false;
     this.restartTimer = {
       cancel() {
@@ -318,7 +316,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     );
   }
 
-  /** Drops what waits in the mailbox, and with it the questions; one in hand may still be answered. */
+  /** Drops the queued messages and rejects their requests. The message being handled may still get a reply. */
   private dropQueued(makeError: () => ProcessError): void {
     for (const item of this.mailbox.drain()) item.ask?.rejectWith(makeError);
   }
@@ -345,7 +343,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     if (this.isDown || this.stopping !== undefined) return false;
     if (mailbox.isFull && this.reporter !== undefined) {
       this.reporter.mailboxFull(mailbox.policy, mailbox.size);
-      // Whoever heard of it may have stopped the process.
+      // The `emit` hook may have stopped the process.
       if (this.stopping !== undefined) return false;
     }
     const item = new Item(msg, ++this.sequence, ask);

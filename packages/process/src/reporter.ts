@@ -1,4 +1,4 @@
-/** Makes the events of one process. A process that nobody listens to has no reporter, and so makes no events. */
+/** Emits the events of one process. A process without an `emit` hook has no reporter. */
 import { emitQuietly, messageType } from "./events.ts";
 import type { ProcessId } from "./process-id.ts";
 import type { RestartDecision } from "./restart-policy.ts";
@@ -6,7 +6,7 @@ import { reportDecision } from "./supervisor.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { EmitFn, MailboxPolicy, StopReason } from "./types.ts";
 
-/** A message in hand, as its events tell of it. */
+/** The event fields of the message that is being handled. */
 export interface Turn {
   readonly msgType: string;
   readonly seq: number;
@@ -14,7 +14,7 @@ export interface Turn {
 }
 
 export class Reporter {
-  // `declare` and assignment: see `Life`.
+  // The fields use `declare` and assignment, which V8 runs faster than class fields.
   declare private readonly id: ProcessId;
   declare private readonly emit: EmitFn;
   declare private readonly surroundings: Surroundings;

@@ -1,7 +1,4 @@
-/**
- * Whether and when a failed process is started again. All times are monotonic: a jump of the wall clock neither
- * forgives nor condemns.
- */
+/** Decides whether and when a failed process is restarted. All times are monotonic, so wall clock jumps have no effect. */
 import type { SupervisionStrategy } from "./types.ts";
 
 export type RestartDecision =
@@ -10,9 +7,9 @@ export type RestartDecision =
   | { readonly kind: "none" };
 
 export interface RestartPolicy {
-  /** Asked at each failure, with the time. */
+  /** Called on each failure with the current time. */
   decide(nowMs: number): RestartDecision;
-  /** The next life begins, later than was decided if the one before took time to end. */
+  /** Records when the next incarnation really starts, which may be later than planned if the last one was slow to end. */
   begin(nowMs: number): void;
 }
 
@@ -21,7 +18,7 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
   /** When the restarts of the current window were decided, oldest first; never more than `maxRestarts.count`. */
   const restartTimesMs: number[] = [];
   let attempt = 0;
-  /** When the life that has now failed began, or was to begin; the first life needs no date. */
+  /** When the latest incarnation started or was due to start. Undefined for the first one. */
   let bornMs: number | undefined;
 
   function delayOf(attemptNumber: number, nowMs: number): number {
@@ -33,8 +30,7 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
       if (backoff.jitter !== undefined && random !== undefined)
         delayMs *= 1 + ((random() * 2 - 1) * backoff.jitter) / 100;
     }
-    // A process that fails as soon as it starts would otherwise be restarted for ever in one instant. Real time passes in
-    // fractions of a millisecond.
+    // Wait at least 1 ms if the process failed within 1 ms of starting, or it could restart forever without time passing.
     const leastMs = bornMs !== undefined && nowMs - bornMs < 1 ? 1 : 0;
     return Math.max(Math.round(delayMs), leastMs);
   }
@@ -49,7 +45,7 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
           return { kind: "giveup", attempts: restartTimesMs.length, withinMs: maxRestarts.within };
         restartTimesMs.push(nowMs);
       }
-      // A life longer than the longest wait counts as recovered: the waits start again from the shortest.
+      // A process that ran for longer than the maximum delay has recovered, so reset the backoff.
       if (bornMs !== undefined && nowMs - bornMs > (backoff?.max ?? 0)) attempt = 0;
       attempt++;
       const delayMs = delayOf(attempt, nowMs);

@@ -21,18 +21,21 @@ import { requireSpec } from "./spec-checks.ts";
 
 export interface RootSupervisor {
   spawn<TMsg, TState, TCtx = undefined>(spec: ProcessSpec<TMsg, TState, TCtx>, ctx: TCtx): ProcessRef<TMsg>;
-  /** Stops its processes, the youngest first, and resolves when all have stopped. It spawns nothing more. */
+  /** Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn afterwards. */
   stop(reason?: StopReason): Promise<void>;
 }
 
 export interface HandlerSupervisor {
-  /** Without other `supervision` in the specification, a process that fails is restarted, with growing waits. */
+  /** Starts a handler. Unless the specification sets `supervision`, it is restarted with backoff when it fails. */
   // oxlint-disable-next-line no-explicit-any -- a handler need not say what its messages are
   spawn<TSpec extends HandlerSpec<any>>(spec: TSpec & ThisType<TSpec>): ProcessRef<MessageOf<TSpec>>;
   spawn<TMsg>(spec: HandlerSpec<TMsg>): ProcessRef<TMsg>;
-  /** A full specification is recognised by its `init` and a `handle` of two parameters or more. */
+  /**
+   * Starts a process with a state. Such a specification is recognized by having `init` and a `handle` with at least two
+   * parameters.
+   */
   spawn<TMsg, TState, TCtx = undefined>(spec: ProcessSpec<TMsg, TState, TCtx>, ctx: TCtx): ProcessRef<TMsg>;
-  /** Stops its processes, the youngest first, and resolves when all have stopped. It spawns nothing more. */
+  /** Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn afterwards. */
   stop(reason?: StopReason): Promise<void>;
 }
 
@@ -41,13 +44,13 @@ export type MessageOf<TSpec> = TSpec extends { handle(message: infer TMsg, ...re
   ? TMsg
   : never;
 
-/** How `createSupervisor` looks after a process that does not say how. */
+/** The default supervision strategy of `createSupervisor`. */
 const RESTART: SupervisionStrategy = {
   type: "one-for-one",
   backoff: { initial: 100, max: 30_000, factor: 2 },
 };
 
-/** Starts a process on its own. Nobody but the holder of the reference will stop it. */
+/** Starts a process without a supervisor. The caller is responsible for stopping it. */
 export function spawn<TMsg, TState, TCtx = unknown>(
   spec: ProcessSpec<TMsg, TState, TCtx>,
   ctx: TCtx,
@@ -88,7 +91,7 @@ export function createSupervisor(options: SupervisorOptions = {}): HandlerSuperv
 /** Processes that are stopped together. */
 function createNursery(surroundings: Surroundings) {
   const children = new LinkedList<Child>();
-  /** Set before the first process hears of the stop: its `onStop` may run before there is a promise. */
+  /** Set before any process is stopped, because an `onStop` may run before `stopped` is assigned. */
   let isClosed = false;
   let stopped: Promise<void> | undefined;
   return {

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 import type { ProcessOptions, SupervisionStrategy } from "./types.ts";
 
-/** Checks a specification before anything of it runs. */
+/** Validates a specification before any of its callbacks runs. */
 export function requireSpec(
   spec: ProcessOptions & { readonly init?: unknown; readonly onStop?: unknown },
 ): void {

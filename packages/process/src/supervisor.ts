@@ -1,4 +1,4 @@
-/** A restart policy for many processes, by identifier, for those who run processes of their own making. */
+/** Tracks restart decisions per process id, for callers that manage their own processes. */
 import type { Clock } from "@phyxius/clock";
 import { emitQuietly } from "./events.ts";
 import type { ProcessId } from "./process-id.ts";

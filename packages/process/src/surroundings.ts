@@ -1,4 +1,4 @@
-/** What a process finds around it. Its children find the same. */
+/** The clock, hooks and id generator of a process, which its children inherit. */
 import { type Clock, createSystemClock } from "@phyxius/clock";
 import { requireFunction } from "@phyxius/clock/argument-checks";
 import { type GenerateProcessId, type ProcessId, createProcessId } from "./process-id.ts";
@@ -26,7 +26,7 @@ export class Surroundings {
     this.generateId = generateId === undefined ? countedId : (name) => createProcessId(generateId(name));
   }
 
-  /** Without one given, a system clock is made only when somebody first needs the time. */
+  /** The given clock or, if there is none, a system clock that is created on first use. */
   get clock(): Clock {
     return this.givenClock ?? (this.systemClock ??= createSystemClock());
   }

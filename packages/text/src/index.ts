@@ -25,7 +25,7 @@ export class TextError extends Error {
   }
 
   /**
-   * The message with its place, as in `settings.yaml:2:5: not UTF-8 text`. Unlike `message` it shows no byte of the
+   * Formats the error with its position, as in `settings.yaml:2:5: not UTF-8 text`. Unlike `message`, this shows no byte of the
    * file, which may hold secrets.
    */
   describe(file: string): string {
@@ -37,14 +37,12 @@ export class TextError extends Error {
 /** Reads a text in pieces of any length. */
 export interface TextReader {
   /**
-   * Returns the new part of the text. It may hold back the last few bytes.
-   *
+   * Decodes the next bytes. The last few may be held back until the next call.
    * @throws TextError
    */
   push(bytes: Uint8Array): string;
   /**
-   * Returns the part that was held back.
-   *
+   * Decodes the bytes that were held back.
    * @throws TextError
    */
   end(): string;
