@@ -1,20 +1,19 @@
-/** Figures for Prometheus. */
+/** The server's Prometheus metrics. */
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import type { Cache } from "../node/cache.ts";
 import type { CacheServer } from "../server/server.ts";
 
-export function createMetrics(cache: Cache, server: CacheServer): Registry {
-  const registry = new Registry();
-  const registers = [registry];
-  const prefix = "phyxius_cache_";
-  collectDefaultMetrics({ register: registry });
+const PREFIX = "phyxius_cache_";
 
-  /** Counted elsewhere. */
-  function total(name: string, help: string, count: () => number): void {
+/** Registers metrics whose values are read at each scrape. */
+class Metrics {
+  readonly registry = new Registry();
+
+  total(name: string, help: string, count: () => number): void {
     const counter: Counter = new Counter({
-      name: `${prefix}${name}_total`,
+      name: `${PREFIX}${name}_total`,
       help,
-      registers,
+      registers: [this.registry],
       collect() {
         counter.reset();
         counter.inc(count());
@@ -22,79 +21,104 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
     });
   }
 
-  function level(name: string, help: string, measure: () => number): void {
+  level(name: string, help: string, measure: () => number): void {
     const gauge: Gauge = new Gauge({
-      name: prefix + name,
+      name: PREFIX + name,
       help,
-      registers,
+      registers: [this.registry],
       collect(): void {
         gauge.set(measure());
       },
     });
   }
+}
 
-  total("commands", "Commands received from clients", () => server.counts.commands);
-  total("failed_commands", "Commands that were answered with an error", () => server.counts.failures);
-  total("connections", "Client connections accepted", () => server.counts.connections);
-  total("hits", "Reads that found a value", () => server.counts.hits);
-  total("misses", "Reads that found no value", () => server.counts.misses);
-  total("writes", "Acknowledged writes; a batch on one key counts once", () => cache.getStats().writes);
-  total("failures", "Operations that failed", () => cache.getStats().failures);
-  total(
-    "refused_writes",
-    "Writes that this node rejected because the disk of its write-ahead log was full",
-    () => cache.getStats().disk?.refused ?? 0,
-  );
-  total(
-    "disk_errors",
-    "Disk operations that failed for another reason than lack of space",
-    () => cache.getStats().disk?.failures ?? 0,
-  );
-  level("disk_writable", "0 while the disk of the write-ahead log is full or failing, otherwise 1", () =>
-    cache.getStats().disk?.problem === undefined ? 1 : 0,
-  );
-  total(
-    "discards",
-    "Times that this node discarded data, for example a damaged write-ahead log",
-    () => cache.getStats().discards ?? 0,
-  );
-  total(
-    "shed_loads",
-    "Loads that never ran because of limits.loadsMax",
-    () => cache.getStats().loading?.shed ?? 0,
-  );
-  total("evictions", "Values that were evicted", () => cache.getStats().evictions);
-  total("expirations", "Values that expired", () => cache.getStats().expirations);
-  total(
+export function createMetrics(cache: Cache, server: CacheServer): Registry {
+  const metrics = new Metrics();
+  collectDefaultMetrics({ register: metrics.registry });
+  addServerMetrics(metrics, server);
+  addCacheMetrics(metrics, cache);
+  addLatencyQuantiles(metrics.registry, cache);
+  return metrics.registry;
+}
+
+function addServerMetrics(metrics: Metrics, server: CacheServer): void {
+  metrics.total("commands", "Commands received from clients", () => server.counts.commands);
+  metrics.total("failed_commands", "Commands that were answered with an error", () => server.counts.failures);
+  metrics.total("connections", "Client connections accepted", () => server.counts.connections);
+  metrics.total("hits", "Reads that found a value", () => server.counts.hits);
+  metrics.total("misses", "Reads that found no value", () => server.counts.misses);
+  metrics.total(
     "evicted_clients",
     "Clients that were disconnected because of their unread output",
     () => server.counts.evictedClients,
   );
-  level(
+  metrics.level(
     "client_output_bytes",
     "Memory of the output that clients have not read yet",
     () => server.outputBytes,
   );
-  level("clients", "Clients that are connected", () => server.clients);
-  level(
+  metrics.level("clients", "Clients that are connected", () => server.clients);
+}
+
+function addCacheMetrics(metrics: Metrics, cache: Cache): void {
+  metrics.total(
+    "writes",
+    "Acknowledged writes; a batch on one key counts once",
+    () => cache.getStats().writes,
+  );
+  metrics.total("failures", "Operations that failed", () => cache.getStats().failures);
+  metrics.total(
+    "refused_writes",
+    "Writes that this node rejected because the disk of its write-ahead log was full",
+    () => cache.getStats().disk?.refused ?? 0,
+  );
+  metrics.total(
+    "disk_errors",
+    "Disk operations that failed for another reason than lack of space",
+    () => cache.getStats().disk?.failures ?? 0,
+  );
+  metrics.level(
+    "disk_writable",
+    "0 while the disk of the write-ahead log is full or failing, otherwise 1",
+    () => (cache.getStats().disk?.problem === undefined ? 1 : 0),
+  );
+  metrics.total(
+    "discards",
+    "Times that this node discarded data, for example a damaged write-ahead log",
+    () => cache.getStats().discards ?? 0,
+  );
+  metrics.total(
+    "shed_loads",
+    "Loads that never ran because of limits.loadsMax",
+    () => cache.getStats().loading?.shed ?? 0,
+  );
+  metrics.total("evictions", "Values that were evicted", () => cache.getStats().evictions);
+  metrics.total("expirations", "Values that expired", () => cache.getStats().expirations);
+  metrics.level(
     "records",
     "Records on this node, including tombstones of deleted keys",
     () => cache.getStats().cacheSize,
   );
-  level("members", "Members of the cluster", () => cache.members().members.length);
-  level("healthy_nodes", "Peers that this node considers healthy", () => cache.getStats().healthyNodes);
-
-  level(
+  metrics.level("members", "Members of the cluster", () => cache.members().members.length);
+  metrics.level(
+    "healthy_nodes",
+    "Peers that this node considers healthy",
+    () => cache.getStats().healthyNodes,
+  );
+  metrics.level(
     "unanswered_requests",
     "Requests to other nodes that wait for an answer",
     () => cache.getStats().unanswered,
   );
+}
 
+function addLatencyQuantiles(registry: Registry, cache: Cache): void {
   const latency: Gauge = new Gauge({
-    name: `${prefix}operation_seconds`,
+    name: `${PREFIX}operation_seconds`,
     help: "Latency of operations since the node started",
     labelNames: ["operation", "quantile"],
-    registers,
+    registers: [registry],
     collect() {
       for (const [operation, { p50Ms, p99Ms, p999Ms }] of Object.entries(cache.getStats().latencies)) {
         for (const [quantile, ms] of [
@@ -107,5 +131,4 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
       }
     },
   });
-  return registry;
 }

@@ -94,29 +94,100 @@ const NO_PROCESS: ProcessInfo = { id: 0, usedBytes: 0, userCpuSeconds: 0, system
 
 /** Resolves when clients can connect. @throws SocketError */
 export async function startServer(options: ServerOptions): Promise<CacheServer> {
-  const { cache, sockets, clock = createSystemClock(), host: address = "127.0.0.1", port = 6379 } = options;
-  const { password, databases = 16, clientsMax = 10_000, wordBytesMax = WORD_BYTES_MAX } = options;
-  const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
+  requireValid(options);
+  const { cache, sockets, host: address = "127.0.0.1", port = 6379, wordBytesMax = WORD_BYTES_MAX } = options;
+  const clients = new Map<number, ClientConnection>();
+  let lastClient = lastIdBefore(cache);
+  let whenEmpty: (() => void) | null = null;
+
+  const listener = await sockets.listen({ host: address, port }, accept);
+  // The host is created only now, so that a server that cannot listen leaves nothing behind.
+  const host = createHost(options, listener.endpoint, clients);
+  const { clock, counts, messages, tracking } = host;
+  const parts: ConnectionParts = {
+    host,
+    commands: createCommands(host),
+    limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
+    window: new CommandWindow(),
+    soon: createSoon(clock),
+    onClose(client: Client) {
+      messages.forget(client);
+      host.monitors.delete(client);
+      tracking.end(client);
+      clients.delete(client.id);
+      if (clients.size === 0) whenEmpty?.();
+    },
+  };
+
+  function accept(connection: Connection): void {
+    if (clients.size >= host.clientsMax) {
+      counts.refusedConnections++;
+      connection.open({ onBytes() {}, onClose() {} });
+      connection.write(Buffer.from("-ERR max number of clients reached\r\n"));
+      connection.end();
+      return;
+    }
+    counts.connections++;
+    const id = ++lastClient;
+    clients.set(id, new ClientConnection(id, connection, parts));
+  }
+
+  return {
+    endpoint: listener.endpoint,
+    counts,
+    get clients() {
+      return clients.size;
+    },
+    get outputBytes() {
+      return host.output.bytes;
+    },
+    async stop(withinMs = 5000) {
+      await listener.close();
+      host.pause.end();
+      for (const client of clients.values()) client.finish();
+      if (clients.size > 0) {
+        await new Promise<void>((resolve) => {
+          const limit = after(clock, withinMs, resolve);
+          whenEmpty = () => {
+            limit.cancel();
+            resolve();
+          };
+        });
+      }
+      for (const client of clients.values()) client.kill();
+      host.notifications.stop();
+      messages.stop();
+      host.scripts.stop();
+      tracking.stop();
+    },
+  };
+}
+
+function requireValid(options: ServerOptions): void {
+  const { notifyKeyspaceEvents, splitTransactions = "warn", outputBytesMax = OUTPUT_BYTES_MAX } = options;
   if (parseFlags(notifyKeyspaceEvents ?? "") === null) {
     const problem = `notifyKeyspaceEvents must be Redis's flags, such as "KEA"; got "${notifyKeyspaceEvents}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
-  const { splitTransactions = "warn", onWarning } = options;
   if (!["warn", "reject"].includes(splitTransactions)) {
     const problem = `splitTransactions must be "warn" or "reject"; got "${splitTransactions}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
-  const { outputBytesMax = OUTPUT_BYTES_MAX } = options;
   if (!Number.isSafeInteger(outputBytesMax) || outputBytesMax < 0) {
     const problem = `outputBytesMax must be a whole number of bytes, or 0 for no limit; got "${outputBytesMax}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
+}
+
+function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["clients"]): Host {
+  const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = 10_000 } = options;
+  const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
+  const { splitTransactions = "warn", onWarning, outputBytesMax = OUTPUT_BYTES_MAX } = options;
   const sequence = createScriptRandom();
   const { random = () => sequence.next() } = options;
   const queues: KeyQueues[] = [];
   const { self } = cache;
   const replica = replicaOf(cache);
-  const clients = new Map<number, ClientConnection>();
   const keyed = new Map<number, KeyedOperations>([[0, cache]]);
   const counts: ServerCounts = {
     connections: 0,
@@ -129,11 +200,6 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     hits: 0,
     misses: 0,
   };
-  let lastClient = lastIdBefore(cache);
-  let whenEmpty: (() => void) | null = null;
-
-  const listener = await sockets.listen({ host: address, port }, accept);
-  // After that: a server that cannot start leaves nothing behind.
   const messages = inCommon(cache, createMessages, clock);
   const notifications = inCommon(cache, createNotifications, clock, messages);
   notifications.start(notifyKeyspaceEvents);
@@ -148,7 +214,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     batches: new Batches(replica?.transactions ?? null, () => host),
     splitGuard: createSplitGuard(splitTransactions, onWarning),
     self,
-    endpoint: listener.endpoint,
+    endpoint,
     startedMs: clock.now().monoMs,
     databases,
     bytesMax: settings.bytesMax ?? 0,
@@ -193,63 +259,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     processInfo,
     random,
   };
-  const parts: ConnectionParts = {
-    host,
-    commands: createCommands(host),
-    limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
-    window: new CommandWindow(),
-    soon: createSoon(clock),
-    onClose(client: Client) {
-      messages.forget(client);
-      host.monitors.delete(client);
-      tracking.end(client);
-      clients.delete(client.id);
-      if (clients.size === 0) whenEmpty?.();
-    },
-  };
-
-  function accept(connection: Connection): void {
-    if (clients.size >= clientsMax) {
-      counts.refusedConnections++;
-      connection.open({ onBytes() {}, onClose() {} });
-      connection.write(Buffer.from("-ERR max number of clients reached\r\n"));
-      connection.end();
-      return;
-    }
-    counts.connections++;
-    const id = ++lastClient;
-    clients.set(id, new ClientConnection(id, connection, parts));
-  }
-
-  return {
-    endpoint: listener.endpoint,
-    counts,
-    get clients() {
-      return clients.size;
-    },
-    get outputBytes() {
-      return host.output.bytes;
-    },
-    async stop(withinMs = 5000) {
-      await listener.close();
-      host.pause.end();
-      for (const client of clients.values()) client.finish();
-      if (clients.size > 0) {
-        await new Promise<void>((resolve) => {
-          const limit = after(clock, withinMs, resolve);
-          whenEmpty = () => {
-            limit.cancel();
-            resolve();
-          };
-        });
-      }
-      for (const client of clients.values()) client.kill();
-      notifications.stop();
-      messages.stop();
-      scripts.stop();
-      tracking.stop();
-    },
-  };
+  return host;
 }
 
 /**
