@@ -1,6 +1,7 @@
 /** What journals and snapshots need of the computer that they are on: files, and sockets in folders. A simulation has its own. */
 import { randomUUID } from "node:crypto";
 import {
+  chmod,
   copyFile,
   link,
   lstat,
@@ -58,6 +59,8 @@ export interface Computer {
   rename(from: string, to: string): Promise<void>;
   /** Makes a hard link, which needs no space, or a copy where the file system has no links. */
   duplicate?(from: string, to: string): Promise<void>;
+  /** Takes all permissions on a regular file away from everybody but its owner. */
+  makePrivate?(path: string): Promise<void>;
   rm(path: string, options?: { readonly force: boolean }): Promise<void>;
   readFile(path: string, encoding: "utf8"): Promise<string>;
   writeFile(path: string, text: string): Promise<void>;
@@ -71,20 +74,49 @@ export interface Computer {
   readonly holders: Map<string, () => Promise<void>>;
 }
 
+/** The files contain the cached values, so only their owner may read them. */
+const FILE_MODE = 0o600;
+const FOLDER_MODE = 0o700;
+
+/**
+ * The appends and syncs of this process that have not returned yet, oldest first. A hung disk reports no error, so this is the only
+ * sign of it. A compaction's calls are left out, because they may take long on a healthy disk.
+ */
+export const PENDING_WRITES = new Set<Promise<unknown>>();
+
+function tracked<Result>(call: Promise<Result>): Promise<Result> {
+  const forget = (): void => void PENDING_WRITES.delete(call);
+  PENDING_WRITES.add(call);
+  call.then(forget, forget);
+  return call;
+}
+
+async function openTracked(path: string, flags: string): Promise<OpenFile> {
+  const file: OpenFile = await open(path, flags, FILE_MODE);
+  const [write, datasync] = [file.write.bind(file), file.datasync.bind(file)];
+  file.write = (bytes, offset, length, position) => tracked(write(bytes, offset, length, position));
+  file.datasync = () => tracked(datasync());
+  return file;
+}
+
 export const COMPUTER: Computer = {
   isShared: true,
-  open,
+  open: openTracked,
   stat,
   lstat,
   realpath,
   readdir,
   readlink,
   symlink,
-  mkdir,
+  mkdir: (path, options) => mkdir(path, { ...options, mode: FOLDER_MODE }),
   rename,
   rm,
   readFile,
-  writeFile,
+  writeFile: (path, text) => writeFile(path, text, { mode: FILE_MODE }),
+  async makePrivate(path) {
+    const found = await stat(path);
+    if (found.isFile() && (found.mode & 0o077) !== 0) await chmod(path, found.mode & 0o700);
+  },
   duplicate: (from, to) => link(from, to).catch(() => copyFile(from, to)),
   listen: (path) =>
     new Promise((resolve, reject) => {

@@ -9,6 +9,7 @@
 import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
+import { makeDataPrivate } from "./folders.ts";
 
 export interface FolderLock {
   release(): Promise<void>;
@@ -23,6 +24,7 @@ const SOCKET = /^socket-[\da-f]+$/;
 const DESERTED: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**
+ * Also makes the data files in the folder private to their owner.
  * @param folder must exist
  * @param giveUp releases the lock; called when somebody else in this process wants it
  * @throws FolderInUseError
@@ -43,6 +45,7 @@ export async function lockFolder(
   try {
     await before?.();
     const release = await keepOthersOut(computer, folder);
+    if (computer.makePrivate !== undefined) await makeDataPrivate(computer, folder);
     return {
       release() {
         forget();

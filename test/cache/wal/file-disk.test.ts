@@ -1,8 +1,10 @@
 import {
+  chmodSync,
   existsSync,
   mkdtempSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
   mkdirSync,
@@ -40,6 +42,30 @@ async function failure(promise: Promise<unknown>): Promise<DiskError> {
 }
 
 describe("a disk that is a file", () => {
+  test.skipIf(process.platform === "win32")(
+    "makes new and existing data files private, and no others",
+    async () => {
+      const folder = newFolder();
+      const modesOf = (...names: string[]): number[] =>
+        names.map((name) => statSync(join(folder, name)).mode & 0o777);
+      const first = createFileDisk(folder);
+      await first.append(bytes("a"));
+      expect(modesOf(".", "log")).toEqual([0o700, 0o600]);
+      await first.replace([bytes("b")]);
+      expect(modesOf("log", "spare")).toEqual([0o600, 0o600]);
+      await first.close();
+      const names = ["log", "log.damaged-1", "log.txt"];
+      for (const name of names) {
+        writeFileSync(join(folder, name), "c");
+        chmodSync(join(folder, name), 0o644);
+      }
+      const second = createFileDisk(folder);
+      expect(await text(second)).toBe("c");
+      expect(modesOf(...names)).toEqual([0o600, 0o600, 0o644]);
+      await second.close();
+    },
+  );
+
   test("has nothing at first, and makes neither a file nor a folder by being read", async () => {
     const folder = newFolder();
     const disk = createFileDisk(folder);
