@@ -13,7 +13,10 @@ import {
   createServer as createSecureServer,
   type PeerCertificate,
 } from "node:tls";
+import { createSystemClock } from "@phyxius/clock";
 import { nameOfEndpoint } from "./endpoints.ts";
+import { createHandshakeReport, type HandshakeReport } from "./handshake-failures.ts";
+import { PendingSockets } from "./pending-sockets.ts";
 import { problemOf } from "./socket-problems.ts";
 import { connectThrough, limitWait } from "./through-proxy.ts";
 import type { Connection, ConnectionHandlers, Endpoint, SocketError, Sockets } from "./sockets.ts";
@@ -29,13 +32,23 @@ export interface TlsIdentity {
 }
 
 export interface NodeSocketsOptions {
-  readonly tls?: TlsIdentity | undefined;
+  /** A function is called for each new connection. Return another object from it to renew the certificate. */
+  readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
+  /** Receives a message about a failed TLS handshake, at most once a minute for each cause. */
+  readonly onHandshakeFailure?: ((message: string) => void) | undefined;
   /** The certificate of whoever is called may be for a DNS name among these in place of its address, unless `tls.serverName` is given. */
   readonly peerNames?: readonly string[] | undefined;
   /** A SOCKS5 proxy through which all connections are made; it also looks up the names of hosts. */
   readonly proxy?: Endpoint | undefined;
   /** For how long a connection may take until the other side has answered; 5 s by default. */
   readonly connectMs?: number | undefined;
+}
+
+interface SocketSettings {
+  readonly tls: (() => TlsIdentity) | undefined;
+  readonly peerNames: readonly string[];
+  readonly connectMs: number;
+  readonly reportHandshake: HandshakeReport;
 }
 
 /** Unread data may come after the other side has ended: both ends of a connection are ended each by itself. */
@@ -57,7 +70,17 @@ export function createNodeSockets({
   peerNames = [],
   proxy,
   connectMs = CONNECT_MS,
+  onHandshakeFailure,
 }: NodeSocketsOptions = {}): Sockets {
+  const settings: SocketSettings = {
+    tls: tls === undefined || typeof tls === "function" ? tls : () => tls,
+    peerNames,
+    connectMs,
+    reportHandshake:
+      onHandshakeFailure === undefined
+        ? () => {}
+        : createHandshakeReport(createSystemClock(), onHandshakeFailure),
+  };
   return {
     async resolve(host) {
       if (isIP(host) !== 0 || proxy !== undefined) return [host];
@@ -72,18 +95,16 @@ export function createNodeSockets({
       const carrier =
         proxy === undefined ? undefined : await connectThrough(proxy, endpoint, connectMs, HALF_OPEN);
       if (carrier !== undefined && tls === undefined) return new NodeConnection(carrier, endpoint, false);
-      return connectTo(endpoint, connectMs, tls, peerNames, carrier);
+      return connectTo(endpoint, settings, carrier);
     },
-    listen: (endpoint, accept) => listenOn(endpoint, tls, HANDSHAKE_FACTOR * connectMs, accept),
+    listen: (endpoint, accept, pendingMax) => listenOn(endpoint, settings, accept, pendingMax),
   };
 }
 
 /** @param carrier the connection that TLS is to use, if there is one */
 function connectTo(
   endpoint: Endpoint,
-  connectMs: number,
-  tls: TlsIdentity | undefined,
-  peerNames: readonly string[],
+  { tls, peerNames, connectMs, reportHandshake }: SocketSettings,
   carrier: Socket | undefined,
 ): Promise<Connection> {
   const { host, port } = endpoint;
@@ -96,12 +117,16 @@ function connectTo(
             port,
             socket: carrier,
             ...HALF_OPEN,
-            ...clientOptions(host, tls, peerNames),
+            ...clientOptions(host, tls(), peerNames),
           });
     const endWaiting = limitWait(socket, connectMs);
     const connection = new NodeConnection(socket, endpoint, tls !== undefined);
-    const fail = (error: unknown): void =>
-      reject(problemOf(error, `no connection to ${nameOfEndpoint(endpoint)}`));
+    const fail = (error: unknown): void => {
+      const problem = problemOf(error, `no connection to ${nameOfEndpoint(endpoint)}`);
+      // Errors of the network have codes of their own.
+      if (tls !== undefined && problem.code === "failed") reportHandshake("to", endpoint, error);
+      reject(problem);
+    };
     socket.once("error", fail);
     socket.once(tls === undefined ? "connect" : "secureConnect", () => {
       socket.off("error", fail);
@@ -136,38 +161,23 @@ function pem({ key, cert, ca }: TlsIdentity) {
 
 function listenOn(
   endpoint: Endpoint,
-  tls: TlsIdentity | undefined,
-  handshakeMs: number,
+  { tls, connectMs, reportHandshake }: SocketSettings,
   accept: (connection: Connection) => void,
+  pendingMax: (() => number) | undefined,
 ) {
   const corked: Socket[] = [];
+  const pending = pendingMax === undefined ? null : new PendingSockets(pendingMax);
   const take = (socket: Socket): void => {
     socket.allowHalfOpen = true;
-    const { remoteAddress = "", remotePort = 0 } = socket;
-    accept(
-      new NodeConnection(
-        socket,
-        { host: plainAddress(remoteAddress), port: remotePort },
-        tls !== undefined,
-        corked,
-      ),
-    );
+    const connection = new NodeConnection(socket, remoteOf(socket), tls !== undefined, corked);
+    if (pending !== null) connection.admit = () => pending.delete(carrierOf(socket));
+    accept(connection);
   };
   const server: Server =
     tls === undefined
       ? createPlainServer({ ...HALF_OPEN, ...KEEP_ALIVE }, take)
-      : createSecureServer(
-          {
-            ...HALF_OPEN,
-            ...KEEP_ALIVE,
-            ...pem(tls),
-            requestCert: tls.ca !== undefined,
-            // Until a connection is taken, nobody else would end it in return.
-            allowHalfOpen: false,
-            handshakeTimeout: handshakeMs,
-          },
-          take,
-        ).on("tlsClientError", (_error, socket) => socket.destroy());
+      : createTlsServer(tls, HANDSHAKE_FACTOR * connectMs, reportHandshake, take);
+  if (pending !== null) server.prependListener("connection", (socket: Socket) => pending.add(socket));
   return new Promise<{ endpoint: Endpoint; close: () => Promise<void> }>((resolve, reject) => {
     const fail = (error: unknown): void =>
       reject(problemOf(error, `cannot listen on ${nameOfEndpoint(endpoint)}`));
@@ -189,7 +199,41 @@ function listenOn(
   });
 }
 
+function createTlsServer(
+  currentIdentity: () => TlsIdentity,
+  handshakeTimeout: number,
+  reportHandshake: HandshakeReport,
+  take: (socket: Socket) => void,
+): Server {
+  let identity = currentIdentity();
+  const options = { ...HALF_OPEN, ...KEEP_ALIVE, ...pem(identity), requestCert: identity.ca !== undefined };
+  // Until a connection is taken, nobody else would end it in return.
+  const server = createSecureServer({ ...options, allowHalfOpen: false, handshakeTimeout }, take);
+  server.prependListener("connection", (socket: Socket) => {
+    // Node.js caches the address, which it could not look up after a failed handshake has closed the socket.
+    remoteOf(socket);
+    const current = currentIdentity();
+    if (current !== identity) server.setSecureContext(pem((identity = current)));
+  });
+  return server.on("tlsClientError", (error, socket) => {
+    const carrier = carrierOf(socket);
+    // A TCP health check connects and sends nothing.
+    if (carrier.bytesRead > 0) reportHandshake("from", remoteOf(carrier), socket.authorizationError ?? error);
+    socket.destroy();
+  });
+}
+
+/** Returns the TCP socket beneath a TLS socket, for which Node.js has no public property. */
+function carrierOf(socket: Socket): Socket {
+  return (socket as { _parent?: Socket | null })._parent ?? socket;
+}
+
+function remoteOf({ remoteAddress = "", remotePort = 0 }: Socket): Endpoint {
+  return { host: plainAddress(remoteAddress), port: remotePort };
+}
+
 class NodeConnection implements Connection {
+  admit?: () => void;
   readonly remote: Endpoint;
   readonly local: Endpoint | undefined;
   private readonly socket: Socket;

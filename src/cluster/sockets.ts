@@ -11,9 +11,15 @@ export interface Sockets {
   /**
    * Calls `accept` for each connection that comes, which must `open` or `destroy` it at once.
    * @param endpoint port 0 takes any that is free
+   * @param pendingMax how many connections may be open without having been admitted, including those in a TLS handshake. Beyond
+   * that, the oldest of them is closed. There is no limit by default.
    * @throws SocketError
    */
-  listen(endpoint: Endpoint, accept: (connection: Connection) => void): Promise<Listener>;
+  listen(
+    endpoint: Endpoint,
+    accept: (connection: Connection) => void,
+    pendingMax?: () => number,
+  ): Promise<Listener>;
 }
 
 export interface Endpoint {
@@ -33,6 +39,8 @@ export interface Connection {
   readonly local?: Endpoint | undefined;
   /** Written, and not yet taken by the operating system. */
   readonly waitingBytes: number;
+  /** Exempts an accepted connection from the `pendingMax` of its listener. */
+  admit?(): void;
   /** Begins to read; called once. What came before is kept until then. */
   open(handlers: ConnectionHandlers): void;
   /**
