@@ -22,6 +22,8 @@ export interface Buffers {
   /** Of a command that is not whole: what was not read yet, and its words. */
   readonly unread: number;
   readonly words: number;
+  /** All input: unfinished, waiting and running commands, watched keys and subscriptions. */
+  readonly input: number;
   /** Of replies: what will be written in a moment, and what the client has not taken. */
   readonly unwritten: number;
   readonly untaken: number;

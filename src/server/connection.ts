@@ -3,7 +3,7 @@
  *
  * `turns.ts` says when they run, and `pipeline.ts` how many at a time.
  * From a client that does not take its replies nothing more is read, so it delays nobody but itself. `output-buffers.ts` bounds
- * the memory of those replies.
+ * the memory of those replies, and `input-buffers.ts` that of the requests.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, Transaction } from "./client.ts";
@@ -13,6 +13,8 @@ import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Commands } from "./commands/index.ts";
 import type { Host } from "./host.ts";
+import { type InputClient, UNCOUNTED_BYTES_MAX } from "./input-buffers.ts";
+import { sizeOfWords, Subscriptions, WatchedKeys } from "./input-sizes.ts";
 import { Pipeline, type Started } from "./pipeline.ts";
 import { ProtocolError } from "./protocol/protocol-error.ts";
 import { Failure, Push, type Reply, Several } from "./protocol/reply.ts";
@@ -26,6 +28,9 @@ const WAITING_MAX = 1024;
 /** A subscriber with more unread output than this is disconnected. */
 const UNTAKEN_BYTES_MAX = 33_554_432;
 
+/** A compiled pattern has a function for each character. */
+const PATTERN_BYTES_PER_CHARACTER = 128;
+
 export interface ConnectionParts {
   readonly host: Host;
   readonly commands: Commands;
@@ -37,7 +42,7 @@ export interface ConnectionParts {
   readonly onClose: (client: Client) => void;
 }
 
-export class ClientConnection implements Client, Turner {
+export class ClientConnection implements Client, Turner, InputClient {
   readonly id: number;
   readonly remote: Endpoint;
   readonly local: Endpoint;
@@ -47,10 +52,10 @@ export class ClientConnection implements Client, Turner {
   name: Text = "";
   library: Client["library"] = { name: "", version: "" };
   transaction: Transaction | null = null;
-  readonly watched: Client["watched"] = new Map();
-  readonly channels = new Set<string>();
-  readonly patterns = new Set<string>();
-  readonly shards = new Set<string>();
+  readonly watched = new WatchedKeys();
+  readonly channels = new Subscriptions(1);
+  readonly patterns = new Subscriptions(PATTERN_BYTES_PER_CHARACTER);
+  readonly shards = new Subscriptions(1);
   silence = 0;
   tracker: Client["tracker"] = null;
   lastCommand = "";
@@ -62,6 +67,13 @@ export class ClientConnection implements Client, Turner {
   private requests: Request[] = [];
   /** The next of them. */
   private next = 0;
+  /** The memory of the requests that have not started, and of those that wait for EXEC. */
+  private waitingBytes = 0;
+  private transactionBytes = 0;
+  /** Whether `InputBuffers` counts this client. */
+  private isCounted = false;
+  /** Whether a command outside a transaction has started since the pipeline was last empty. */
+  private hasStartedCommand = false;
   private readonly pipeline: Pipeline;
   private readonly order = new ClusterOrder();
   private hasRead = false;
@@ -89,6 +101,7 @@ export class ClientConnection implements Client, Turner {
     );
     this.reader = new RequestReader(limits, (request) => {
       this.requests.push(request);
+      this.waitingBytes += sizeOfWords(request.words);
       // It may be the password, on which depends how long the next command may be.
       if (!this.isTrusted) host.turns.demand(this);
     });
@@ -107,6 +120,7 @@ export class ClientConnection implements Client, Turner {
         this.end = "now";
         this.isClosed = true;
         this.output.close();
+        this.regulate();
         onClose(this);
       },
     });
@@ -124,10 +138,33 @@ export class ClientConnection implements Client, Turner {
     return this.end === "now";
   }
 
+  get isDisconnected(): boolean {
+    return this.output.isClosed;
+  }
+
+  get isBeingServed(): boolean {
+    return this.pipeline.length > 0 || (this.next < this.requests.length && !this.output.isBlocked);
+  }
+
+  get isUploading(): boolean {
+    return this.reader.bytes > 0 || this.transaction !== null || this.next < this.requests.length;
+  }
+
+  /** After a disconnect, only the commands that have started keep their memory. */
+  private get inputBytes(): number {
+    const { pipeline, library, tracker } = this;
+    if (this.isDisconnected) return pipeline.bytes;
+    const requestBytes = this.reader.bytes + this.waitingBytes + this.transactionBytes + pipeline.bytes;
+    const keyBytes = this.watched.bytes + this.channels.bytes + this.patterns.bytes + this.shards.bytes;
+    const nameBytes = this.name.length + library.name.length + library.version.length;
+    return requestBytes + keyBytes + nameBytes + (tracker?.prefixes ? sizeOfWords(tracker.prefixes) : 0);
+  }
+
   get buffers(): Buffers {
     const { pipeline, output, reader, writer } = this;
     return {
       ...reader.buffers,
+      input: this.inputBytes,
       unwritten: writer.size,
       untaken: output.unreadBytes,
       replies: pipeline.length,
@@ -158,6 +195,7 @@ export class ClientConnection implements Client, Turner {
     this.end = "now";
     this.output.close();
     this.connection.destroy();
+    this.regulate();
   }
 
   /** Runs what has come, and then ends. */
@@ -178,6 +216,8 @@ export class ClientConnection implements Client, Turner {
       this.problem = error;
     }
     this.advance();
+    // A socket can deliver megabytes before this connection gets its turn.
+    if (this.isCounted || bytes.length > UNCOUNTED_BYTES_MAX) this.regulate();
   }
 
   private advance(): void {
@@ -214,10 +254,23 @@ export class ClientConnection implements Client, Turner {
       if (!pipeline.admits(overlap) || commands.isHeld(this, request.words)) return;
       if (!order.admits(overlap, pipeline.length === 0)) return;
       this.next++;
-      pipeline.add(this.run(request), overlap, host.turns.now().monoMs);
+      const started = this.run(request);
+      pipeline.add(started, overlap, host.turns.now().monoMs, this.noteStarted(request));
       // What is cut off from a batch waits for its round trips.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
+  }
+
+  /** Returns how much memory stays in use until the request's reply. That of a transaction passes to its last command. */
+  private noteStarted({ words }: Request): number {
+    const bytes = sizeOfWords(words);
+    this.waitingBytes -= bytes;
+    this.transactionBytes += bytes;
+    if (this.transaction !== null) return 0;
+    const runningBytes = this.transactionBytes;
+    this.transactionBytes = 0;
+    this.hasStartedCommand = true;
+    return runningBytes;
   }
 
   private run({ words, droppedBytes }: Request): Started {
@@ -266,7 +319,7 @@ export class ClientConnection implements Client, Turner {
     this.output.send(this.writer);
   }
 
-  private evict(): void {
+  evict(): void {
     this.parts.host.counts.evictedClients++;
     this.kill();
   }
@@ -280,9 +333,18 @@ export class ClientConnection implements Client, Turner {
     });
   }
 
-  private regulate(): void {
-    const mustWait = this.output.isBlocked || this.requests.length - this.next > WAITING_MAX;
-    if (mustWait === this.isPaused) return;
+  regulate(): void {
+    const { input } = this.parts.host;
+    const bytes = this.inputBytes;
+    const hasFinished = this.hasStartedCommand && this.pipeline.length === 0;
+    if (hasFinished) this.hasStartedCommand = false;
+    if (this.isCounted || bytes > UNCOUNTED_BYTES_MAX) {
+      this.isCounted = bytes > UNCOUNTED_BYTES_MAX;
+      input.update(this, bytes, hasFinished);
+    }
+    const isThrottled = this.isCounted && input.isThrottled(this);
+    const mustWait = isThrottled || this.output.isBlocked || this.requests.length - this.next > WAITING_MAX;
+    if (mustWait === this.isPaused || this.isDisconnected) return;
     this.isPaused = mustWait;
     if (mustWait) this.connection.pause();
     else this.connection.resume();

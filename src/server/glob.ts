@@ -10,8 +10,9 @@ export type Matches = (text: Text) => boolean;
 type Place = ((byte: number) => boolean) | null;
 
 export function createGlob(pattern: Text): Matches {
-  const places = placesOf(bytesOf(pattern));
-  return (text) => isLike(places, bytesOf(text));
+  // A compiled pattern is many times larger than its text, and that of a plain channel is never used.
+  let places: readonly Place[] | undefined;
+  return (text) => isLike((places ??= placesOf(bytesOf(pattern))), bytesOf(text));
 }
 
 function isLike(places: readonly Place[], bytes: Buffer): boolean {

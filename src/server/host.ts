@@ -6,6 +6,7 @@ import type { KeyedOperations } from "../operations/keyed-operations.ts";
 import type { Batches } from "./batches.ts";
 import type { Client } from "./client.ts";
 import type { Database } from "./commands/execute.ts";
+import type { InputBuffers } from "./input-buffers.ts";
 import type { Messages } from "./messages.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Notifications } from "./notifications.ts";
@@ -24,7 +25,7 @@ import type { Turns } from "./turns.ts";
 export interface ServerCounts {
   connections: number;
   refusedConnections: number;
-  /** Clients that were disconnected because of their unread output. */
+  /** Clients that were disconnected because of the memory that their input or their unread output took. */
   evictedClients: number;
   commands: number;
   failures: number;
@@ -66,6 +67,7 @@ export interface Host {
   readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;
+  readonly input: InputBuffers;
   readonly output: OutputBuffers;
   readonly messages: Messages;
   readonly notifications: Notifications;

@@ -26,6 +26,7 @@ export type Started = Reply | Promise<Reply> | LateReply | Deferred;
 export type Deferred = () => Reply | Promise<Reply>;
 
 interface Place extends Pick<Overlap, "kind" | "cost"> {
+  readonly bytes: number;
   readonly sinceMs: number;
   readonly wasBusy: boolean;
   reply: Reply | undefined;
@@ -36,6 +37,8 @@ interface Place extends Pick<Overlap, "kind" | "cost"> {
 const READS_MAX = 128;
 
 export class Pipeline {
+  /** The memory that the arguments of these commands take. */
+  bytes = 0;
   private readonly window: CommandWindow;
   private readonly write: (reply: Reply) => void;
   private readonly onReply: () => void;
@@ -63,7 +66,7 @@ export class Pipeline {
     return this.cost + cost <= this.window.share && (kind !== "read" || this.reads < READS_MAX);
   }
 
-  add(reply: Started, { kind, cost }: Overlap, nowMs: number): void {
+  add(reply: Started, { kind, cost }: Overlap, nowMs: number, bytes = 0): void {
     const isDeferred = typeof reply === "function";
     if (this.places.length === 0) {
       if (!isDeferred && !(reply instanceof Promise) && !(reply instanceof LateReply)) {
@@ -73,9 +76,10 @@ export class Pipeline {
       this.window.connections++;
     }
     this.cost += cost;
+    this.bytes += bytes;
     const deferred = isDeferred ? reply : null;
     const wasBusy = this.window.isBusy(this.cost);
-    const place: Place = { kind, cost, sinceMs: nowMs, wasBusy, reply: undefined, deferred };
+    const place: Place = { kind, cost, bytes, sinceMs: nowMs, wasBusy, reply: undefined, deferred };
     this.places.push(place);
     if (kind === "read") this.reads++;
     if (isDeferred) this.advance(nowMs);
@@ -104,6 +108,7 @@ export class Pipeline {
         places.shift();
         if (this.passed > 0) this.passed--;
         this.cost -= first.cost;
+        this.bytes -= first.bytes;
         if (first.kind === "read") this.reads--;
         this.window.note(first.cost, first.wasBusy, nowMs - first.sinceMs);
         if (places.length === 0) this.window.connections--;

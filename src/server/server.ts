@@ -17,6 +17,7 @@ import { ClientConnection, type ConnectionParts } from "./connection.ts";
 import { isSecret } from "./digests.ts";
 import { namespaceOf } from "./databases.ts";
 import type { Host, ProcessInfo, ServerCounts } from "./host.ts";
+import { INPUT_BYTES_MAX, InputBuffers } from "./input-buffers.ts";
 import { inCommon } from "./shared-parts.ts";
 import { createSplitGuard } from "./split-guard.ts";
 import { KeyQueues } from "./key-queues.ts";
@@ -50,13 +51,18 @@ export interface ServerOptions {
   readonly password?: string | undefined;
   /** How many of them `SELECT` knows; 16 by default. */
   readonly databases?: number | undefined;
-  /** 10,000 by default. */
+  /** Further clients get an error and are disconnected; 10,000 by default. Each client takes a file descriptor. */
   readonly clientsMax?: number | undefined;
   /**
    * When the unread output of all clients takes more memory than this, clients that have stopped reading are disconnected. 64 MiB by
    * default; 0 for no limit.
    */
   readonly outputBytesMax?: number | undefined;
+  /**
+   * When the requests, transactions and subscriptions of all clients take more memory than this, large requests are read one at a time,
+   * and clients whose input has stalled are disconnected. 64 MiB by default; 0 for no limit.
+   */
+  readonly inputBytesMax?: number | undefined;
   /** The longest argument, in bytes; 64 MiB by default. The cache has limits of its own (`limits.valueBytesMax`). */
   readonly wordBytesMax?: number | undefined;
   /** What INFO reports the process. */
@@ -83,6 +89,8 @@ export interface CacheServer {
   readonly endpoint: Endpoint;
   readonly counts: Readonly<ServerCounts>;
   readonly clients: number;
+  /** The memory of the requests, transactions and subscriptions of clients that hold more than 8 KiB. */
+  readonly inputBytes: number;
   /** The memory of the output that clients have not read yet. */
   readonly outputBytes: number;
   /** Accepts nobody any more, finishes what clients have asked, and ends their connections; at once after `withinMs`. */
@@ -90,24 +98,31 @@ export interface CacheServer {
 }
 
 const WORD_BYTES_MAX = 67_108_864;
+export const CLIENTS_MAX = 10_000;
+/** Beyond `clientsMax`, this many connections may be open in order to be rejected with an error. */
+export const REJECTED_MAX = 16;
 const NO_PROCESS: ProcessInfo = { id: 0, usedBytes: 0, userCpuSeconds: 0, systemCpuSeconds: 0 };
 
 /** Resolves when clients can connect. @throws SocketError */
 export async function startServer(options: ServerOptions): Promise<CacheServer> {
   requireValid(options);
-  const { cache, sockets, host: address = "127.0.0.1", port = 6379, wordBytesMax = WORD_BYTES_MAX } = options;
+  const { cache, sockets, host: address = "127.0.0.1", port = 6379, clientsMax = CLIENTS_MAX } = options;
   const clients = new Map<number, ClientConnection>();
   let lastClient = lastIdBefore(cache);
   let whenEmpty: (() => void) | null = null;
 
-  const listener = await sockets.listen({ host: address, port }, accept);
+  const listener = await sockets.listen(
+    { host: address, port },
+    accept,
+    () => clientsMax + REJECTED_MAX - clients.size,
+  );
   // The host is created only now, so that a server that cannot listen leaves nothing behind.
   const host = createHost(options, listener.endpoint, clients);
   const { clock, counts, messages, tracking } = host;
   const parts: ConnectionParts = {
     host,
     commands: createCommands(host),
-    limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
+    limits: requestLimitsOf(options),
     window: new CommandWindow(),
     soon: createSoon(clock),
     onClose(client: Client) {
@@ -120,13 +135,14 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   };
 
   function accept(connection: Connection): void {
-    if (clients.size >= host.clientsMax) {
+    if (clients.size >= clientsMax) {
       counts.refusedConnections++;
       connection.open({ onBytes() {}, onClose() {} });
       connection.write(Buffer.from("-ERR max number of clients reached\r\n"));
       connection.end();
       return;
     }
+    connection.admit?.();
     counts.connections++;
     const id = ++lastClient;
     clients.set(id, new ClientConnection(id, connection, parts));
@@ -137,6 +153,9 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     counts,
     get clients() {
       return clients.size;
+    },
+    get inputBytes() {
+      return host.input.bytes;
     },
     get outputBytes() {
       return host.output.bytes;
@@ -164,7 +183,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
 }
 
 function requireValid(options: ServerOptions): void {
-  const { notifyKeyspaceEvents, splitTransactions = "warn", outputBytesMax = OUTPUT_BYTES_MAX } = options;
+  const { notifyKeyspaceEvents, splitTransactions = "warn" } = options;
   if (parseFlags(notifyKeyspaceEvents ?? "") === null) {
     const problem = `notifyKeyspaceEvents must be Redis's flags, such as "KEA"; got "${notifyKeyspaceEvents}"`;
     throw new InvalidArgumentError("invalid-options", problem);
@@ -173,14 +192,20 @@ function requireValid(options: ServerOptions): void {
     const problem = `splitTransactions must be "warn" or "reject"; got "${splitTransactions}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
-  if (!Number.isSafeInteger(outputBytesMax) || outputBytesMax < 0) {
-    const problem = `outputBytesMax must be a whole number of bytes, or 0 for no limit; got "${outputBytesMax}"`;
+  for (const name of ["inputBytesMax", "outputBytesMax"] as const) {
+    const { [name]: bytes = 0 } = options;
+    if (Number.isSafeInteger(bytes) && bytes >= 0) continue;
+    const problem = `${name} must be a whole number of bytes, or 0 for no limit; got "${bytes}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
 }
 
+function requestLimitsOf({ wordBytesMax = WORD_BYTES_MAX }: ServerOptions): ConnectionParts["limits"] {
+  return { wordBytesMax, commandBytesMax: 2 * wordBytesMax };
+}
+
 function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["clients"]): Host {
-  const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = 10_000 } = options;
+  const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = CLIENTS_MAX } = options;
   const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
   const { splitTransactions = "warn", onWarning, outputBytesMax = OUTPUT_BYTES_MAX } = options;
   const sequence = createScriptRandom();
@@ -223,6 +248,11 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["c
     tunables: { ...TUNABLES },
     isDurable: settings.isDurable ?? false,
     clients,
+    input: new InputBuffers(
+      clock,
+      options.inputBytesMax ?? INPUT_BYTES_MAX,
+      requestLimitsOf(options).commandBytesMax,
+    ),
     output: new OutputBuffers(clock, outputBytesMax, () => replica?.bytes() ?? 0),
     messages,
     notifications,

@@ -25,7 +25,7 @@ export function lineOf({ clock }: Host, client: Client): string {
   const { monoMs } = clock.now();
   const { remote, local, transaction, channels, patterns, shards, library, buffers, writer, tracker } =
     client;
-  const { unread, words, unwritten, untaken, replies } = buffers;
+  const { unread, words, input, unwritten, untaken, replies } = buffers;
   const fields: Readonly<Record<string, string | number>> = {
     id: client.id,
     addr: nameOfEndpoint(remote),
@@ -45,7 +45,7 @@ export function lineOf({ clock }: Host, client: Client): string {
     obl: unwritten,
     oll: replies,
     omem: untaken,
-    "tot-mem": unread + words + unwritten + untaken,
+    "tot-mem": input + unwritten + untaken,
     cmd: client.lastCommand.toLowerCase(),
     user: "default",
     redir: tracker?.redirect ?? -1,

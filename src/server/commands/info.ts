@@ -56,11 +56,11 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     tracking_clients: tracking.clients,
     pubsub_clients: [...clients.values()].filter(isSubscriber).length,
   }),
-  memory: ({ cache, processInfo, bytesMax, scripts, output }) => ({
+  memory: ({ cache, processInfo, bytesMax, scripts, input, output }) => ({
     // Dashboards divide it by `maxmemory`, so it counts what that limits.
     ...sizeFields("used_memory", replicaOf(cache)?.bytes() ?? 0),
     ...sizeFields("used_memory_rss", processInfo().usedBytes),
-    mem_clients_normal: output.bytes,
+    mem_clients_normal: input.bytes + output.bytes,
     number_of_cached_scripts: scripts.size(),
     ...sizeFields("maxmemory", bytesMax),
     maxmemory_policy: bytesMax === 0 ? "noeviction" : "allkeys-lru",

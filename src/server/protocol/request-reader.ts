@@ -3,6 +3,7 @@
  * looked at twice, and no more is held than one argument that is still on its way.
  */
 import { isAscii } from "node:buffer";
+import { WORD_OVERHEAD_BYTES } from "../input-sizes.ts";
 import { bufferOf, type Text, textOf } from "../text.ts";
 import { splitInline } from "./inline.ts";
 import { ProtocolError } from "./protocol-error.ts";
@@ -28,6 +29,9 @@ const ANNOUNCED_BYTES_MAX = 536_870_912;
 const LINE_BYTES_MAX = 65_536;
 /** For so few bytes a loop is faster than a call into Node.js. */
 const SHORT_BYTES = 12;
+
+/** The approximate size of the objects around a piece. A client may send one byte at a time. */
+const PIECE_OVERHEAD_BYTES = 256;
 
 const STAR = 42;
 const DOLLAR = 36;
@@ -65,6 +69,14 @@ export class RequestReader {
     return { unread: this.restBytes, words: this.heldBytes };
   }
 
+  /** The memory that the unfinished command takes. */
+  get bytes(): number {
+    const { words, rest } = this;
+    // `heldBytes` includes the announced length of the argument that is still arriving.
+    const wordBytes = this.heldBytes - Math.max(0, this.length) + WORD_OVERHEAD_BYTES * words.length;
+    return wordBytes + this.restBytes + PIECE_OVERHEAD_BYTES * rest.length;
+  }
+
   /** @throws ProtocolError: whatever comes after it means nothing */
   read(bytes: Uint8Array): void {
     let data = bufferOf(bytes);
@@ -78,8 +90,8 @@ export class RequestReader {
     const hadRest = this.restBytes > 0;
     this.restBytes = data.length - end;
     if (this.restBytes > 0) {
-      // A copy, if it is little: it would keep all that came with it.
-      this.rest = [this.restBytes < 4096 ? Buffer.from(data.subarray(end)) : data.subarray(end)];
+      // A short rest is copied, because a view would keep all of the data alive.
+      this.rest = [this.restBytes < end ? Buffer.from(data.subarray(end)) : data.subarray(end)];
     } else if (hadRest) this.rest = [];
   }
 

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { ConnectionHandlers } from "../../../src/server/index.ts";
 import { CommandWindow } from "../../../src/server/command-window.ts";
 import { ClientConnection, type ConnectionParts } from "../../../src/server/connection.ts";
+import { InputBuffers } from "../../../src/server/input-buffers.ts";
 import { OutputBuffers } from "../../../src/server/output-buffers.ts";
 import { OK, type Reply } from "../../../src/server/protocol/reply.ts";
 import { collectGarbage } from "../../support/collect-garbage.ts";
@@ -29,6 +30,7 @@ test.runIf(isFull)(
       host: {
         clock,
         turns: new Turns(clock, null),
+        input: new InputBuffers(clock, 0, 0),
         output: new OutputBuffers(clock, 0, () => 0),
         replica: null,
         endpoint: ENDPOINT,
