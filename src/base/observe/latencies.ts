@@ -9,6 +9,10 @@ export interface LatencyReport {
   readonly p99Ms: number;
   readonly p999Ms: number;
   readonly maxMs: number;
+  /** The sum of all durations. */
+  readonly totalMs: number;
+  /** For each of some fixed durations from 0.1 ms to 10 s, how many operations took at most that long. */
+  readonly buckets: readonly { readonly upToMs: number; readonly count: number }[];
 }
 
 /** A report for each kind of operation that has occurred. Failed and timed-out operations are included. */
@@ -20,22 +24,40 @@ export interface Latencies {
   report(): LatencyReports;
 }
 
+const BUCKET_BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000];
+
+/** The durations of one kind of operation. The histogram gives quantiles, but its buckets do not end at round numbers. */
+class Durations {
+  readonly histogram = new Histogram();
+  /** One count for each bound, and one for all longer durations. */
+  readonly counts = new Float64Array(BUCKET_BOUNDS_MS.length + 1);
+  totalMs = 0;
+
+  record(durationMs: number): void {
+    this.histogram.record(durationMs);
+    this.totalMs += durationMs;
+    let bucket = 0;
+    while (bucket < BUCKET_BOUNDS_MS.length && durationMs > (BUCKET_BOUNDS_MS[bucket] as number)) bucket++;
+    this.counts[bucket] = (this.counts[bucket] as number) + 1;
+  }
+}
+
 export function createLatencies(): Latencies {
-  const histograms = new Map<OperationKind, Histogram>();
+  const byKind = new Map<OperationKind, Durations>();
   /** The cached report of each kind, until its next sample. */
   const reported = new Map<OperationKind, LatencyReport>();
   return {
     record(kind, durationMs) {
-      let histogram = histograms.get(kind);
-      if (histogram === undefined) histograms.set(kind, (histogram = new Histogram()));
-      histogram.record(durationMs);
+      let durations = byKind.get(kind);
+      if (durations === undefined) byKind.set(kind, (durations = new Durations()));
+      durations.record(durationMs);
       reported.delete(kind);
     },
     report() {
       const reports: Partial<Record<OperationKind, LatencyReport>> = {};
-      for (const [kind, histogram] of histograms) {
+      for (const [kind, durations] of byKind) {
         let report = reported.get(kind);
-        if (report === undefined) reported.set(kind, (report = reportOf(histogram)));
+        if (report === undefined) reported.set(kind, (report = reportOf(durations)));
         reports[kind] = report;
       }
       return reports;
@@ -43,7 +65,8 @@ export function createLatencies(): Latencies {
   };
 }
 
-function reportOf(histogram: Histogram): LatencyReport {
+function reportOf({ histogram, counts, totalMs }: Durations): LatencyReport {
+  let count = 0;
   return {
     count: histogram.count,
     p50Ms: histogram.quantileMs(0.5),
@@ -51,5 +74,10 @@ function reportOf(histogram: Histogram): LatencyReport {
     p99Ms: histogram.quantileMs(0.99),
     p999Ms: histogram.quantileMs(0.999),
     maxMs: histogram.maxMs,
+    totalMs,
+    buckets: BUCKET_BOUNDS_MS.map((upToMs, bucket) => ({
+      upToMs,
+      count: (count += counts[bucket] as number),
+    })),
   };
 }
