@@ -5,9 +5,8 @@ import type { RegisterOperation } from "./register/register-operation.ts";
 import { sharedView } from "../contract/shared-views.ts";
 
 /**
- * The operations of each key as those of a register (see `asRegister`), in the order of the history; keys in the order
- * of their first operation.
- * Linearizability is local (Herlihy and Wing 1990): a history is right when it is right key by key.
+ * Groups a history by key and converts each group to register operations (see `asRegister`), keeping the order of the history.
+ * Linearizability is local (Herlihy and Wing 1990), so each key can be checked separately.
  */
 export function byKey(history: History): ReadonlyMap<string, readonly RegisterOperation[]> {
   return sharedView(history, groupByKey);

@@ -27,11 +27,11 @@ import {
   withKeysInPairs,
 } from "./readings.ts";
 
-/** How to read and judge a history; whatever is left out is guessed, or as the format has it. */
+/** Options for reading and checking a history. An omitted option is guessed, or takes the default of the format. */
 export interface CheckBytesOptions
   extends Omit<CheckHistoryOptions, "dialect" | "model">, ReadHistoryOptions {
   readonly dialect?: Partial<Omit<Dialect, "initial">> | undefined;
-  /** Whether to prepare what a page draws, which takes an order of the operations. */
+  /** Whether to compute the drawings for an HTML report, which requires a search for a linearization. */
   readonly isDrawn?: boolean | undefined;
 }
 
@@ -42,16 +42,16 @@ export interface CheckedHistory {
   readonly model: string;
   readonly isModelGuessed: boolean;
   readonly reading: Reading;
-  /** What there is to know of how it was read, one sentence each. */
+  /** Notes for the user about how the history was interpreted, one sentence each. */
   readonly notes: readonly string[];
   readonly drawings?: readonly Drawing[];
 }
 
 /**
- * Reads a history from the bytes of a file and checks it. Where it can be read in two ways it is checked in both, and
- * refused if they disagree.
+ * Reads a history from the bytes of a file and checks it. An ambiguous history is checked under both interpretations, and
+ * rejected if their verdicts differ.
  *
- * @param file its name, for the problems
+ * @param file the file name to use in error messages
  */
 export async function checkBytes(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -67,7 +67,7 @@ export async function checkBytes(
 }
 
 /**
- * The same for one that was read.
+ * Checks a history that has already been parsed.
  *
  * @throws HistoryProblem
  */
@@ -115,7 +115,7 @@ export function checkRead(
 export const NOTHING_READ = "nothing was read, so the check could not detect a wrong value.";
 export const NOTHING_SUCCEEDED = "no operation succeeded, so nothing was checked";
 
-/** The report of a history that was checked, at once or in parts. */
+/** Builds the result for a history, whether it was checked whole or in parts. */
 export function toChecked(
   { report, model, notes, reading }: Settled,
   { clientCount, keys }: Pick<Reading, "clientCount" | "keys">,
@@ -150,7 +150,7 @@ export function toChecked(
   };
 }
 
-/** What `linearizable` does not say where values may be evicted or expire. */
+/** Notes that qualify a `linearizable` verdict when values may be evicted or may expire. */
 function leniencyNotes({ hasTtls }: HistoryReport, { misses = "strict" }: CheckBytesOptions): string[] {
   return [
     ...(misses === "strict" ? [] : [`linearizable except for misses, which count as ${misses}.`]),
@@ -162,7 +162,7 @@ function leniencyNotes({ hasTtls }: HistoryReport, { misses = "strict" }: CheckB
 
 const NAMES_SHOWN_MAX = 8;
 
-/** Says which fields are not read, if there are any. */
+/** Returns a note that lists the ignored fields, if there are any. */
 export function strangeNotes(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   const more = names.length > NAMES_SHOWN_MAX ? ", ..." : "";
@@ -172,7 +172,7 @@ export function strangeNotes(names: readonly string[]): string[] {
   ];
 }
 
-/** What the user says of the model, or else the format. */
+/** The model that the user chose, or else the default model of the format. */
 export function givenModel(format: HistoryFormat, { model, initial }: CheckBytesOptions): GivenModel {
   return { model: model ?? (format.model === undefined ? undefined : modelByName(format.model)), initial };
 }

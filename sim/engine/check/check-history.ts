@@ -10,49 +10,49 @@ import type { HistoryFinding } from "./history-finding.ts";
 export interface CheckHistoryOptions {
   readonly model: Model;
   readonly dialect: Dialect;
-  /** What each object is in the beginning; without it what the format or else the model says. */
+  /** The initial value of each object. Defaults to that of the format, and then to that of the model. */
   readonly initial?: Data | undefined;
-  /** Budget of the search of each key; see `STEPS_USUAL`. */
+  /** The maximum number of search steps per key; see `STEPS_USUAL`. */
   readonly stepsMax?: number | undefined;
-  /** How much the search of a key may hold, in bytes as estimated; see `SEARCH_BYTES_USUAL`. */
+  /** The maximum estimated memory of the search of one key, in bytes; see `SEARCH_BYTES_USUAL`. */
   readonly bytesMax?: number | undefined;
-  /** What a read of nothing says; `strict` without it. Other modes need unique values. */
+  /** How to interpret a read that finds nothing. The default is `strict`; the other modes require unique written values. */
   readonly misses?: MissMode | undefined;
-  /** Instead of what the history says of its clocks. */
+  /** Overrides the clock skew that the history declares. */
   readonly clockSkewMs?: number | undefined;
-  /** Whether to look for other ways to read a wrong key by which it is right. */
+  /** Whether to look, after a violation, for other options under which the key would be linearizable. */
   readonly findsRemedies?: boolean | undefined;
 }
 
-/** - `unknown`: the budget was used up; never to be taken for `linearizable`. */
+/** `unknown` means that the search ran out of budget. It must never be treated as `linearizable`. */
 export type HistoryVerdict = "linearizable" | "violation" | "unknown";
 
 export interface HistoryReport {
   readonly verdict: HistoryVerdict;
   readonly operationCount: number;
-  /** How many of them succeeded. */
+  /** The number of operations that succeeded. */
   readonly okCount: number;
   readonly keyCount: number;
-  /** How many keys were judged by the zones of their clusters, and how many by a search. */
+  /** The number of keys checked by the zone algorithm, and the number checked by a search. */
   readonly zoneKeys: number;
   readonly searchedKeys: number;
-  /** Transitions tried by searches. */
+  /** The total number of model transitions that the searches tried. */
   readonly steps: number;
-  /** Answers that say nothing, as a read of nil does to Knossos. */
+  /** The number of responses that carry no information, such as a read of nil in Knossos histories. */
   readonly silentCount: number;
-  /** Whether any answer could have been wrong. */
+  /** Whether the history has any response that could have revealed a violation. */
   readonly hasAnswers: boolean;
   /** True if a value was written with a time to live. */
   readonly hasTtls?: boolean;
-  /** At most one for each key, violations first. */
+  /** At most one finding per key, with violations first. */
   readonly findings: readonly HistoryFinding[];
 }
 
 /**
- * Whether a recorded history is linearizable, key by key. A register whose written values are unique is judged by zones
- * in O(n log n); everything else by a search within a budget.
+ * Checks whether a recorded history is linearizable, key by key. A register with unique written values is checked by the zone
+ * algorithm in O(n log n). Every other object is checked by a search with a budget.
  *
- * @throws HistoryProblem when the history has something that the model does not know
+ * @throws HistoryProblem if the history has an operation or a value that the model does not support
  */
 export function checkHistory(history: RecordedHistory, options: CheckHistoryOptions): HistoryReport {
   const judging = judgingOf(history, options);
@@ -102,7 +102,7 @@ export function judgingOf(history: RecordedHistory, options: CheckHistoryOptions
   };
 }
 
-/** Each key in the order of its first operation. */
+/** Groups operations by key, with the keys in the order of their first operation. */
 export function byObject(
   operations: readonly RecordedOperation[],
 ): ReadonlyMap<string | null, readonly RecordedOperation[]> {

@@ -14,10 +14,10 @@ import { findWorkload, fitsSomeModel } from "./workloads/find-workload.ts";
 import type { CheckedRecording, CheckRecordingOptions } from "./checked-recording.ts";
 
 /**
- * Reads a history from the bytes of a file and judges it by what its operations do.
+ * Reads a history from the bytes of a file, and checks it with the checker that fits its operations.
  *
- * @param file its name, for the problems
- * @param spill where parts of a history wait that is too large to be held; null for one that is not
+ * @param file the file name to use in error messages
+ * @param spill temporary storage for a history that is too large for memory, or null to hold the history in memory
  */
 export async function checkRecording(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -28,7 +28,7 @@ export async function checkRecording(
   try {
     const chunks = textChunks(bytes, spill === null ? HISTORY_BYTES_MAX : Number.POSITIVE_INFINITY);
     const begun = await openHistory(chunks, options.format);
-    // The author of a custom model knows what the operations do.
+    // A custom model defines what its operations mean, so the kind of history is not guessed.
     const isOwn = options.model !== undefined && !models.includes(options.model);
     const { kind, opened } = isOwn
       ? ({ kind: "objects", opened: begun } as const)
@@ -60,7 +60,7 @@ async function checkHeld(
   const { operations } = read.value.history;
   const isEventual = expect === "eventual";
   const lenient = model === undefined || models.includes(model) ? findWorkload(operations, true) : undefined;
-  // A model can hold a set, a counter or a queue without a drain to more than its workload does.
+  // For a set, a counter or a queue without a drain, a model is a stricter check than the workload's own guarantee.
   const wantsModel = model !== undefined || (expect !== undefined && fitsSomeModel(operations));
   const workload = isEventual ? lenient : wantsModel ? undefined : findWorkload(operations, false);
   if (workload !== undefined) return { ok: true, value: checkWorkload(workload, read.value, options) };
@@ -72,10 +72,10 @@ async function checkHeld(
 }
 
 /**
- * Models check linearizability and nothing else. It implies all that can be expected, but a history that lacks it may
- * keep a weaker level.
+ * Applies `--expect` to the result of a model, which checks only linearizability. A linearizable history meets every expectation,
+ * but a non-linearizable one might still meet a weaker level.
  *
- * @throws HistoryProblem in that case
+ * @throws HistoryProblem if a weaker level is expected and the history is not linearizable
  */
 function asExpected(checked: CheckedHistory, options: CheckRecordingOptions): CheckedHistory {
   const { report, model } = checked;
@@ -91,7 +91,7 @@ function asExpected(checked: CheckedHistory, options: CheckRecordingOptions): Ch
     "--steps",
   ] as const;
   const notes = [...checked.notes, ...unusedOptionNotes(options, used)];
-  // A system that was down all the time is linearizable, and has not passed a test.
+  // A system that was down the whole time is trivially linearizable, which must not count as a pass.
   if (report.okCount === 0 && !report.hasAnswers) {
     const reworded = notes.map((note) => (note === NOTHING_READ ? `${NOTHING_SUCCEEDED}.` : note));
     return { ...checked, report: { ...report, verdict: "unknown" }, notes: reworded };

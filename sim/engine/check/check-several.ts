@@ -68,7 +68,7 @@ const KINDS: Readonly<Record<SeveralKind, { readonly name: string; readonly flag
 };
 
 /**
- * Judges operations that are about several objects at once, by the isolation level that they must keep.
+ * Checks a history whose operations each span several objects against the expected isolation level.
  *
  * @throws HistoryProblem
  */
@@ -86,7 +86,7 @@ export async function checkSeveral(
 }
 
 /**
- * Judges a history by the guarantee of its workload, key by key.
+ * Checks a history against the guarantee of its workload, key by key.
  *
  * @throws HistoryProblem
  */
@@ -97,7 +97,7 @@ export function checkWorkload(
 ): CheckedRecording {
   const checked = inBothOrders(history.operations, remarks, (operations) => {
     const findings = createFindings(workload);
-    // Where reads ask for no key, that of an add is only its name.
+    // If reads have no key, the whole history is one object, and the key of an add is only a label.
     const objects = operations.every(({ key }) => key !== null)
       ? byObject(operations).values()
       : [operations];
@@ -109,9 +109,9 @@ export function checkWorkload(
 }
 
 /**
- * For checkers that know one guarantee and no levels.
+ * Validates `--expect` for checkers that have one fixed guarantee and no isolation levels.
  *
- * @throws HistoryProblem if another one is expected
+ * @throws HistoryProblem if the user expects another guarantee
  */
 function withOwnGuarantee(found: Found, { expect }: CheckRecordingOptions): Found {
   if (expect === undefined || expect === "eventual") return found;
@@ -158,7 +158,7 @@ function toRecording(
   };
 }
 
-/** A system that was down all the time has not passed a test. */
+/** Downgrades `valid` to `unknown` for a history in which no operation succeeded. */
 function withoutSuccess(report: TransactionReport): TransactionReport {
   const levels = report.levels.map((each) =>
     each.verdict === "valid" ? { ...each, verdict: "unknown" as const } : each,
@@ -178,7 +178,7 @@ function remarkNotes({ uncalledCount, strangeNames }: Remarks): string[] {
   ];
 }
 
-/** Transactions are read one by one: of a file of any size only what they did is kept. */
+/** Checks transactions from a stream. Only their reads and writes stay in memory, so the file may have any size. */
 async function checkStream(
   { chosen, text }: OpenedHistory,
   options: CheckRecordingOptions,
@@ -240,7 +240,7 @@ async function checkAll(
 }
 
 /**
- * Where times contradict the order of the lines, judges both orders.
+ * If timestamps contradict the line order, checks the history in both orders.
  *
  * @throws HistoryProblem if the verdicts differ
  */
@@ -298,7 +298,7 @@ function verdictOf({
   return undecided === undefined ? "valid" : "unknown";
 }
 
-/** The same in the words of all histories. */
+/** Converts a transaction report to the report format that all kinds of history share. */
 function reportOf({ transactions, operationCount, keyCount, okCount, notes }: Checked): RecordedReport {
   return {
     verdict: verdictOf(transactions),

@@ -26,7 +26,7 @@ export function defineInvariant(
   };
 }
 
-/** Extends an invariant with a further way to violate it. */
+/** Returns the invariant with an additional check. */
 export function alsoChecking(
   invariant: Invariant,
   check: (run: RunRecord) => readonly Counterexample[],
@@ -35,7 +35,7 @@ export function alsoChecking(
   return { ...invariant, check: (run) => [...invariant.check(run), ...further.check(run)] };
 }
 
-/** Checks each key as a register, for at most one counterexample. */
+/** Checks each key as a register, and returns at most one counterexample per key. */
 export function checkKeys(
   history: History,
   check: (operations: readonly RegisterOperation[], key: string) => Counterexample | null,
@@ -48,7 +48,7 @@ export function checkKeys(
 
 const SHOWN_MAX = 3;
 
-/** The certificate of many operations that are wrong in the same way. */
+/** Shortens the counterexample when many operations are wrong in the same way. */
 export function firstFew(operations: readonly Operation[]): Pick<Violation, "operations" | "notes"> {
   const { length } = operations;
   return {

@@ -13,17 +13,17 @@ import { textChunks } from "./formats/text-chunks.ts";
 import { createModelGuess, type ModelGuess } from "./models/model-guess.ts";
 import type { Reading } from "./readings.ts";
 
-/** Where the parts of a history wait until they are checked. */
+/** Temporary storage for the parts of a history that is too large for memory. */
 export interface Spill {
   readonly partCount: number;
-  /** How much of a part can be held, bytes. */
+  /** The largest part that fits in memory, in bytes. */
   readonly partBytesMax: number;
   write(part: number, line: string): void;
-  /** What was written to a part, line by line. */
+  /** Returns the lines that were written to a part. */
   read(part: number): AsyncIterable<Uint8Array>;
 }
 
-/** What only one who has seen all operations knows. */
+/** Facts about the whole history, collected while it is split into parts. */
 interface Dealt extends Pick<Reading, "clientCount" | "keys"> {
   readonly clockSkewMs: number | undefined;
   readonly hasTimes: boolean;
@@ -31,7 +31,7 @@ interface Dealt extends Pick<Reading, "clientCount" | "keys"> {
 }
 
 /**
- * Deals the operations of a history out by their keys.
+ * Splits the operations of a history into parts by the hash of their key.
  *
  * @throws HistoryProblem
  */
@@ -43,7 +43,7 @@ export async function dealOut(
   remarks: Remarks,
 ): Promise<Dealt> {
   const sizes = Array.from({ length: spill.partCount }, () => 0);
-  /** As the operations are, and with keys taken out of their values. */
+  /** One model guess for the operations as written, and one in case their values turn out to be [key, value] pairs. */
   const guesses = { plain: createModelGuess(), keyed: createModelGuess() };
   const keyNotes = createKeyNotes();
   const refuseOverlap = createOverlapCheck();
@@ -87,7 +87,7 @@ export async function dealOut(
         "--keys pairs, otherwise --keys none",
     );
   }
-  // Operations that turned out to be about one thing were dealt out all the same.
+  // The values were not [key, value] pairs after all, so the operations of a single object were wrongly split up.
   if (isLackingKeys && keysIn !== "pairs" && sizes.filter((size) => size > 0).length > 1) {
     throw new HistoryProblem(firstLine, tooLarge(null, spill));
   }
@@ -108,7 +108,7 @@ function tooLarge(key: string | null, { partBytesMax }: Spill): string {
   return `${what} or on a few keys: more than ${Math.floor(partBytesMax / 1_048_576)} MiB of operations cannot be checked at once`;
 }
 
-/** FNV-1a of the key's characters. */
+/** Chooses the part for a key by its FNV-1a hash. */
 function partOf(key: string | null, partCount: number): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < (key ?? "").length; at++) {
@@ -126,7 +126,7 @@ type Written = Omit<RecordedOperation, "returnAt" | "returnUs"> & {
   readonly returnUs?: number | null;
 };
 
-/** The operations of a part, in the order in which they were written. */
+/** Reads back the operations of a part, in the order in which they were written. */
 export async function readPart(spill: Spill, part: number, hasPairs: boolean): Promise<RecordedOperation[]> {
   const operations: RecordedOperation[] = [];
   const text = textChunks(spill.read(part), Number.POSITIVE_INFINITY);

@@ -6,7 +6,7 @@ import { byKey } from "./by-key.ts";
 import { ttlUs } from "./operation-times.ts";
 import { keySessions } from "./sessions/session-reads.ts";
 
-/** Successful reads, by what had happened to their key before. A final read is one after the system has settled. */
+/** Successful reads, grouped by what had happened to their key before. A final read is one after the system has settled. */
 interface DecisiveReads {
   readonly hits: Operation[];
   readonly ofWrittenKey: Operation[];
@@ -15,9 +15,9 @@ interface DecisiveReads {
   readonly afterOwnWrite: Operation[];
   readonly afterOwnHit: Operation[];
   readonly finalAfterWrite: Operation[];
-  /** Some client had overwritten its own write. */
+  /** Final reads after some client had overwritten its own write. */
   readonly finalAfterRewrite: Operation[];
-  /** Some client had overwritten a value that it had read. */
+  /** Final reads after some client had overwritten a value that it had read. */
   readonly finalAfterReadAndWrite: Operation[];
 }
 
@@ -27,12 +27,12 @@ export function decisiveReads(run: RunRecord): DecisiveReads {
   return memoized(readsByRun, run, () => classifyReads(run));
 }
 
-/** The `evidence` of an invariant that judges one class of reads. */
+/** Builds the `evidence` function for an invariant that checks one class of reads. */
 export function countingReads(which: keyof DecisiveReads): NonNullable<Invariant["evidence"]> {
   return (run, isWaived) => countOperations(decisiveReads(run)[which], isWaived);
 }
 
-/** The `evidence` of an invariant that judges the successful calls of one operation. */
+/** Builds the `evidence` function for an invariant that checks the successful calls of one operation. */
 export function countingCalls(name: string): NonNullable<Invariant["evidence"]> {
   const isCounted = ({ kind, f = kind, result }: Operation): boolean => f === name && result === "ok";
   return ({ history }, isWaived) => countOperations(history.filter(isCounted), isWaived);

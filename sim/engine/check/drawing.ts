@@ -3,15 +3,15 @@ import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import { type Judging, prepare, searchProblemOf } from "./judge-object.ts";
 import { createDepthFirstSearch } from "./model-search/depth-first-search.ts";
 
-/** To be shown to a person, so that it is not worth a long search. */
+/** The search budget for a drawing. It is small because the order found is only an illustration. */
 const STEPS_MAX = 300_000;
 
-/** Operations on one object, or transactions, as a page draws them: a bar each. */
+/** A timeline for the HTML report, with one bar for each operation on an object or for each transaction. */
 export interface Drawing {
-  /** The key; null where there are none. */
+  /** The key, or null if the history has no keys. */
   readonly title: string | null;
   readonly operations: readonly DrawnOperation[];
-  /** How many more there are. */
+  /** The number of operations that are not drawn. */
   readonly hiddenCount: number;
 }
 
@@ -20,12 +20,12 @@ export interface DrawnOperation {
   readonly process: string;
   readonly what: string;
   readonly result: "ok" | "fail" | "indeterminate";
-  /** Places in the order of all calls and returns; null for no known end. */
+  /** Positions in the sequence of all calls and returns. `returnAt` is null if the end is unknown. */
   readonly callAt: number;
   readonly returnAt: number | null;
-  /** Its place in an order that explains all answers, from 1; null when it has none. */
+  /** The operation's position in a valid linearization, from 1, or null if it has none. */
   readonly place: number | null;
-  /** Whether it belongs to what cannot be right together. */
+  /** Whether the operation is part of the counterexample. */
   readonly isWrong: boolean;
 }
 
@@ -33,7 +33,7 @@ const OBJECTS_MAX = 12;
 const OPERATIONS_MAX = 150;
 const TEXT_LENGTH_MAX = 60;
 
-/** The objects that are wrong first, each with the operations around what is wrong. */
+/** Draws the objects with violations first, and shows for each the operations around its violation. */
 export function drawObjects(
   operations: readonly RecordedOperation[],
   { findings }: Pick<HistoryReport, "findings">,
@@ -78,9 +78,9 @@ function textOf(f: string, input: Data, output: Data): string {
 }
 
 /**
- * An order in which the operations on one object may have taken effect.
+ * Searches for a linearization of the operations on one object.
  *
- * @returns null when there is none, or none was found soon
+ * @returns null if there is none, or none was found within `STEPS_MAX`
  */
 function findOrder(operations: readonly RecordedOperation[], judging: Judging): RecordedOperation[] | null {
   const { model, initial } = judging;

@@ -10,21 +10,21 @@ import { isTransaction } from "./formats/transaction-parts.ts";
 import { isLogValue } from "./workloads/read-log-operation.ts";
 
 /**
- * What the operations of a history are about: several keys at once, accounts among which money moves, logs that messages
- * are sent to, values that are written one by one and read all together, or single objects.
+ * What the operations of a history act on: several keys at once, bank accounts, message logs, values that are written one by one
+ * and read together, or single objects.
  */
 export type HistoryKind = "transactions" | "accounts" | "logs" | "written-values" | "objects";
 
-/** The first transaction of a file may be longer than what is looked at. */
+/** Recognizes the start of a transaction, in case the first one is longer than the sampled text. */
 const CUT_TRANSACTION = /[[:"](?:value|input)"?\s*:?\s*\[\s*\[\s*:?"?(?:append|w|r)\b/;
 
 /**
- * Finds it out from what a text begins with. Values that are written one by one take all of it: their only read may come
- * last, and so may an operation of another kind.
+ * Determines the kind of a history from its beginning. A history that starts with only writes is scanned to the end, because its
+ * only read, or an operation of another kind, may come last.
  *
- * @param hasLevel whether an isolation level is expected: then what is added to a set counts as written, too
- * @param canBeHeld whether all of the text fits into memory
- * @returns the history too, of which nothing is lost
+ * @param hasLevel whether an isolation level is expected, in which case adds to a set also count as writes
+ * @param canBeHeld whether the whole text fits in memory
+ * @returns the kind, and the history with its text still unconsumed
  */
 export async function findKind(
   opened: OpenedHistory,
@@ -40,7 +40,7 @@ export async function findKind(
   return { kind: kind === "unread-values" ? "objects" : kind, opened: whole };
 }
 
-/** `unread-values`: so far values are only written. */
+/** Returns `unread-values` if the text so far has only writes. */
 async function kindOf(
   format: HistoryFormat,
   beginning: string,
@@ -65,7 +65,7 @@ async function kindOf(
       if (f === "write" && typeof input === "object") return "objects";
     }
   } catch (error) {
-    // The beginning may end anywhere.
+    // The sample may be cut off in the middle of an event, so parse errors are expected.
     if (!(error instanceof HistoryProblem)) throw error;
   }
   if (names.size === 0) return CUT_TRANSACTION.test(beginning) ? "transactions" : "objects";
@@ -85,7 +85,7 @@ function isTransfer(value: Data): boolean {
   return typeof value === "object" && value !== null && "from" in value && "to" in value;
 }
 
-/** `{0 60, 1 40}`. */
+/** Whether the value maps accounts to balances, as in `{0 60, 1 40}`. */
 function isBalances(value: Data): boolean {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
   const balances = Object.values(value);
@@ -96,7 +96,7 @@ function isListOfValues(value: Data): boolean {
   return Array.isArray(value) && value.length > 0 && value.every((each) => typeof each !== "object");
 }
 
-/** Whether an operation says anything of what it found. */
+/** Whether an operation succeeded and returned a value. */
 export function isAnswered({ result, output }: RecordedOperation): boolean {
   return result === "ok" && output !== null;
 }

@@ -1,21 +1,21 @@
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import type { Dialect } from "./formats/dialect.ts";
 
-/** Why a key is not known to be right. */
+/** A violation on one key, or the reason why its check was inconclusive. */
 export interface HistoryFinding {
   readonly verdict: "violation" | "unknown";
   readonly key: string | null;
-  /** One sentence. */
+  /** A one-sentence description. */
   readonly summary: string;
-  /** The certificate of a violation: operations that cannot all be right. In the order of their calls. */
+  /** The counterexample: operations that cannot all be correct, in call order. */
   readonly operations: readonly RecordedOperation[];
-  /** Further facts a reader needs, one sentence each. */
+  /** Further details for the reader, one sentence each. */
   readonly notes: readonly string[];
-  /** Other ways to read the key, by each of which it is right; only where they were asked for and there are any. */
+  /** Alternative options under which the key would be linearizable. Present only with `findsRemedies`, and never empty. */
   readonly remedies?: readonly Remedy[];
 }
 
-/** Another way to read the same operations by which they are right; in the words of `CheckHistoryOptions`. */
+/** A change to `CheckHistoryOptions` under which the same operations would be linearizable. */
 export type Remedy =
   | { readonly initial: Data }
   | { readonly model: string }

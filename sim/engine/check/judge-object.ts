@@ -15,11 +15,11 @@ import {
 import type { Automaton } from "./model-search/automaton.ts";
 import type { SearchProblem } from "./model-search/search.ts";
 
-/** How to judge one object, with everything decided. */
+/** The fully resolved options for checking one object. */
 export interface Judging {
   readonly model: Model;
   readonly dialect: Dialect;
-  /** What is there in the beginning; undefined for what the model has. */
+  /** The initial value, or undefined for the model's default. */
   readonly initial: Data | undefined;
   readonly budget: SearchBudget;
   readonly misses?: MissMode | undefined;
@@ -27,20 +27,20 @@ export interface Judging {
 }
 
 export interface Judgement {
-  /** Null when the object is right. */
+  /** Null if the object's history is linearizable. */
   readonly finding: Omit<HistoryFinding, "key"> | null;
   readonly isByZones: boolean;
   readonly steps: number;
-  /** How many answers say nothing, as a read of nil does to Knossos. */
+  /** The number of responses that carry no information, such as a read of nil in Knossos histories. */
   readonly silentCount: number;
-  /** Whether any answer could have been wrong: whatever is written, nothing shows if nobody reads it. */
+  /** Whether any response could have revealed a violation. A history of only writes cannot. */
   readonly hasAnswers: boolean;
 }
 
 /**
- * Whether the operations on one object, in the order of their calls, are linearizable.
+ * Checks whether the operations on one object, given in call order, are linearizable.
  *
- * @throws HistoryProblem when there is something that the model does not know
+ * @throws HistoryProblem if the model does not support an operation or a value
  */
 export function judgeObject(operations: readonly RecordedOperation[], judging: Judging): Judgement {
   const prepared = prepare(operations, judging);
@@ -64,14 +64,14 @@ function isInformative(call: Call, model: Model): boolean {
   return call.isAnswered && (queries.includes(call.f) || model.found?.(call) !== undefined);
 }
 
-/** The operations that say something, with what they say. */
+/** Converts operations to model calls, and drops those that carry no information. */
 export function prepare(
   operations: readonly RecordedOperation[],
   { model, dialect }: Pick<Judging, "model" | "dialect">,
 ): PreparedOperation[] {
   return operations.flatMap((recorded) => {
     const call = model.prepare(recorded, dialect);
-    // What a write returned may be anything; what a read found must be a value.
+    // An unparsable result is an error only if the model uses it. A write may return anything.
     if (call !== null && call.output !== null && recorded.unread !== undefined) {
       const { line, column, message } = recorded.unread;
       throw new HistoryProblem(line, message, column);
@@ -82,7 +82,7 @@ export function prepare(
 
 type Searched = Pick<Judgement, "finding" | "steps">;
 
-/** Null when the object is right, undefined when zones cannot judge it. */
+/** Runs the zone algorithm. Returns null if the object is linearizable, and undefined if the algorithm does not apply. */
 function checkZones(
   prepared: readonly PreparedOperation[],
   judging: Judging,
@@ -122,7 +122,7 @@ function checkZones(
   };
 }
 
-/** A violation that the model sees in the results alone, without a search. */
+/** Looks for a violation that the model can see in the results alone, without a search. */
 function findFlaw(prepared: readonly PreparedOperation[], { model, initial }: Judging): Searched | null {
   const calls = prepared.map(({ call, recorded: { callAt, returnAt } }) => ({ call, callAt, returnAt }));
   const flaw = model.findFlaw?.(calls, initial) ?? null;
@@ -176,11 +176,11 @@ export function searchProblemOf(prepared: readonly PreparedOperation[], automato
 }
 
 /**
- * A number and a text of the same digits are two values. Clients that read texts where numbers were written make a
- * right history wrong, and nothing in it looks odd, so it is said.
+ * Warns if a number was written and the string with the same digits was read, or vice versa. Such a conversion in a client causes
+ * a violation that is hard to see in the history.
  *
- * @param wrong the operations of a certificate
- * @param all those on the same object
+ * @param wrong the operations of the counterexample
+ * @param all all operations on the same object
  */
 function lookAlikeNotes(wrong: readonly RecordedOperation[], all: readonly RecordedOperation[]): string[] {
   const given = new Set(all.flatMap(({ input }) => parts(input)));
@@ -196,7 +196,7 @@ function lookAlikeNotes(wrong: readonly RecordedOperation[], all: readonly Recor
   return [];
 }
 
-/** The numbers and texts in a value, or in a list of values. */
+/** The numbers and strings in a value, or in a list of values. */
 function parts(value: Data): (number | string)[] {
   const values = Array.isArray(value) ? value : [value];
   return values.filter((part) => typeof part === "number" || typeof part === "string");

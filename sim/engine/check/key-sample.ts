@@ -3,7 +3,7 @@ import { memoized } from "../kernel/collections.ts";
 
 const sampled = new WeakMap<RunRecord, RunRecord>();
 
-/** Limits an invariant to the plan's sample of keys, if it has one. Only for invariants that check each key by itself. */
+/** Limits an invariant to the plan's sample of keys, if it has one. Use it only for invariants that check each key separately. */
 export function onKeySample(invariant: Invariant): Invariant {
   const { evidence } = invariant;
   return {
@@ -13,7 +13,7 @@ export function onKeySample(invariant: Invariant): Invariant {
   };
 }
 
-/** The run with only the plan's sample of keys, if it has one. */
+/** Filters a run down to the plan's sample of keys, if it has one. */
 export function sampleOf(run: RunRecord): RunRecord {
   const keys = run.plan.keySample?.keys;
   return keys === undefined ? run : memoized(sampled, run, () => ofKeys(run, new Set(keys)));

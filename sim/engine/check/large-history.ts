@@ -13,7 +13,7 @@ import { inOrderOfTimes, settle } from "./readings.ts";
 
 export type { Spill };
 
-/** The same for one that is open. */
+/** Checks a history that is too large for memory, by splitting it by key into parts and checking one part at a time. */
 export async function checkLargeOpened(
   { chosen, text }: OpenedHistory,
   file: string,
@@ -63,7 +63,7 @@ function firstCalls(operations: readonly RecordedOperation[]): Map<string | null
   return first;
 }
 
-/** As one check of all would say it: violations first, keys in the order of their first operations. */
+/** Merges the reports of all parts. As in a single check, violations come first, then keys in the order of their first operation. */
 function merged(parts: readonly PartReport[]): HistoryReport {
   const sum = (of: (report: HistoryReport) => number): number => sumOf(parts, ({ report }) => of(report));
   const found = parts.flatMap(({ report, firstOf }) =>

@@ -3,8 +3,8 @@ import type { RunRecord } from "../contract/invariant.ts";
 import type { RegisterOperation } from "./register/register-operation.ts";
 
 /**
- * The latest moment at which a write may take effect. An indeterminate one may still be on its way when its
- * client gives up, so it has no end.
+ * The latest time at which a write may take effect. An indeterminate write has none, because it may still be in flight after its
+ * client gives up.
  */
 export function effectEndUs(write: Operation): number {
   return write.result === "indeterminate" ? Number.POSITIVE_INFINITY : write.returnUs;
@@ -19,19 +19,19 @@ export function mayExpire(write: Operation): boolean {
   return write.ttlMs !== null;
 }
 
-/** From when on a value may be missed, as far as its time to live goes. */
+/** When a value's TTL first allows a read to miss it. */
 export interface Expiry {
   readonly fromUs: number;
-  /** True when a value that was missed has gone for good; otherwise it may be missed and found in turn. */
+  /** True if the value is gone for good after a miss. Otherwise misses and hits may alternate. */
   readonly isFinal: boolean;
 }
 
 /**
- * The earliest moment at which a written value may have expired: its time to live, counted from the call, less the
- * allowance for clocks that are not right, or later if it was certainly touched before that moment.
+ * The earliest time at which a written value may have expired: the write's call plus the TTL, minus the allowance for clock skew.
+ * A touch that certainly applied before that time postpones it.
  *
- * With an allowance each machine has a moment of its own. And a touch that was under way when the time ended, or may
- * have touched another value, may have brought this one back.
+ * Expiry is not final if there is an allowance, because each machine then expires the value at its own time. Nor is it final if a
+ * touch overlapped the expiry or may have applied to another value, because that touch may revive this one.
  */
 export function expiryOf(write: RegisterOperation, allowanceUs: number): Expiry {
   const { callUs, touches = [] } = write;
@@ -49,10 +49,9 @@ export function expiresFromUs(write: RegisterOperation, allowanceUs: number): nu
 }
 
 /**
- * How much earlier than its time to live a value may be gone on some machine: twice the width of the
- * band in which the plan keeps all clocks. The writer's clock may be behind by one width, and whoever reads must
- * allow for another one, since it cannot know that the writer's was not ahead. Where times to live are relative wall
- * clocks do not count, and the run knows how early values may end.
+ * How much earlier than its TTL a value may expire on some machine: twice the plan's maximum clock skew. The writer's clock may
+ * be behind by the skew, and the reader must allow for as much again, since it cannot know that the writer's was not ahead. With
+ * relative TTLs wall clocks do not matter, and the run supplies its own allowance.
  */
 export function expiryAllowanceUs({
   plan,

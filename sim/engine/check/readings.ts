@@ -3,21 +3,21 @@ import { HistoryProblem } from "./formats/history-problem.ts";
 import type { Disorder, Order } from "./formats/remarks.ts";
 import type { Model } from "./models/model.ts";
 
-/** What a history was taken for. */
+/** How a history was interpreted. */
 export interface Reading {
-  /** How many processes called something. */
+  /** The number of processes that made a call. */
   readonly clientCount: number;
-  /** Where the keys are: in fields of their own, in pairs with the values, or nowhere. */
+  /** Where the keys are: in their own fields, in [key, value] pairs, or nowhere. */
   readonly keys: "fields" | "pairs" | "none";
-  /** What says which operation came first. */
+  /** Whether operations were ordered by line or by timestamp. */
   readonly order: Order;
   /** The initial state, as the model describes it. */
   readonly initial: string;
-  /** Events that were left out since no client did anything: those of the nemesis. */
+  /** The number of nemesis events, which were ignored. */
   readonly nemesisEventCount: number;
 }
 
-/** A history as one way to read it has it. */
+/** The result of checking a history under one interpretation. */
 export interface Judged {
   readonly model: Model;
   readonly report: HistoryReport;
@@ -27,18 +27,18 @@ interface WithVerdict {
   readonly report: { readonly verdict: HistoryVerdict | "valid" };
 }
 
-/** Another way to read the same history. */
+/** An alternative interpretation of an ambiguous history. */
 export interface Alternative<T = Judged> {
-  /** What is read in another way. */
+  /** The settings in which this interpretation differs from the default. */
   readonly reading: Partial<Pick<Reading, "keys" | "order">>;
   readonly line: number;
-  /** Why there are two ways. */
+  /** Why the history is ambiguous, for messages. */
   readonly because: string;
-  /** How each is named, and the flag that asks for it: first the usual way, then the other one. */
+  /** The name and command-line flag of the default interpretation, then those of the alternative. */
   readonly ways: readonly [Way, Way];
-  /** Whether it is only worth a word where the usual way finds a violation. */
+  /** If true, the alternative is only mentioned in a note, and only if the default interpretation finds a violation. */
   readonly isUnlikely?: boolean;
-  /** @throws HistoryProblem when the history makes no sense in this way */
+  /** @throws HistoryProblem if the history is invalid under this interpretation */
   judge(): T;
 }
 
@@ -48,15 +48,15 @@ interface Way {
 }
 
 export type Settled<T = Judged> = T & {
-  /** What was read in another way than usual, since that made no sense. */
+  /** The alternative settings that were used, if the history was invalid under the default ones. */
   readonly reading: Alternative["reading"];
   readonly notes: readonly string[];
 };
 
 /**
- * The verdict on a history, if all ways to read it agree.
+ * Checks a history under the default interpretation and each alternative, and returns the result if their verdicts agree.
  *
- * @throws HistoryProblem when they do not, with the flags that decide it
+ * @throws HistoryProblem if they disagree, naming the flags that choose between them
  */
 export function settle<T extends WithVerdict>(
   judge: () => T,
@@ -109,10 +109,10 @@ function attempt<T>(judge: () => T): T | HistoryProblem {
 }
 
 /**
- * The order of the times instead of that of the lines.
+ * The alternative of ordering events by timestamp instead of by line.
  *
- * @param hasTimes whether all operations have them
- * @throws HistoryProblem when they do not: then nothing can show whether it matters
+ * @param hasTimes whether all operations have timestamps
+ * @throws HistoryProblem if they do not, since the two orders cannot be compared then
  */
 export function inOrderOfTimes<T>(
   { count, line, laterLine }: Disorder,
@@ -139,7 +139,7 @@ export function inOrderOfTimes<T>(
   };
 }
 
-/** Keys that are part of the values, where nothing but their form speaks for it. */
+/** The alternative of reading each value as a [key, value] pair, when only the shape of the values suggests it. */
 export function withKeysInPairs(line: number, judge: Alternative["judge"]): Alternative {
   return {
     reading: { keys: "pairs" },

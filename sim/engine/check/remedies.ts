@@ -8,15 +8,15 @@ import type { Remedy } from "./history-finding.ts";
 
 const FIRST_VALUES_MAX = 4;
 
-/** Each try may take this many times the steps of the verdict, and at least so many, within the budget. */
+/** Each attempt may take `STEPS_TIMES` the steps of the original check, but at least `STEPS_LEAST`, within the user's budget. */
 const STEPS_TIMES = 2;
 const STEPS_LEAST = 10_000;
 
 /**
- * What would make a wrong object right: something else that was there in the beginning, or other meanings of what tools
- * write in different ways. Perhaps the history is wrong, perhaps only how it was read.
+ * Looks for options under which a violating object would be linearizable: another initial value, a weaker model, or another
+ * dialect. The violation may come from how the history was interpreted.
  *
- * @param steps that the verdict took
+ * @param steps the number of steps that the original check took
  */
 export function remediesFor(
   operations: readonly RecordedOperation[],
@@ -31,7 +31,7 @@ export function remediesFor(
     try {
       return judgeObject(operations, { ...judging, ...other, budget }).finding === null;
     } catch (error) {
-      // Read so it cannot be judged, and is no help.
+      // The history is invalid under these options, so they are no remedy.
       if (error instanceof HistoryProblem) return false;
       throw error;
     }
@@ -50,7 +50,7 @@ export function remediesFor(
   return remedies;
 }
 
-/** What was found before anything had certainly changed: only that can have been there in the beginning. */
+/** The candidates for the initial value: values that were observed before any change had completed. */
 function firstValues(operations: readonly RecordedOperation[], judging: Judging): Data[] {
   const { model, initial } = judging;
   const prepared = prepare(operations, judging);

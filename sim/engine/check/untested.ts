@@ -7,23 +7,28 @@ import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
 export type UntestedReason =
-  "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused" | Blocked["reason"];
+  | "never-listened"
+  | "only-4xx"
+  | "no-success"
+  | "skipped"
+  | "policy-unused"
+  | Blocked["reason"];
 
 export interface Untested {
   readonly reason: UntestedReason;
-  /** One sentence. */
+  /** A one-sentence explanation. */
   readonly summary: string;
 }
 
-/** Whether the reason is a defect of the system or of its description. The others are a choice of the scenario. */
+/** Whether the reason indicates a defect in the system or its description, instead of a choice of the scenario. */
 export function isBroken(reason: string): boolean {
   return reason !== "skipped" && reason !== "policy-unused";
 }
 
-/** Faults can make a few operations fail by chance. If this many do, the final reads do not make up for them. */
+/** If at least this many operations ran before the final reads and none succeeded, the final reads do not make the run a test. */
 const MANY_OPERATIONS = 20;
 
-/** Null if the run has tested its system. */
+/** Explains why a run did not test its system, or returns null if it did. */
 export function untestedIn(run: RunRecord): Untested | null {
   const { history, plan, standalone = [], unreachable = [], endUs, blocked } = run;
   const troubles = (): string => programTroubles(run, { callUs: endUs, returnUs: endUs });
@@ -67,7 +72,7 @@ export function blockedText(run: RunRecord, { title, cause }: Blocked): string {
   return `${title}: ${cause}${programTroubles(run, { callUs: run.endUs, returnUs: run.endUs })}`;
 }
 
-/** An HTTP answer of 4xx is a definite result, so it counts as `ok`. But the service has refused to do the work. */
+/** Whether an operation did its work. An HTTP 4xx response is recorded as `ok`, but the service rejected the request. */
 export function hasSucceeded(operation: Operation): boolean {
   return operation.result === "ok" && clientErrorOf(operation) === null;
 }
@@ -89,7 +94,7 @@ function clientErrorOf({ output }: Operation): number | null {
 
 const ENDS_SHOWN = 3;
 
-/** The most frequent ends, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)". */
+/** Summarizes the most frequent outcomes, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)". */
 export function usualEnds(operations: readonly Operation[]): string {
   const texts = operations.map((operation) => {
     const status = clientErrorOf(operation);

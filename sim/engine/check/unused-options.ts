@@ -15,7 +15,10 @@ const FLAGS = {
 
 export type Flag = keyof typeof FLAGS;
 
-/** Names the options that were given and that a checker does not use. It is no error: a folder may have all kinds. */
+/**
+ * Returns a note on the given options that a checker does not use. They are not an error, because a folder may mix kinds of
+ * history.
+ */
 export function unusedOptionNotes(options: CheckRecordingOptions, used: readonly Flag[]): string[] {
   const unused = (Object.keys(FLAGS) as Flag[]).filter(
     (flag) => !used.includes(flag) && FLAGS[flag](options) !== undefined,

@@ -5,7 +5,7 @@ import { isBlank, plainName } from "../plan/recorded/dialect.ts";
 import type { RecordedVerdict } from "./checked-recording.ts";
 import { type IsolationLevel, levelNamed } from "./transactions/isolation-levels.ts";
 
-/** The file of a folder that says what the verdicts of its histories must be. */
+/** The name of the file that lists the expected verdict of each history in its folder. */
 export const VERDICT_TABLE = "verdicts.tsv";
 
 export const verdictTableFile: FileKind = {
@@ -15,9 +15,9 @@ export const verdictTableFile: FileKind = {
 };
 
 export interface KnownVerdict {
-  /** Relative to the folder of the table. */
+  /** The path of the history, relative to the table's folder. */
   readonly file: string;
-  /** Null where nobody knows. */
+  /** The expected verdict, or null if it is unknown. */
   readonly expected: RecordedVerdict | null;
 }
 
@@ -31,12 +31,12 @@ const VERDICTS: Readonly<Record<string, RecordedVerdict | null>> = {
 };
 
 /**
- * Reads a verdict table: a line `file<tab>linearizable`, then a line for each history, with `true` or `false`. A
- * spreadsheet may have saved it, with other delimiters and more columns. For transactions there are columns for
- * isolation levels, with `valid`, `invalid` or `unknown`.
+ * Reads a verdict table: the header `file<tab>linearizable`, then one line per history with `true` or `false`. Other delimiters
+ * and extra columns are accepted, as spreadsheets save them. A table for transactions has a column per isolation level, with
+ * `valid`, `invalid` or `unknown`.
  *
- * @param name of the table, for the problems
- * @param level whose column counts where there is none for `linearizable`
+ * @param name the table's file name, for error messages
+ * @param level the column to use if there is no `linearizable` column
  */
 export function readVerdictTable(
   text: string,
@@ -72,10 +72,10 @@ export function readVerdictTable(
 }
 
 const DELIMITERS = ["\t", ",", ";"];
-/** Titles may stand above the header. */
+/** The number of rows searched for the header, since title rows may precede it. */
 const HEADER_ROWS_MAX = 10;
 
-/** The rows below the header, and which of their fields the two columns are; null without a header. */
+/** Returns the rows below the header and the indexes of the file and verdict columns, or null if there is no header. */
 function tableIn(text: string, delimiter: string, level: IsolationLevel | undefined) {
   const reader = createCsvReader(delimiter);
   const rows = [...reader.push(text), ...reader.end()].filter((row) => !isBlank(row));

@@ -1,8 +1,8 @@
-/** The calling code, as far as the stack shows it. */
+/** The calling code, as read from a stack trace. */
 export interface Caller {
-  /** The nearest code that belongs neither to Node nor to the kernel, as `file:line:column`. */
+  /** The nearest frame that belongs neither to Node nor to the kernel, as `file:line:column`. */
   readonly where: string;
-  /** False if code of Node is in between. */
+  /** False if the call passed through Node's own code. */
   readonly isDirect: boolean;
 }
 
@@ -10,10 +10,10 @@ export interface Caller {
 const FRAMES_MAX = 50;
 export const OWN_FRAME = /\/kernel\/(?:caller|guards?|tripwire)\.[jt]s[:?]/;
 export const PLACE = /\(?((?:node:|file:\/\/|\/|[A-Za-z]:\\).*:\d+:\d+)\)?$/;
-/** Printing returns nothing, and only people read stacks. What these two need cannot change a run. */
+/** Matches the frames of console output and stack formatting. Their use of real time or files cannot affect a run. */
 const BYSTANDER = /\(node:internal\/console\/|\bprepareStackTrace\b/;
 
-/** @returns null if the call serves no code of the program: Node itself made it, or it only prints something */
+/** @returns null if Node itself made the call, or the call only serves console output or stack formatting */
 export function findCaller(): Caller | null {
   const frames = captureStack()
     .split("\n")
@@ -30,7 +30,7 @@ export function findCaller(): Caller | null {
   return isDirect ? { where: "an unknown place", isDirect } : null;
 }
 
-/** The place from which the running function was called. */
+/** The source location that called `callee`, as `file:line:column`. */
 export function placeOfCaller(callee: (...args: never[]) => unknown): string {
   const captured: { stack?: string } = {};
   Error.captureStackTrace(captured, callee);

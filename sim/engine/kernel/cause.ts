@@ -13,16 +13,16 @@ import { finalize, fold, mixInt, mixString } from "./mix.ts";
 export interface Cause {
   readonly label: string;
   readonly hash: number;
-  /** Counts the calls for `place` within this cause: 0, 1, 2, ... */
+  /** Returns 0, 1, 2, ... for successive calls with the same `place` (a counter id) within this cause. */
   nextOrdinal(place: number): number;
   /** The cause of the work that starts when a timer of this cause fires. `place` is the owner of the timer. */
   afterTimer(place: number): Cause;
 }
 
 /**
- * Counts a call for a place.
+ * Returns the count for `place`, and increments it.
  *
- * @param counts each place, followed by its count. Most causes use a few, for which a map would cost more than the search
+ * @param counts alternating places and counts. Most causes use only a few, so a linear search is cheaper than a Map.
  */
 function nextIn(counts: number[], place: number): number {
   for (let index = counts.length - 2; index >= 0; index -= 2) {
@@ -33,7 +33,7 @@ function nextIn(counts: number[], place: number): number {
 }
 
 class OperationCause implements Cause {
-  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
   declare readonly label: string;
   declare readonly hash: number;
   declare private readonly counts: number[];
@@ -53,11 +53,12 @@ class OperationCause implements Cause {
   }
 }
 
-/** Timers have places of their own, so that setting one does not shift the ordinals of messages. */
+/** An offset that gives timers their own counters, so that setting a timer does not shift the ordinals of messages. */
 const TIMER_PLACES = 0x40000000;
 
 /**
- * Its name is its root and a hash of the chain of timers since, because the chain may be as long as the run.
+ * The cause of background work. Its label is its root plus a hash of the timers since, because that chain may be as long as the
+ * run.
  */
 class BackgroundCause implements Cause {
   declare readonly hash: number;

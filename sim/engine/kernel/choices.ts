@@ -1,10 +1,7 @@
 import type { Cause } from "./cause.ts";
 import { finalize, fold, keysFromSeed, mixString } from "./mix.ts";
 
-/**
- * The kind of a choice, such as `net/n1>n2/delay`. Create it together with its owner, and not for each
- * choice.
- */
+/** Identifies a kind of choice, such as `net/n1>n2/delay`. Create it once with its owner, not for each choice. */
 export interface Site {
   readonly label: string;
   readonly hash: number;
@@ -41,7 +38,7 @@ export function createSeededChooser(seed: number): Chooser {
 /** Makes every choice as mild as possible. */
 export const mildestChooser: Chooser = { quantile: () => 0 };
 
-/** What became of the choices that were set by hand. */
+/** Reports which of the plan's overridden choices the run applied. */
 export interface HandSetChoices {
   readonly appliedCount: number;
   /** The identities that the run never asked for, in the given order. */
@@ -52,13 +49,13 @@ export interface OverridingChooser extends Chooser {
   handSet(): HandSetChoices;
 }
 
-/** Choices that are set by hand override those of `chooser`. */
+/** Wraps a chooser so that the given quantiles override its choices, by choice identity. */
 export function createOverridingChooser(
   chooser: Chooser,
   overrides: Readonly<Record<string, number>>,
 ): OverridingChooser {
   const byIdentity = new Map(Object.entries(overrides));
-  // This is the usual case, and saves a step for each choice.
+  // Having no overrides is the usual case, so avoid the lookup on every choice.
   if (byIdentity.size === 0) return { handSet: () => ({ appliedCount: 0, notApplied: [] }), ...chooser };
   const applied = new Set<string>();
   return {

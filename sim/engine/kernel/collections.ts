@@ -5,7 +5,7 @@ export function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item)
   if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
 }
 
-/** Groups are in the order of their first items. Items whose key is null are left out. */
+/** Groups items by key, in the order of each key's first item. Items whose key is null are left out. */
 export function groupBy<Item, Key>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key | null,
@@ -36,7 +36,7 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** A copy without these fields. */
+/** Returns a copy of an object without the given fields. */
 export function without<T extends object, Field extends keyof T>(
   object: T,
   ...fields: Field[]
@@ -57,7 +57,7 @@ export function memoized<Key, Value>(
   return value;
 }
 
-/** How many items pass a test, by bisection. Those that do must come first. */
+/** Counts by binary search the items that pass a test. They must all come before those that fail it. */
 export function countWhile<Item>(items: readonly Item[], passes: (item: Item) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {

@@ -1,17 +1,17 @@
 import { finalize, keysFromSeed, mixInt, mixString } from "./mix.ts";
 
 /**
- * Random draws for a plan. A path of labels identifies each draw, and not its place in a sequence. So adding
- * or removing one leaves all others unchanged.
+ * Random draws for a plan. Each draw is identified by a path of labels instead of its position in a sequence, so adding or
+ * removing one leaves all others unchanged.
  */
 export interface Draw {
-  /** Returns the draws under a further label. A number must be whole, and zero or more. */
+  /** Returns the draws under a further label. A numeric label must be a non-negative integer. */
   at(label: string | number): Draw;
-  /** Uniform in [0, 1). */
+  /** Draws a number uniformly from [0, 1). */
   uniform(label: string): number;
-  /** Uniform in [min, max). */
+  /** Draws a number uniformly from [min, max). */
   between(label: string, min: number, max: number): number;
-  /** A whole number, uniform in [min, max], including both. */
+  /** Draws an integer uniformly from min to max, inclusive. */
   int(label: string, min: number, max: number): number;
   /**
    * One of the items, with equal probabilities. Throws if there is none. If an item is added at the end, the
@@ -32,10 +32,7 @@ export function createDraw(seed: number | string): Draw {
   return new PathDraw(k0, k1, 1);
 }
 
-/**
- * This carries two states, so 64 bits in all, to make collisions between paths of a plan practically
- * impossible.
- */
+/** Carries two 32-bit hash states, which makes collisions between the paths of a plan practically impossible. */
 class PathDraw implements Draw {
   private readonly h0: number;
   private readonly h1: number;
@@ -88,7 +85,7 @@ class PathDraw implements Draw {
     let bestTime = Infinity;
     for (let i = 0; i < weights.length; i++) {
       const weight = weights[i] as number;
-      // Of several exponential clocks, each rings first with a probability in proportion to its rate.
+      // Among exponentially distributed times, each is the smallest with a probability proportional to its rate.
       const time = weight > 0 ? -Math.log(1 - valueOf(i)) / weight : Infinity;
       if (time >= bestTime) continue;
       bestTime = time;
@@ -110,7 +107,7 @@ class PathDraw implements Draw {
     return new PathDraw(this.h0, this.h1, this.scale * share);
   }
 
-  /** The i-th of many values under one label. */
+  /** Returns a function that draws the i-th uniform value under one label. */
   private uniforms(label: string): (index: number) => number {
     const l0 = mixString(this.h0, label);
     const l1 = mixString(this.h1, label);
@@ -118,7 +115,7 @@ class PathDraw implements Draw {
   }
 }
 
-/** Uniform in [0, 1) with 53 bits, from two states. */
+/** Combines two hash states into a uniform 53-bit value in [0, 1). */
 function fraction(s0: number, s1: number): number {
   return ((finalize(s0) >>> 5) * 67_108_864 + (finalize(s1) >>> 6)) / 9_007_199_254_740_992;
 }

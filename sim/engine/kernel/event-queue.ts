@@ -6,7 +6,7 @@ import type { TraceSink } from "./trace-sink.ts";
 /** The lane of events that belong to no machine. */
 export const WORLD_LANE = 0;
 
-/** An event in the queue. Keep it only to cancel or reschedule it. */
+/** An event in the queue, which serves as a handle for cancelling or rescheduling it. */
 export interface Scheduled extends QueueEntry {
   readonly lane: number;
   readonly cause: Cause;
@@ -17,7 +17,7 @@ export interface Scheduled extends QueueEntry {
   readonly parent: number;
 }
 
-/** The part of a kernel that does not depend on whether time is virtual or real: the events to come, and the trace. */
+/** The part of a kernel that is the same for virtual and real time: the queue of pending events, and the trace. */
 export class EventQueue {
   nowUs = 0;
   readonly chooser: Chooser;

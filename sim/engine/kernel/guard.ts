@@ -1,17 +1,17 @@
 import { PURE_USES } from "./real-world.ts";
 
 /**
- * Replaces a function or value through which code can reach the real world. It behaves like the original,
- * unless an alarm is set. Then it first calls the alarm.
+ * Wraps a function or value through which code can reach the real world. The guard behaves like the original, but first calls the
+ * alarm if one is set.
  */
 export interface Guard {
   install(): void;
-  /** Restores the original, unless somebody else has replaced the guard meanwhile. */
+  /** Restores the original, unless other code has replaced the guard meanwhile. */
   remove(): void;
 }
 
 /**
- * Throws to forbid the use.
+ * Called when guarded code is used, and throws to forbid the use.
  *
  * @param isModule true for functions of Node's own modules, which Node itself may be calling
  */
@@ -19,24 +19,24 @@ export type Alarm = (what: string, isModule: boolean) => void;
 
 let alarm: Alarm | null = null;
 
-/** This costs nothing, so it may be called whenever events start or stop. */
+/** Sets or clears the alarm. This is cheap enough to call whenever events start or stop. */
 export function setAlarm(next: Alarm | null): void {
   alarm = next;
 }
 
 type Substitute = (...args: never[]) => unknown;
 
-/** A substitute returns this to leave a call to the alarm. */
+/** A substitute returns this to decline a call, which then triggers the alarm. */
 export const FORBIDDEN = Symbol("forbidden");
 
-/** What guards do in place of calling the alarm, by the names that the alarm would get. */
+/** Replacements that guards use instead of calling the alarm, keyed by names such as `Date.now`. */
 export interface Substitutes {
   readonly functions: Readonly<Partial<Record<string, Substitute>>>;
-  /** For constructors that are called without arguments. */
+  /** Supplies the arguments for constructors that are called without any, such as `new Date`. */
   readonly defaultArguments: Readonly<Partial<Record<string, () => unknown[]>>>;
-  /** For values that are guarded against reading. */
+  /** Replacements for values that are guarded against reading. */
   readonly values: Readonly<Record<string, unknown>>;
-  /** Uses that go to the original. */
+  /** Matches the names for which the original may be used. */
   readonly allowed: RegExp;
 }
 
@@ -53,7 +53,7 @@ let substituteDepth = 0;
 
 export const isSubstituting = (): boolean => substituteDepth > 0 || activeSubstitutes() !== null;
 
-/** Runs code of the simulator or of Node.js with the original functions. */
+/** Runs code of the simulator or of Node.js with the guards disabled. */
 export function unguarded<T>(work: () => T): T {
   const before = alarm;
   alarm = null;
@@ -65,8 +65,8 @@ export function unguarded<T>(work: () => T): T {
 }
 
 /**
- * A substitute may call its original, for example to get the error for an invalid argument.
- * In a stack, the frames below this function are the guard and then the code that has called it.
+ * Calls a substitute with the guards disabled, so that it may call its original, for example to validate arguments. In a stack
+ * trace, this function's caller is the guard, whose caller is the guarded code.
  */
 export function callSubstitute(substitute: Substitute, args: unknown[]): unknown {
   substituteDepth++;
@@ -100,7 +100,7 @@ export function guardUse(owner: object | null, property: string, what: string): 
       const value = original.value as object;
       return { ...original, value: standIn(what, value, () => value) };
     }
-    // Some values are loaded by Node when first used. Guarding them must not load them.
+    // Node loads some globals lazily through a getter. Guarding them must not trigger the load.
     const value = standIn(
       what,
       function lazy() {},
@@ -129,7 +129,7 @@ export function guardReading(owner: object | null, property: string, what: strin
   }));
 }
 
-/** The value of a property, as code that holds `self` sees it. */
+/** Reads a property through its descriptor, with `self` as the receiver. */
 function read(property: PropertyDescriptor, self: unknown): unknown {
   return "value" in property ? property.value : property.get?.call(self);
 }
@@ -165,7 +165,7 @@ export function guardModule(name: string, forbidden: RegExp): Guard {
 
 const nothing: Guard = { install() {}, remove() {} };
 
-/** @param guarded the property while it is guarded */
+/** @param guarded builds the descriptor that replaces the original while the guard is installed */
 function guardProperty(
   owner: object | null,
   property: string,
@@ -205,7 +205,10 @@ function isSame(a: PropertyDescriptor, b: PropertyDescriptor): boolean {
   return a.value === b.value && a.get === b.get;
 }
 
-/** Assigning a value is several times as fast as defining it, and does not invalidate compiled code. */
+/**
+ * Replaces a property. Where possible it assigns the value, which is several times faster than defining it and keeps compiled
+ * code valid.
+ */
 function place(holder: Holder, property: string, from: PropertyDescriptor, to: PropertyDescriptor): void {
   if (from.writable === true && to.writable === true) holder[property] = to.value;
   else Object.defineProperty(holder, property, to);
@@ -220,7 +223,7 @@ function holderOf(owner: object | null, property: string): Holder | null {
   return holder as Holder | null;
 }
 
-/** Code asks for these when it only wants to know what kind of value it has. */
+/** Properties that code reads only to find out the type of a value, and that trigger no alarm. */
 const HARMLESS: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
   "prototype",
   "constructor",
@@ -231,6 +234,8 @@ const HARMLESS: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
 ]);
 
 /**
+ * Creates the proxy that guards a function, class or object.
+ *
  * @param target the original, or a value of the same type
  * @param resolve returns the original
  */

@@ -3,9 +3,8 @@ import { type Guard, guardModule, guardReading, guardUse } from "./guard.ts";
 import { FORBIDDEN_MODULES, FORBIDDEN_TO_READ, FORBIDDEN_TO_USE } from "./real-world.ts";
 
 /**
- * All guards together. Installing and removing them takes 0.2 ms, while setting the alarm costs nothing. So
- * code that makes many runs holds the guards for all of them. When nobody holds them any more, everything is
- * restored.
+ * The number of users that keep the guards installed. Installing and removing them takes 0.2 ms, while setting the alarm is free,
+ * so code that makes many runs holds the guards throughout. The originals are restored when this reaches zero.
  */
 
 let holderCount = 0;
@@ -27,7 +26,7 @@ export function holdGuards(): () => void {
 }
 
 /**
- * Removes the guards even if somebody holds them, for a run whose machines have a Node of their own.
+ * Removes the guards even while they are held, for a run whose machines have their own simulated Node.js APIs.
  *
  * @returns a function that installs them again; call it once
  */
@@ -54,7 +53,7 @@ function install(): void {
   areInstalled = true;
   makeGuards();
   for (const guard of guards) guard.install();
-  // Modules that imported a function by its name now get the guarded one, and later the original again.
+  // Propagate the guards to ES modules that imported a built-in function by name.
   syncBuiltinESMExports();
 }
 
@@ -80,7 +79,7 @@ function makeGuards(): void {
   modulesSeen = moduleLoadList.length;
   const loaded = new Set(moduleLoadList);
   for (const [name, forbidden] of Object.entries(FORBIDDEN_MODULES)) {
-    // `fs.promises` is the module `fs/promises`, even if nobody loaded it by that name.
+    // `fs.promises` exposes the module `fs/promises`, even if nothing loaded it by that name.
     const parent = name.replace("/promises", "");
     if (guardedModules.has(name) || !loaded.has(`NativeModule ${parent}`)) continue;
     guardedModules.add(name);

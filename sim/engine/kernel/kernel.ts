@@ -21,9 +21,9 @@ export interface Kernel {
   /** Microseconds of virtual time since the start, a whole number. */
   readonly nowUs: number;
   readonly chooser: Chooser;
-  /** The cause of the running code. */
+  /** The operation or background work on whose behalf the running code executes. */
   readonly cause: Cause;
-  /** The lane of the running event. */
+  /** The lane of the running event, which identifies the machine that it runs on. */
   readonly lane: number;
   readonly eventCount: number;
   readonly isTracing: boolean;
@@ -63,15 +63,14 @@ export interface Kernel {
    */
   enterLane(lane: number): void;
   /**
-   * Lets the system's code continue at once, without a wait. Code that does this forever within one event
-   * ends the run.
+   * Returns a promise that resolves without advancing virtual time. Calling this endlessly within one event fails the run.
    *
-   * @param caller the function whose caller the error names
+   * @param caller the function whose call site the error reports
    */
   goOn(caller: (...args: never[]) => unknown): Promise<void>;
   /** Runs code of the system with the tripwire set, also outside any event. */
   inspect<T>(code: () => T): T;
-  /** A fingerprint of which events ran when and where until now. Equal runs have equal ones. */
+  /** A hash of the time, lane and cause of all events so far. Identical runs have the same digest. */
   digest(): string;
 }
 
@@ -79,7 +78,7 @@ export interface KernelOptions {
   readonly chooser: Chooser;
   readonly trace?: TraceSink | undefined;
   readonly tripwire: Tripwire;
-  /** Ends a run that would never end by itself. */
+  /** The number of events after which the run fails, in case it would never end. */
   readonly eventsMax: number;
   /** Detects when all work that an event started has settled. Default: when no promise job is left. */
   readonly quiescence?: Quiescence | undefined;
@@ -104,7 +103,7 @@ export class AbortedError extends Error {
  */
 const EVENTS_PER_YIELD = 8192;
 
-/** Far more than any correct system does in one event or at one instant, and reached within seconds. */
+/** Limits that detect a livelock. They are far above what any correct system does, and are reached within seconds. */
 const STEPS_PER_EVENT_MAX = 1_000_000;
 const EVENTS_PER_INSTANT_MAX = 2_000_000;
 
@@ -122,10 +121,10 @@ class EventLoop extends EventQueue implements Kernel {
   private readonly quiescence: Quiescence;
   private digestA = 0x9e3779b9 | 0;
   private digestB = 0x85ebca6b | 0;
-  /** How often the system's code has continued without a wait since the event began. */
+  /** The number of `goOn` calls during the running event. */
   private stepCount = 0;
   private isRunning = false;
-  /** The number of the first event at this instant. */
+  /** The event count when virtual time last advanced. */
   private instantBegan = 0;
   private runaway: RunawayError | null = null;
 
@@ -182,7 +181,7 @@ class EventLoop extends EventQueue implements Kernel {
               end(resolve);
               return;
             }
-            // The run has failed, and further events would add nothing to its error.
+            // The run has already failed, and further events would add nothing to its error.
             if (this.tripwire.leaks.length >= LEAKS_MAX) throw new NondeterminismError(this.tripwire.leaks);
             if (this.eventCount >= nextYield) {
               nextYield = this.eventCount + EVENTS_PER_YIELD;

@@ -1,21 +1,20 @@
 import type { Chooser, Site } from "./choices.ts";
 import { createDraw } from "./draw.ts";
 
-/** Options of `createPriorityChooser`. */
 export interface PriorityOptions {
-  /** Makes every choice that is not a delay on a chain. */
+  /** The chooser for every choice other than the delays of `chains`. */
   readonly usual: Chooser;
   readonly seed: number;
-  /** The depth d of the guarantee: one more than the number of change points. */
+  /** The bug depth d of the PCT guarantee: one more than the number of priority change points. */
   readonly depth: number;
-  /** The labels of the sites that choose the delays on a chain. The messages of a chain keep their order. */
+  /** The site labels of the delay choices of each chain (a link whose messages keep their order). */
   readonly chains: readonly string[];
-  /** All change points are before this time. */
+  /** All priority changes happen before this time. */
   readonly untilUs: number;
   readonly nowUs: () => number;
 }
 
-/** Chains with a lowered priority have quantiles from here on, above those of all others. */
+/** Demoted chains get quantiles from here up, which makes them slower than all others. */
 const LOWERED_FROM = 0.99;
 
 /**

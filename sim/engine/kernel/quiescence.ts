@@ -8,7 +8,7 @@
  * The functions are stored when this module loads, before any tripwire replaces them.
  */
 export interface Quiescence {
-  /** Calls back once no promise job is left, outside of any promise job. */
+  /** Calls back outside of any promise job, once no promise job is left. */
   whenSettled(callback: () => void): void;
   /** Calls back after one turn of the event loop, so that timers, signals and output can run. */
   yieldToEventLoop(callback: () => void): void;

@@ -1,17 +1,17 @@
 /**
- * Everything in a Node process that would make a run depend on more than its plan: real time, randomness,
- * input and output, garbage collection, and the locale of the machine.
+ * Lists everything in a Node process that would make a run depend on more than its plan: real time, randomness, I/O, garbage
+ * collection, and the machine's locale.
  *
- * Some things are allowed on purpose. `queueMicrotask` and `structuredClone` are deterministic. The folder,
- * arguments and environment of the process are its configuration, and libraries read `process.env.NODE_ENV`
- * at any time. The pid is forbidden, because it differs each time.
+ * Some things are allowed on purpose. `queueMicrotask` and `structuredClone` are deterministic. The working directory, arguments
+ * and environment are configuration, and libraries read `process.env.NODE_ENV` at any time. The pid is forbidden, because it
+ * differs on each start.
  */
 export interface Forbidden {
-  /** The name of the owner, which precedes that of a property. */
+  /** The owner's name as it precedes a property in messages, such as "Math.". */
   readonly prefix: string;
-  /** Null if this version of Node has none. */
+  /** The object that has the properties, or null if this version of Node lacks it. */
   readonly owner: object | null;
-  /** Not every version of Node has all of them. */
+  /** The property names. Those that this version of Node lacks are skipped. */
   readonly properties: readonly string[];
 }
 
@@ -19,15 +19,12 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 const TIMERS = words("setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate");
 
-/**
- * Whether a call with these arguments only computes something. It then returns the same on every machine and
- * is allowed. Other calls ask for the time or for the time zone of the machine.
- */
+/** Whether a call with these arguments is deterministic and therefore allowed. Other calls depend on the clock or the time zone. */
 export type PureUse = (args: readonly unknown[]) => boolean;
 
 /**
- * An ISO date without a time of day is in UTC. Other dates are unambiguous if they name an offset. An offset follows a
- * time of day, a space or the name of UTC: the end of "12-25-2024" is a year.
+ * Matches date strings that do not depend on the local time zone: ISO dates without a time, and dates with an offset. An offset
+ * must follow a time, a space or "UTC", because the end of "12-25-2024" is a year.
  */
 const UTC_TEXT =
   /^(?:[+-]\d{6}|\d{4})(?:-\d\d(?:-\d\d)?)?$|(?:Z|GMT|UTC|(?::[\d.]+|\s|[AP]M|GMT|UTC?)[+-]\d\d:?\d\d)$/i;
@@ -35,14 +32,14 @@ const UTC_TEXT =
 const isOneMoment: PureUse = ([value, ...others]) =>
   others.length === 0 && value !== undefined && (typeof value !== "string" || UTC_TEXT.test(value.trim()));
 
-/** By the name that a report of a leak uses. */
+/** The guarded functions that have deterministic uses, keyed by their names in leak reports. */
 export const PURE_USES: Readonly<Record<string, PureUse>> = {
   "new Date": isOneMoment,
   "Date.parse": isOneMoment,
   "Date.UTC": () => true,
 };
 
-/** Functions, classes and objects that code may look at, but not use. */
+/** Functions, classes and objects that code may reference, but not call or use. */
 export const FORBIDDEN_TO_USE: readonly Forbidden[] = [
   {
     prefix: "",
@@ -81,8 +78,7 @@ export const FORBIDDEN_TO_USE: readonly Forbidden[] = [
   {
     prefix: "crypto.subtle.",
     owner: globalThis.crypto.subtle,
-    // Even the functions that always compute the same do so in another thread, and end at an unpredictable
-    // time.
+    // Even the deterministic functions run in another thread, and finish at an unpredictable time.
     properties: words(`
       decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign unwrapKey verify wrapKey
     `),
@@ -123,19 +119,19 @@ export const FORBIDDEN_MODULES: Readonly<Record<string, RegExp>> = {
     `).map((module) => [module, /^/]),
   ),
   net: /^(?!isIP|BlockList$|SocketAddress$)/,
-  // Functions without Sync work in other threads, and end at an unpredictable time.
+  // The asynchronous zlib functions run in other threads, and finish at an unpredictable time.
   zlib: /^(?!.*Sync$|crc32$)/,
   timers: new RegExp(`^(${TIMERS.join("|")})$`),
   worker_threads: /^(Worker|MessageChannel|BroadcastChannel|receiveMessageOnPort|postMessageToThread)$/,
   perf_hooks: /^(monitorEventLoopDelay|timerify|eventLoopUtilization)$/,
-  // These count over the whole process.
+  // Async ids are counted across the whole process, so they differ between runs.
   async_hooks: /^(executionAsyncId|triggerAsyncId|executionAsyncResource|createHook)$/,
   v8: /^(getHeap|getCppHeap|writeHeap|queryObjects)/,
   crypto:
     /^(random|pseudoRandom|prng$|rng$|getRandom|generate|checkPrime$|createDiffie|createECDH$|createSign$|sign$|publicEncrypt$|encapsulate$|pbkdf2$|scrypt$|hkdf$|argon2$)/,
 };
 
-/** The value at a path of names from the global object. */
+/** Looks up a property path on the global object, or returns null if it does not exist. */
 function reached(...path: readonly string[]): object | null {
   let at: object | undefined = globalThis;
   for (const name of path) at = (at as Readonly<Record<string, object>> | undefined)?.[name];

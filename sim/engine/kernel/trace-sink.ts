@@ -3,12 +3,12 @@ export interface TraceEvent {
   /** The index in the trace, from 0. */
   readonly index: number;
   readonly timeUs: number;
-  /** Where it happened. Null for the world itself, as with faults and phases. */
+  /** The machine on which the event happened, or null for global events such as faults and phases. */
   readonly machine: string | null;
   readonly kind: string;
   /** The index of the event that caused this one, or -1. This alone gives the happens-before relation. */
   readonly cause: number;
-  /** The operation or the round of background work that it belongs to. */
+  /** The operation or the round of background work that the event belongs to. */
   readonly activity: string;
   readonly data: unknown;
 }
@@ -23,7 +23,7 @@ export interface TraceSink {
   step?(step: KernelStep): void;
 }
 
-/** One event of the kernel. */
+/** Describes one event that the kernel ran. */
 export interface KernelStep {
   readonly timeUs: number;
   readonly lane: number;

@@ -3,13 +3,12 @@ import { setAlarm } from "./guard.ts";
 import { holdGuards } from "./guards.ts";
 
 /**
- * Detects code that asks the real world for time, randomness, input or output during a run. While events run,
- * all guards throw an error with the file and line of the caller. They are off while the run yields to the
- * event loop, and after it, so that a test runner or a progress line is not disturbed.
+ * A use of real time, randomness or I/O that the tripwire detected during a run. While events run, all guards throw an error with
+ * the caller's file and line. They are off while the run yields to the event loop and after it ends, so that a test runner or a
+ * progress line still works.
  *
- * The code may catch the error. So each leak is also recorded, and the run fails because of it. The tripwire
- * cannot detect functions that were stored before the harness was loaded, as with `const { random } = Math`.
- * Running the plan twice and comparing the runs does.
+ * The code may catch the error, so each leak is also recorded and fails the run. The tripwire cannot detect functions that were
+ * stored before the harness was loaded, as with `const { random } = Math`. Running the plan twice and comparing the runs does.
  */
 
 export interface Leak {
@@ -45,17 +44,17 @@ export class NondeterminismError extends Error {
   }
 }
 
-/** Enough to find the cause. A loop that reads the clock must not fill the memory or take forever. */
+/** The maximum number of leaks recorded, so that a loop that reads the clock cannot fill the memory or take forever. */
 export const LEAKS_MAX = 20;
 
-/** Engaging the tripwire takes 0.2 ms, and almost nothing while somebody holds the guards. */
+/** Engaging the tripwire takes 0.2 ms, or almost nothing if the guards are already held (see `holdGuards`). */
 export function createTripwire(whoRuns: () => string | null): Tripwire {
   const leaks: Leak[] = [];
   let letGo: (() => void) | null = null;
 
   function trip(what: string, isModule: boolean): void {
     if (leaks.length >= LEAKS_MAX) throw new NondeterminismError(leaks.slice(-1));
-    // Code that prepares the stack for printing may want to read files.
+    // Disable the alarm while capturing the stack, because source map support may read files.
     setAlarm(null);
     const caller = findCaller();
     setAlarm(trip);

@@ -1,9 +1,9 @@
 import type { Timers } from "./timers.ts";
 
-/** The class `AbortSignal` whose timeouts use the given timers. */
+/** Returns an `AbortSignal` class whose `timeout` uses the given timers. */
 export function createAbortSignal(timers: Pick<Timers, "setTimeout">): typeof AbortSignal {
   const timeout = (delayMs: number): AbortSignal => {
-    // Node says what is wrong, in its own words.
+    // Let Node throw its own error for an invalid delay.
     if (!Number.isInteger(delayMs) || delayMs < 0) return AbortSignal.timeout(delayMs);
     const controller = new AbortController();
     const expire = (): void =>

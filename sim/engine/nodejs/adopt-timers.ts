@@ -68,7 +68,7 @@ function adoptTimeout(timeout: RealTimeout, timers: Timers): void {
     virtual.refresh();
     return timeout;
   };
-  // `clearTimeout` assigns null.
+  // `clearTimeout` cancels a timer by assigning null to `_onTimeout`, so intercept that.
   Object.defineProperty(timeout, "_onTimeout", {
     get: () => virtual._onTimeout,
     set() {
@@ -81,7 +81,7 @@ function adoptImmediate(immediate: RealImmediate, timers: Timers): void {
   const { _onImmediate: callback, _argv: args = [] } = immediate;
   const virtual = timers.setImmediate(() => Reflect.apply(callback, immediate, args));
   let hasRealTurnPassed = false;
-  // `clearImmediate` assigns null, and so does the real event loop after it has called the function.
+  // `clearImmediate` assigns null to `_onImmediate`, but so does the real event loop after it has called the function.
   Object.defineProperty(immediate, "_onImmediate", {
     get: () => () => (hasRealTurnPassed = true),
     set() {

@@ -1,16 +1,16 @@
 export interface HoldCounter {
-  /** Counts one more, or one less, of the handles that keep a program running. */
+  /** Increments or decrements the number of handles that keep a program running. */
   hold(count: 1 | -1, kind: string): void;
 }
 
-/** What keeps a program from ending by itself while it is active, unless it is unreferenced: a timer, a connection, a server. */
+/** Keeps a simulated program alive while a handle (a timer, connection or server) is active and referenced. */
 export class Hold {
   private readonly instance: HoldCounter;
   private readonly kind: string;
   private isActive = false;
   private isRefed = true;
 
-  /** @param kind as Node calls it */
+  /** @param kind Node's name for the kind of handle, such as "Timeout" */
   constructor(instance: HoldCounter, kind: string) {
     this.instance = instance;
     this.kind = kind;
@@ -36,7 +36,7 @@ export class Hold {
   }
 }
 
-/** A handle of Node whose program may say whether it keeps it running. */
+/** A base class for Node handles that have `ref`, `unref` and `hasRef`. */
 export abstract class Holder {
   protected abstract readonly hold: Hold;
 

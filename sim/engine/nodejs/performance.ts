@@ -9,7 +9,7 @@ export function createPerformance(wallMs: number, now: () => number): typeof per
   const own = Object.create(performance) as object;
   const nodeTiming = createNodeTiming(now);
   const eventLoopUtilization = (): object => ({ idle: 0, active: 0, utilization: 0 });
-  // Node's own functions work for no other object.
+  // Override all methods, because Node's own throw when called on any other object.
   const parts: Readonly<Record<string, unknown>> = {
     ...createTimeline(now),
     now,
@@ -31,7 +31,7 @@ export function createPerformance(wallMs: number, now: () => number): typeof per
   ) as typeof performance;
 }
 
-/** `process.hrtime`, with `bigint`. */
+/** Creates `process.hrtime` and `process.hrtime.bigint` on a virtual clock. */
 export function createHrtime(monoMs: () => number): NodeJS.HRTime {
   const nowNs = (): bigint => BigInt(Math.round(monoMs() * 1000)) * 1000n;
   const hrtime = (since?: readonly [number, number]): [number, number] => {
@@ -39,7 +39,7 @@ export function createHrtime(monoMs: () => number): NodeJS.HRTime {
     const seconds = Number(ns / NS_PER_SECOND);
     const rest = Number(ns % NS_PER_SECOND);
     if (since === undefined) return [seconds, rest];
-    // Node says what is wrong, in its own words.
+    // Let Node throw its own error for an invalid argument.
     if (!Array.isArray(since) || since.length !== 2) realHrtime(since as [number, number]);
     const [sinceSeconds, sinceRest] = since;
     const isBorrowing = rest < sinceRest;

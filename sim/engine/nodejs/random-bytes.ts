@@ -8,7 +8,7 @@ const TWO_TO_48 = 281_474_976_710_656;
 type Callback<T> = (error: Error | null, value: T) => void;
 
 interface RandomSource {
-  /** Uniform in [0, 1). */
+  /** Returns a uniform number in [0, 1). */
   readonly random: () => number;
   readonly wallMs: () => number;
   /** Runs the callback of an asynchronous call. */
@@ -17,7 +17,7 @@ interface RandomSource {
 }
 
 export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSource) {
-  /** @param offset in elements, as the length is */
+  /** Fills a buffer with random bytes. `offset` and `length` count elements, not bytes. */
   function fill(view: ArrayBufferView | ArrayBuffer, offset = 0, length?: number): void {
     const { BYTES_PER_ELEMENT: unit = 1 } = view as Partial<Uint8Array>;
     const begin = offset * unit;
@@ -47,7 +47,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
   }
 
   const randomBytes = (size: number, callback?: Callback<Buffer>): Buffer | undefined => {
-    // Node says what is wrong with a size, in its own words.
+    // Let Node throw its own error for an invalid size or callback.
     const isUsual = typeof size === "number" && size >= 0 && size <= BYTES_MAX;
     if (!isUsual || (callback !== undefined && typeof callback !== "function"))
       crypto.randomBytes(size, callback as never);
@@ -83,7 +83,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
   };
 
   const randomUUID = (options?: crypto.RandomUUIDOptions): string => {
-    // Node says what is wrong, in its own words.
+    // Let Node validate the options.
     if (options !== undefined) crypto.randomUUID(options);
     const bytes = draw(16);
     bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
@@ -114,7 +114,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
 
 const BYTES_MAX = 2_147_483_647;
 
-/** Node says what is wrong, in its own words, with a copy of the same size. */
+/** Lets Node validate the arguments of `randomFill`, by filling a copy of the buffer. */
 function refuseRange(view: unknown, offset: unknown, size: unknown): void {
   if (offset === undefined && size === undefined && ArrayBuffer.isView(view)) return;
   const copy = ArrayBuffer.isView(view) || view instanceof ArrayBuffer ? structuredClone(view) : view;

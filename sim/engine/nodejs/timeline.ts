@@ -1,21 +1,21 @@
-/** What an instance has marked and measured, by its own clock. Node has one such list for the whole process, with the marks of all machines. */
+/** Performance marks and measures for one program instance, on its own clock. Node's list is shared by the whole process. */
 import { performance, type PerformanceEntry } from "node:perf_hooks";
 
 type Make = (...args: readonly unknown[]) => PerformanceEntry;
 type Options = Readonly<Record<string, unknown>>;
 
-/** Moments of Node's own start, from which programs may measure. Here they are the beginning of the instance. */
+/** The names of Node's startup milestones, which programs may measure from. They all map to the start of the instance. */
 const OF_START = ["nodeStart", "v8Start", "environment", "loopStart", "bootstrapComplete"];
 
 const markNow = performance.mark.bind(performance) as Make;
 const measureNow = performance.measure.bind(performance) as Make;
 
-/** @param nowMs since the beginning of the instance */
+/** @param nowMs returns the milliseconds since the instance started */
 export function createTimeline(nowMs: () => number) {
   let entries: PerformanceEntry[] = [];
   const marks = new Map<string, number>();
 
-  /** @param mark a moment, or the name of one */
+  /** Resolves a mark's name to its time. A number or undefined is returned unchanged. */
   function momentOf(mark: unknown): unknown {
     if (mark === undefined || typeof mark === "number") return mark;
     const name = "".concat(mark as string);
@@ -34,7 +34,7 @@ export function createTimeline(nowMs: () => number) {
   return {
     mark(...args: readonly unknown[]): PerformanceEntry {
       const [name, given] = args;
-      // Node says what is wrong with anything else.
+      // Invalid arguments are passed on unchanged, so that Node throws its own error.
       const isUsual = args.length > 0 && typeof (given ?? {}) === "object";
       const options = { ...(given as Options) };
       const entry = isUsual
@@ -57,7 +57,7 @@ export function createTimeline(nowMs: () => number) {
       const hasOptions = first !== undefined || last !== undefined;
       const isTooMuch =
         to !== undefined || (first !== undefined && last !== undefined && length !== undefined);
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for invalid arguments.
       if (typeof name !== "string" || (hasOptions && isTooMuch)) return measureNow(...args);
       const duration = hasOptions ? momentOf(length) : undefined;
       const start = momentOf(typeof from === "string" ? from : first);
@@ -84,7 +84,7 @@ export function createTimeline(nowMs: () => number) {
   };
 }
 
-/** What Node reports of its own start and of its event loop. */
+/** Creates a deterministic `performance.nodeTiming`. */
 export function createNodeTiming(nowMs: () => number): object {
   return {
     name: "node",

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { Hold, type HoldCounter } from "./hold.ts";
 
-/** The event loop on which a timeout waits: that of a simulated program, or that of a script. */
+/** The event loop that runs a timeout: that of a simulated program, or that of a script. */
 export interface TimeoutHost extends HoldCounter {
   /** Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call */
   startTimeout(timeout: Timeout, ring: () => void, context: AsyncResource): () => void;
@@ -16,13 +16,13 @@ export interface TimeoutOptions {
   readonly isRepeating?: boolean;
 }
 
-/** What Node takes for the delay when it can do nothing with the one that it is given. */
+/** The delay that Node uses in place of an invalid one. */
 const DELAY_MS_MIN = 1;
 export const DELAY_MS_MAX = 2_147_483_647;
 
 /**
- * What `setTimeout` and `setInterval` return. Node's own code also holds some of these, as the timeouts of sockets, and ends them by
- * emptying `_onTimeout`.
+ * The object that `setTimeout` and `setInterval` return. Node's own code also holds some as socket timeouts, and cancels them by
+ * setting `_onTimeout` to null.
  */
 export class Timeout {
   _destroyed = false;
@@ -37,7 +37,7 @@ export class Timeout {
   private readonly context = new AsyncResource("Timeout");
   private cancel: (() => void) | null = null;
 
-  /** @param named those that somebody has turned into a number, by that number */
+  /** @param named the timeouts that were converted to a number, by that number */
   constructor(host: TimeoutHost, id: number, named: Map<number, Timeout>, options: TimeoutOptions) {
     const { callback, delayMs, args = [], isRepeating = false } = options;
     this.host = host;
@@ -118,7 +118,7 @@ export class Timeout {
     try {
       Reflect.apply(callback, this, this.args);
     } finally {
-      // Unless it was ended or begun anew meanwhile.
+      // Repeat or finish the timer, unless the callback cleared or refreshed it.
       if (this.cancel === null && this.callback !== null) {
         if (this._repeat !== null && this._idleTimeout >= DELAY_MS_MIN) this.arm();
         else {

@@ -1,4 +1,4 @@
-/** `node:timers/promises` on virtual timers. What its arguments are allowed to be, and how it fails, Node's own functions say. */
+/** Implements `node:timers/promises` on virtual timers. Invalid arguments and aborts go to Node's own functions, for their errors. */
 import real from "node:timers/promises";
 
 interface WaitOptions {
@@ -20,7 +20,7 @@ interface Waiting {
   unref(): unknown;
 }
 
-/** The timers with callbacks, on which these are built. */
+/** The callback-based timers on which the promise-based ones are built. */
 interface Timers {
   readonly setTimeout: (done: () => void, delayMs?: number) => Waiting;
   readonly setInterval: (ring: () => void, delayMs?: number) => Waiting & { close(): unknown };
@@ -101,7 +101,10 @@ export function createTimerPromises(timers: Timers): TimerPromises {
   };
 }
 
-/** With all else Node's function fails at once, and begins no timer. */
+/**
+ * Whether the arguments are valid and not yet aborted. Otherwise Node's own function rejects at once, without starting a real
+ * timer.
+ */
 function isUsual(options: WaitOptions, delayMs?: number): boolean {
   if (delayMs !== undefined && typeof delayMs !== "number") return false;
   if (typeof options !== "object" || options === null) return false;
@@ -110,7 +113,7 @@ function isUsual(options: WaitOptions, delayMs?: number): boolean {
   return signal === undefined || (signal instanceof AbortSignal && !signal.aborted);
 }
 
-/** Fails as Node does for a signal that is aborted. */
+/** Rejects with the error that Node gives for an aborted signal. */
 function abortion(signal: AbortSignal | undefined): Promise<never> {
   return real.setImmediate(undefined, signal === undefined ? {} : { signal }) as Promise<never>;
 }

@@ -8,13 +8,13 @@ import { createTimerPromises, type TimerPromises } from "./timer-promises.ts";
 export interface TimerHost extends TimeoutHost {
   /** The timeouts that were converted to a number, by that number. */
   readonly named: Map<number, Timeout>;
-  /** Called once for each new timeout. */
+  /** Allocates the id of a new timeout. */
   nextId(): number;
   /** Runs `work` in the next turn of the event loop, in the caller's async context. @returns a function that cancels it */
   nextTurn(work: () => void): () => void;
   /** Whether nothing keeps the program running. */
   isIdle(): boolean;
-  /** As `process.emitWarning`. */
+  /** Emits a warning, as `process.emitWarning` does. */
   warn(text: string, kind: string): void;
 }
 
@@ -28,7 +28,7 @@ export interface Timers {
   readonly promises: TimerPromises;
 }
 
-/** What `setImmediate` returns. */
+/** The object that `setImmediate` returns. */
 export class Immediate {
   _destroyed = false;
   private readonly hold: Hold;
@@ -38,7 +38,7 @@ export class Immediate {
     this.hold = new Hold(host, "Immediate");
     this.hold.begin();
     this.callOff = host.nextTurn(() => {
-      // A program that nothing else keeps alive ends before.
+      // An unreferenced immediate does not run if nothing else keeps the program alive.
       const isTooLate = !this.hold.hasRef && host.isIdle();
       this.hold.end();
       if (isTooLate) return;
@@ -80,7 +80,7 @@ export function createTimers(owner: TimerHost, hostOfCaller = (): TimerHost => o
     args: readonly unknown[],
     isRepeating: boolean,
   ): Timeout {
-    // Node says what is wrong, in its own words.
+    // Let Node throw its own error for an invalid callback.
     if (typeof callback !== "function") timers.setTimeout(callback);
     const host = hostOfCaller();
     if (Number(delayMs) > DELAY_MS_MAX) {

@@ -1,4 +1,4 @@
-/** What a program learns of its own use of the machine. It is the same at any time: a real one's depends on the garbage collector. */
+/** The memory usage that simulated programs see. It is constant, because real usage depends on the garbage collector. */
 
 const MEMORY = {
   rss: 67_108_864,
@@ -10,7 +10,7 @@ const MEMORY = {
 const FREE_BYTES = 2_147_483_648;
 const BYTES_PER_KIB = 1024;
 
-/** Work takes no time on a simulated machine. */
+/** The result of `process.resourceUsage()`. Code takes no CPU time on a simulated machine. */
 const RESOURCES = {
   userCPUTime: 0,
   systemCPUTime: 0,
@@ -34,7 +34,7 @@ const cpuUsage = process.cpuUsage.bind(process);
 
 function noCpuUsage(since?: NodeJS.CpuUsage): NodeJS.CpuUsage {
   if (!since) return { user: 0, system: 0 };
-  // Node says what is wrong, in its own words.
+  // Let Node validate the argument.
   cpuUsage(since);
   return { user: -since.user, system: -since.system };
 }

@@ -1,10 +1,10 @@
 const LOOKED_AT = 500;
 const WORDS_MAX = 3;
-/** The fields in which JSON messages and loggers usually say what they are. */
+/** Matches the fields in which JSON messages and log lines usually state their type. */
 const NAMING_FIELD = /"(?:type|kind|op|cmd|method|event|msg|message|t)":\s*"([^"]+)/;
 const WORD = /^[A-Za-z][A-Za-z_-]{0,23}$/;
 
-/** Names the kind of a log line, or of a message in an unknown protocol: its first words, without values. Empty if it has none. */
+/** Summarizes a log line, or a message in an unknown protocol, by its first words without values. Returns "" if it has no words. */
 export function gistOf(text: string): string {
   const head = text.slice(0, LOOKED_AT);
   const end = head.indexOf("\n");

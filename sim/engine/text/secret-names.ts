@@ -1,22 +1,22 @@
-/** What the name of a variable, field, column or header says about its value. */
+/** Decides from the name of a variable, field, column or header whether its value is secret. */
 
-/** Which values are secret: none, those that look random, all that are not common, or all. */
+/** Which values under a name are secret: none, those that look random, all but common ones (see `isCommon`), or all. */
 export const SECRECY = { never: 0, ifRandom: 1, unlessCommon: 2, always: 3 } as const;
 export type Secrecy = (typeof SECRECY)[keyof typeof SECRECY];
 
-/** Every name of a secret has one of these. */
+/** A regular expression that every secret's name matches, used as a fast filter. */
 export const SECRET_WORDS =
   "pass|pw|secret|token|key|auth|cookie|credential|signature|sid|session|jwt|otp|cv[cv]|salt|pepper|mnemonic|(?:recovery|backup)[_-]?code";
 const HAS_SECRET_WORD = new RegExp(SECRET_WORDS, "i");
 
 const PUBLIC_KEY =
   /(?:idempoten\w+|dedup\w*|cach\w+|primary|foreign|unique|partition|shard|sort|range|routing|object|row|lock|public|socket) ?keys?/g;
-/** A name that ends like this says something about a thing, and is not the thing: `token_type`, `PASSWORD_FILE`. */
+/** Matches names of metadata about a secret, which is not secret itself: `token_type`, `PASSWORD_FILE`. */
 const ATTRIBUTE =
   /\b(?:type|name|id|at|in|count|length|size|ttl|expiry|expires|file|path|dir|folder|prefix|host|hostname|port|domain|service|user|username|email|provider|scope|algorithm|alg|env|mode|level|format|region|zone|tz|locale|queue|topic|bucket|db|database|schema|table|options|error|message|status|reason)s?$/;
 const ADDRESS = /\b(?:ur[il]|dsn|endpoint)s?$/;
 
-/** For the words of a name, in lower case and with spaces between them. The first rule that matches counts. */
+/** Rules that are matched against a name's words, in lower case and separated by spaces. The first match wins. */
 const RULES: readonly (readonly [RegExp, Secrecy])[] = [
   [/(?:session|secret|access ?key) ?id$/, SECRECY.always],
   [ATTRIBUTE, SECRECY.never],
@@ -38,7 +38,7 @@ const wordsOf = (name: string): string =>
     .match(/[a-z]+/g)
     ?.join(" ") ?? "";
 
-/** @param outer that of the object in which the name is a field */
+/** @param outer the secrecy of the object that has this name as a field */
 export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
   if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
   // MongoDB's ids look random, and its errors quote them under `keyValue`.
@@ -47,7 +47,7 @@ export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy
   return Math.min(Math.max(least, outer), most) as Secrecy;
 }
 
-/** A system has few names, and each of its messages repeats them. */
+/** Caches the secrecy bounds of each name, because a system's messages repeat the same few names. */
 const bounds = new Map<string, readonly [least: Secrecy, most: Secrecy]>();
 const NAMES_MAX = 1000;
 
@@ -64,7 +64,7 @@ function boundsOf(name: string): readonly [least: Secrecy, most: Secrecy] {
 
 export const isSecretName = (name: string): boolean => secrecyOf(name) === SECRECY.always;
 
-/** A small number is a fencing token or a count. */
+/** Values that are not secret even under a secret name: booleans, dates, and small numbers such as fencing tokens or counts. */
 const NO_SECRET = /^(?:|true|false|null|undefined|\d{1,5}|\d{4}-\d\d-\d\d[T \d:.Z+-]*)$/;
 const NUMERIC_SECRET = /(?:password|passwd|otp|cv[cv])$/i;
 
@@ -75,7 +75,10 @@ export function isSecret(name: string, value: string, secrecy = secrecyOf(name))
   return secrecy === SECRECY.always || !isCommon(value);
 }
 
-/** Short, a plain word or a number. Ordinary text has such values too, so they can be hidden only beside their names. */
+/**
+ * Whether a value is short, a plain word or a number. Such values also occur in ordinary text, so they are hidden only next to
+ * their names.
+ */
 export function isCommon(value: string): boolean {
   if (value.length <= 5 || /^[\d.,:/-]{0,9}[a-z%]{0,2}$/.test(value)) return true;
   return /^(?:[A-Z]?[a-z]{1,11}|[A-Z]{1,12})$/.test(value) && !/[^aeiouy]{5}/i.test(value);
@@ -83,14 +86,14 @@ export function isCommon(value: string): boolean {
 
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 
-/** Whether a part of it looks generated. A UUID does not count: most are the ids that a report is about. */
+/** Whether part of a value looks randomly generated. UUIDs do not count, because most are ids that a report needs to show. */
 export function isRandom(value: string): boolean {
   return (value.replaceAll(UUID, "").match(/[A-Za-z\d]{8,}/g) ?? []).some(
     (run) => (/\d/.test(run) && /[A-Za-z]/.test(run)) || /(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(run),
   );
 }
 
-/** A version, an IP address, a duration, a path, or a URL without a login on a host without a domain. */
+/** Matches a version, an IP address, a duration, a path, or a URL without credentials on a host without a domain. */
 const SETTING =
   /^(?:v?\d+(?:\.\d+)+(?::\d+)?|\d{1,9} ?[a-z]{1,7}|\.{0,2}\/\S*|(?:\w+:\/\/)?(?:[\w-]+|[\d.]+):\d+[\w/-]*|\w+:\/\/[\w-]+[\w/-]*)$/;
 

@@ -7,16 +7,16 @@ export interface Span {
 }
 
 export interface NamedSpan extends Span {
-  /** Empty if the secret is known by its shape. */
+  /** The name in front of the secret, or "" if it was recognized by its shape. */
   readonly name: string;
 }
 
 const NAME_LENGTH_MAX = 60;
 const NESTED_LENGTH_MAX = 16_384;
 
-/** Between a name and its value: in JSON at any depth of escapes, URLs, source code, XML, multipart forms and prose. */
+/** Matches the text between a name and its value in JSON (escaped to any depth), URLs, source code, XML, multipart forms and prose. */
 const SEPARATOR = String.raw`"\r\n\r\n|>|(?:\\*["'\x60]\]?)?(?:, ?\\*"value\\*")? ?(?:=>|:|={1,3}|\?\?|\|\|) ?| (?:is )?(?=\w)`;
-/** Begins at the telling word, so that a search skips all other text quickly. */
+/** Matches a secret's name and separator. It starts at a secret word such as "token", so that the search skips other text quickly. */
 const NAMED = new RegExp(
   String.raw`((?:${SECRET_WORDS})[\w.%[\]-]{0,${NAME_LENGTH_MAX}})(${SEPARATOR})`,
   "gi",
@@ -24,7 +24,7 @@ const NAMED = new RegExp(
 
 const IN_NAME = /[\w.%[\]-]/;
 
-/** The group is the secret. */
+/** Patterns that identify a secret without a name. The first capture group is the secret. */
 const SHAPES: readonly RegExp[] = [
   /:\/\/[^\s:/@"']*:([^\s/"']+)(?=@)/dg,
   /\b(?:Bearer|Basic|AUTH PLAIN|AUTH XOAUTH2) (?![a-z]{1,14}(?![\w.-]))([\w.~+/=-]{6,})/dg,
@@ -33,11 +33,11 @@ const SHAPES: readonly RegExp[] = [
 ];
 const HAS_SHAPE = /@|Bearer |Basic |AUTH |eyJ|k_|gh._|xox|-----/;
 
-/** The spans may overlap. */
+/** Returns the spans of all secrets in a text. They may overlap. */
 export function findSecrets(text: string): NamedSpan[] {
   const found: NamedSpan[] = [];
   let nestedUntil = 0;
-  // `matchAll` would copy the pattern for each text.
+  // Use `exec`, because `matchAll` would copy the pattern for each text.
   NAMED.lastIndex = 0;
   for (let match = NAMED.exec(text); match !== null; match = NAMED.exec(text)) {
     const { 0: whole, 1: tail = "", 2: separator = "", index } = match;
@@ -80,26 +80,29 @@ function valueAt(text: string, at: number, name: string, separator: string, secr
   return isSecret(name, value, own) ? [{ ...span, name }] : [];
 }
 
-/** How far a value without quotes goes, and how sure it can be that it is a value at all. */
+/** Returns the pattern for an unquoted value after this separator, and the highest secrecy that such a value may get. */
 function bareValue(name: string, separator: string): readonly [RegExp, Secrecy] {
   if (separator === ">") return [/[^<]+/y, SECRECY.always];
   if (separator.endsWith("\n")) return [/[^\r]+/y, SECRECY.always];
-  // `$1` and `?` are parameters of SQL.
+  // `$1` and `?` are SQL placeholders, not values.
   if (separator === "=") return [/(?!\$\d+\b|\?)[^\s&;,"'\\<][^\s&;"'\\<]*/y, SECRECY.always];
   if (/^\\*": ?$/.test(separator)) return [/\d+(?<=(?:password|otp|cv[cv])\\*": ?\d+)/iy, SECRECY.always];
   if (separator !== ": ") return [/[\w+/=~-]+/y, SECRECY.ifRandom];
   if (/(?:cookie|authorization)$/i.test(name)) return [/[^\r\n"']+/y, SECRECY.always];
-  // A plain word, the code of an error or a path after a colon is prose.
+  // After a colon, a plain word, an error code or a path is prose and not a value.
   return [
     /(?!(?:[A-Z]?[a-z]{1,14}|[A-Z_]+)(?![\w@$#!%*-])|\.{0,2}\/)[^\s,"'\\<]*[^\s,"'\\<.:;)\]}]/y,
     SECRECY.unlessCommon,
   ];
 }
 
-/** What is left of `[hidden]` in a text that was shortened. */
+/** Matches what remains of `[hidden]` after a text was truncated. */
 const CUT_MARKER = /^\[(?:h|hi|hid|hidd|hidde|hidden\]?)?…/;
 
-/** The content of the string that opens there. One that was cut off ends with the last ellipsis of its line, or else with that. */
+/**
+ * The contents of the quoted string that starts at `at`. An unterminated one ends at the last ellipsis of its line, or at the
+ * line's end.
+ */
 function quotedAt(text: string, at: number): Span | null {
   const [opening, { length: depth } = "", quote] = /^(\\*)(["'`])/.exec(text.slice(at, at + 16)) ?? [];
   if (opening === undefined) return null;
@@ -109,7 +112,7 @@ function quotedAt(text: string, at: number): Span | null {
   let [backslashes, end, cutAt] = [0, start, -1];
   for (; end < text.length && text[end] !== "\n"; end++) {
     if (text[end] === "…") cutAt = end;
-    // SQL doubles a quote.
+    // SQL escapes a quote by doubling it.
     if (text[end] === "'" && quote === "'" && text[end + 1] === "'") end++;
     // Each further level of JSON doubles the backslashes, and adds one before a quote.
     else if (text[end] === quote && backslashes % (2 * depth + 2) <= depth)
@@ -119,7 +122,7 @@ function quotedAt(text: string, at: number): Span | null {
   return { start, end: cutAt < 0 ? end : cutAt + 1 };
 }
 
-/** Adds the strings in the object or array that opens there, as JSON or `util.inspect` write them. Returns its end. */
+/** Collects the secret strings in the object or array that starts at `at`, in JSON or `util.inspect` syntax. Returns its end. */
 function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan[]): number {
   const open: Secrecy[] = [];
   const token = /\\*["']|[[\]{}…]|\n(?![\s\]}])/g;
@@ -133,10 +136,10 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
       token.lastIndex = quoted.end + sign.length;
       const isName = text[token.lastIndex] === ":";
       const value = text.slice(quoted.start, quoted.end);
-      // `"password": { "in": "body" }` is about a password.
+      // Skip common values in named fields: `"password": { "in": "body" }` only describes a password.
       if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
         found.push({ ...quoted, name });
-      // The rest was cut off, so the indented lines that follow are other text.
+      // The object was truncated, so the indented lines that follow do not belong to it.
       const isCut = value.endsWith("…") && !text.startsWith(sign, quoted.end);
       if (isCut || (text[quoted.end] === "\n" && value.endsWith("[hidden]"))) return index;
     } else if (sign === "[" || sign === "{") open.push(own);

@@ -1,6 +1,6 @@
 /**
- * Finds known values in a text, however they are written. Escapes are undone in the text, so that any mix of them is found,
- * while base64 and hexadecimal are searched for as forms of the value. White space does not count, so wrapping hides nothing.
+ * Finds known secret values in a text, however they are encoded. The text is unescaped, so any mix of escapes is found, and the
+ * base64 and hexadecimal forms of each value are searched for too. Whitespace is ignored, so line wrapping hides nothing.
  */
 import { isCommon, isRandom } from "./secret-names.ts";
 import type { Span } from "./secret-patterns.ts";
@@ -15,16 +15,16 @@ interface Piece {
   readonly offset: number;
 }
 
-/** Forms are looked up by consecutive pieces of this length. No shorter value is searched for. */
+/** Each encoded form of a value is indexed by consecutive pieces of this length. Shorter values are not searched for. */
 const PIECE_LENGTH = 6;
-/** So much of a value is a secret by itself, if it is its beginning, or if it looks random. */
+/** The minimum length at which part of a secret is hidden by itself: if it is the beginning, or if it looks random. */
 const PART_LENGTH_MIN = { beginning: 8, random: 16 };
-/** A shorter value with a space put into it is other text: `redis 1` is not `redis1`. */
+/** Below this length, a match that contains a space is treated as different text: `redis 1` is not `redis1`. */
 const SPACED_LENGTH_MIN = 12;
 
 const BYTE = String.raw`(?:%(?:25)*|\\+x)`;
 const HEX = String.raw`[\da-fA-F]`;
-/** Colours; UTF-8 as in URLs or C; JSON, Markdown and shells; HTML and Mermaid; SQL; white space, also that of forms. */
+/** Matches ANSI colours, URL and C byte escapes, backslash escapes, HTML and Mermaid entities, SQL quotes, and whitespace or `+`. */
 const ESCAPE = new RegExp(
   String.raw`\x1b\[[\d;]*m|${BYTE}(?:[0-7]${HEX}|[c-fC-F]${HEX}(?:${BYTE}[89abAB]${HEX})+)|\\+(?:u${HEX}{4}|[nrt])?|` +
     String.raw`&(?:amp;)*(?:amp|lt|gt|quot|apos|#x?${HEX}{1,5});|#\d{2,3};|''|[\s+]+`,
@@ -32,7 +32,7 @@ const ESCAPE = new RegExp(
 );
 const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
-/** What an escape stands for. */
+/** Decodes one escape sequence. */
 function unescaped(escape: string): string {
   if (/^(?:%|\\+x)/.test(escape)) {
     const bytes = escape.split(/%|\\+x/).slice(1);
@@ -48,7 +48,7 @@ function unescaped(escape: string): string {
 const kept = (escape: string): string => (escape === " " ? "" : unescaped(escape).replace(/^[\s+\\]$/, ""));
 const plain = (text: string): string => text.replaceAll(ESCAPE, kept);
 
-/** Where each character of `plain(text)` begins and ends in the text. */
+/** Maps each character of the unescaped text to its start and end in the original. */
 function placesOf(text: string, decode = kept): { readonly starts: number[]; readonly ends: number[] } {
   const [starts, ends]: [number[], number[]] = [[], []];
   let at = 0;
@@ -67,7 +67,7 @@ function placesOf(text: string, decode = kept): { readonly starts: number[]; rea
   return { starts, ends };
 }
 
-/** Colours and lone backslashes vanish, and white space still separates words. */
+/** Decodes an escape but keeps word boundaries: colours and lone backslashes vanish, and whitespace becomes a space. */
 const spaced = (escape: string): string =>
   escape === " "
     ? escape
@@ -90,7 +90,7 @@ export function readableText(text: string): {
   };
 }
 
-/** Not from Node's pool of buffers, which simulated programs share. */
+/** Encodes text without using Node's buffer pool, which simulated programs share. */
 const bytesOf = (text: string): Buffer => Buffer.from(new TextEncoder().encode(text).buffer);
 
 function formsOf(value: string): Set<string> {
@@ -98,7 +98,7 @@ function formsOf(value: string): Set<string> {
   const decoded = value.replaceAll(ESCAPE, (escape) => (/^[%\\]/.test(escape) ? unescaped(escape) : escape));
   const encoded = [...new Set([value, decoded])].flatMap((text) => {
     const hex = bytesOf(text).toString("hex");
-    // Up to two other bytes share a group with its beginning. Only the characters that depend on it alone count.
+    // In base64 the value may start at any of three alignments. Keep only the characters that depend on the value alone.
     const base64 = [0, 1, 2].map((shift) => {
       const bytes = bytesOf(" ".repeat(shift) + text);
       return bytes.toString("base64").slice(Math.ceil((shift * 4) / 3), Math.floor((bytes.length * 4) / 3));
@@ -130,11 +130,11 @@ export class SecretSearch {
     }
   }
 
-  /** The occurrences may overlap. */
+  /** Returns all occurrences of the known values. They may overlap. */
   find(text: string): Occurrence[] {
     if (this.pieces.size === 0 || text.length < PIECE_LENGTH) return [];
     const simple = plain(text);
-    // The `%` of `LIKE '%ab12...'` is no escape, so the text is also searched as it is.
+    // The `%` in `LIKE '%ab12...'` is not an escape, so the raw text is searched too.
     const found = this.findIn(text, text, (start, end) => ({ start, end }));
     if (simple === text) return found;
     let places: ReturnType<typeof placesOf> | undefined;
@@ -157,7 +157,7 @@ export class SecretSearch {
           form[offset - before - 1] === simple[at - before - 1]
         )
           before++;
-        // An earlier piece has found it already.
+        // This match was already found through an earlier piece.
         if (before === PIECE_LENGTH) continue;
         while (offset + length < form.length && form[offset + length] === simple[at + length]) length++;
         if (length < PIECE_LENGTH) continue;
@@ -170,7 +170,7 @@ export class SecretSearch {
   }
 }
 
-/** Whether the part of a form from `from` to `to`, found in a text, gives the secret away. */
+/** Whether the matched part of an encoded value, from `from` to `to`, is enough to reveal the secret. */
 function isTelling(form: string, from: number, to: number, value: string, text: string, span: Span): boolean {
   const part = form.slice(from, to);
   if (part.length < SPACED_LENGTH_MIN && / /.test(text.slice(span.start, span.end)) && !/[ +]/.test(value))

@@ -1,5 +1,5 @@
 /**
- * Hides passwords, tokens and cookies. Names and shapes tell which values are secret, and those values are then hidden
+ * Hides passwords, tokens and cookies. Secrets are recognized by their names and shapes, and their values are then hidden
  * wherever they occur. `sim/engine/files/output.ts` applies this to all text that leaves the process.
  */
 import { isCommon, isRandom, isSecret, SECRECY, type Secrecy, secrecyOf } from "./secret-names.ts";
@@ -11,18 +11,18 @@ export const HIDDEN = "[hidden]";
 export class Secrets {
   // oxlint-disable-next-line no-restricted-properties -- It changes what reports show, and no run.
   readonly areShown = process.env["CACHE_SIM_SHOW_SECRETS"] === "1";
-  /** Its values are hidden too. */
+  /** Another set of secrets whose values are hidden too. */
   base: Secrets | undefined;
   readonly values = new Set<string>();
-  /** By machine file: replaces the rows of its copied databases. */
+  /** For each machine file, a function that replaces the row values of its copied databases with pseudonyms. */
   readonly pseudonymizers = new Map<string, (text: string) => string>();
   private readonly names = new Set<string>();
   private search = new SecretSearch();
-  /** Most runs never search for their secrets, so the search learns of them late. */
+  /** Values not yet added to the search index, which is built lazily because most runs never search. */
   private unsearched: string[] = [];
 
   /**
-   * @param data in which secrets are to be noted, such as environment variables
+   * @param data scanned for secrets, such as environment variables
    * @param names see {@link keep}
    */
   constructor(data?: unknown, names: readonly string[] = []) {
@@ -30,12 +30,12 @@ export class Secrets {
     this.note(data);
   }
 
-  /** Whether it knows of any program. If not, output costs nothing. */
+  /** Whether any secret or name has been registered. If not, output needs no filtering. */
   get isUsed(): boolean {
     return !this.areShown && (this.values.size + this.names.size > 0 || this.base?.isUsed === true);
   }
 
-  /** Names of machines, operations and files stay readable, also if a password is the same. */
+  /** Registers names of machines, operations and files that must stay readable, even if a password is the same. */
   keep(names: readonly string[]): void {
     for (const name of names) this.names.add(name);
   }
@@ -62,7 +62,7 @@ export class Secrets {
     return this.hideIn(text);
   }
 
-  /** The same for all texts in arrays and plain objects. Returns a copy. */
+  /** Like `hide`, for all strings in arrays and plain objects. Returns a copy. */
   hideIn<T>(data: T): T {
     if (this.areShown) return data;
     return mapLeaves(data, (text, name, secrecy) =>
@@ -70,7 +70,7 @@ export class Secrets {
     );
   }
 
-  /** Hides only the values noted before. Names in the text do not count, so its syntax stays intact. */
+  /** Hides only the values noted before. It does not look for secret names, so the text's syntax stays intact. */
   hideKnown(text: string): string {
     const shown = hidden(text, this.find(text));
     return shown === text ? this.withPseudonyms(text) : this.hideKnown(shown);
@@ -94,7 +94,7 @@ export class Secrets {
     this.unsearched = [];
   }
 
-  /** Also the names that it has kept. */
+  /** Forgets the kept names and the pseudonymizers as well as the values. */
   forgetAll(): void {
     this.forget();
     this.names.clear();
@@ -106,7 +106,7 @@ export class Secrets {
     return this.base?.isKept(value) === true;
   }
 
-  /** Returns where the text has secrets by name or shape. */
+  /** Notes the secrets that a text has by name or shape, and returns their spans. */
   private learn(text: string, name: string, secrecy: Secrecy): readonly Span[] {
     const isWhole = isSecret(name, text, secrecy);
     const named = findSecrets(text);
@@ -115,7 +115,7 @@ export class Secrets {
     for (const span of named) {
       const value = text.slice(span.start, span.end);
       this.add(value);
-      // Programs pass on the token without its scheme, and one cookie without the others.
+      // Also note the token without its scheme, and each cookie by itself, because programs pass them on that way.
       if (/authorization$/i.test(span.name)) this.add(value.slice(value.indexOf(" ") + 1));
       if (!/cookie$/i.test(span.name)) continue;
       const pairs = /^set/i.test(span.name) ? /^[^=]*=([^;\n]*)/gm : /=([^;]*)/g;
@@ -125,13 +125,13 @@ export class Secrets {
   }
 }
 
-/** What the programs of this thread are given: their variables, and their files. */
+/** The secrets in the environment variables and files that this thread's programs are given. */
 export const givenSecrets = new Secrets();
-/** Those, and what runs have shown to be secret. */
+/** The given secrets, plus those discovered during runs. */
 export const knownSecrets = new Secrets();
 knownSecrets.base = givenSecrets;
 
-/** Changes the error itself, so that it keeps its class. */
+/** Hides the secrets in an error and its causes. It modifies the error in place, so that its class is preserved. */
 export function withoutSecretsInError<T>(error: T): T {
   if (!(error instanceof Error) || !knownSecrets.isUsed) return error;
   for (const field of ["message", "stack"] as const) {
@@ -143,7 +143,7 @@ export function withoutSecretsInError<T>(error: T): T {
   return error;
 }
 
-/** The keys in a list or a URL, and the password of HTTP's Basic scheme. */
+/** Extracts the secrets inside a value: keys in a list or a URL, and the password of HTTP Basic credentials. */
 function partsOf(value: string): string[] {
   const parts = value.split(/[\s,;:/@?&="]+/).filter((part) => part !== value && isRandom(part));
   if (!/^(?:[A-Za-z\d+/]{4})+(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(value)) return parts;
@@ -153,7 +153,7 @@ function partsOf(value: string): string[] {
 // oxlint-disable-next-line no-control-regex
 export const LAYOUT = /\n|\x1b\[[\d;]*m/g;
 
-/** Line ends and colours stay, and so do the quotes and escapes around a span, and the ellipsis of one that was shortened. */
+/** Replaces each span with `[hidden]`. Keeps line breaks and colours, the surrounding quotes and escapes, and a trailing ellipsis. */
 function hidden(text: string, spans: readonly Span[]): string {
   let [shown, done] = ["", 0];
   for (const span of spans.toSorted((a, b) => a.start - b.start)) {
@@ -163,7 +163,7 @@ function hidden(text: string, spans: readonly Span[]): string {
     if (end <= start) continue;
     const isNew = start > done || done === 0;
     const before = text.slice(done, start);
-    // It begins within an escape if an odd number of backslashes precedes it.
+    // If an odd number of backslashes precedes the span, it starts inside an escape, so drop the last backslash.
     shown += before.endsWith("\\") ? before.replace(/(?<!\\)((?:\\\\)*)\\$/, "$1") : before;
     shown += (isNew ? HIDDEN : "") + (text.slice(start, end).match(LAYOUT) ?? []).join("");
     done = end;
@@ -171,10 +171,10 @@ function hidden(text: string, spans: readonly Span[]): string {
   return shown + text.slice(done);
 }
 
-/** No number with fewer digits is hidden, except beside a name such as `password`. */
+/** Smaller numbers are hidden only next to a name such as `password`. */
 const NUMBER_MIN = 1e9;
 
-/** Calls `change` with each text, name and long number. A copy has what it returns, if anything. */
+/** Copies data, passing each string, key and large number through `change`. A result of undefined keeps the original. */
 export function mapLeaves<T>(
   data: T,
   change: (text: string, name: string, secrecy: Secrecy) => string | undefined,

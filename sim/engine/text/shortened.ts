@@ -1,6 +1,6 @@
-/** A text of at most `lengthMax` characters. One that had more ends with an ellipsis. */
+/** Truncates a text to at most `lengthMax` characters, ending with an ellipsis if it was longer. */
 export function shortened(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
-  // Half a surrogate pair is no character.
+  // Do not leave half of a surrogate pair at the end.
   return `${text.slice(0, lengthMax - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
 }

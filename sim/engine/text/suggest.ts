@@ -21,10 +21,7 @@ export function suggest(text: string, candidates: readonly string[]): string | u
 
 const TEXT_LENGTH_MAX = 64;
 
-/**
- * What a message says about a wrong text: what was expected, as a phrase after the word "expected", and what
- * the user probably meant.
- */
+/** Describes invalid input for an error message: a phrase to follow the word "expected", and what the user probably meant. */
 export interface Mistake {
   readonly expected: string;
   readonly suggestion: string | undefined;
@@ -36,7 +33,7 @@ export function didYouMean(text: string, candidates: readonly string[]): string 
   return meant === undefined ? "" : `; did you mean "${meant}"?`;
 }
 
-/** For example "a, b or c". */
+/** Joins names as in "a, b or c". */
 export function alternatives(names: readonly string[]): string {
   if (names.length <= 1) return names.join("");
   return `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
@@ -44,7 +41,7 @@ export function alternatives(names: readonly string[]): string {
 
 const NAMES_SHOWN_MAX = 12;
 
-/** For example "the machines n1, n2 or n3". If there are too many for a line, only their number. */
+/** Formats a phrase such as "one of the machines n1, n2 or n3". If there are too many names for a line, gives only their number. */
 export function oneOf(what: string, names: readonly string[]): string {
   if (names.length === 0) return `one of the ${what} (there are none)`;
   if (names.length > NAMES_SHOWN_MAX) return `one of the ${names.length} ${what}`;
@@ -77,7 +74,7 @@ function at(row: readonly number[], index: number): number {
   return row[index] as number;
 }
 
-/** For example `expected one of the zones z1 or z2, got "z11"; did you mean "z1"?`. */
+/** Formats a message such as `expected one of the zones z1 or z2, got "z11"; did you mean "z1"?`. */
 export function unknownName(what: string, given: string, names: readonly string[]): string {
   return `expected ${oneOf(what, names)}, got "${given}"${didYouMean(given, names)}`;
 }

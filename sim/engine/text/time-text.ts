@@ -6,7 +6,7 @@ export function instant(us: number): string {
   return us === Number.POSITIVE_INFINITY ? "never" : (us / 1000).toFixed(3);
 }
 
-/** The same with a unit: "1204.350 ms". */
+/** Like `instant`, with the unit: "1204.350 ms". */
 export function time(us: number): string {
   return us === Number.POSITIVE_INFINITY ? "never" : `${instant(us)} ms`;
 }

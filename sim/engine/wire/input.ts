@@ -1,12 +1,12 @@
-/** A decoder is a generator that yields while it waits for bytes. So it reads like code that has them all. */
+/** A decoder is a generator that yields while it waits for bytes, so it can be written as if all bytes were already there. */
 export type Reading<T = void> = Generator<void, T, void>;
 
-/** The bytes that one side of a connection has written, and a decoder has not taken yet. */
+/** Buffers the bytes that one side of a connection has written, until a decoder consumes them. */
 export class Input {
-  /** How many bytes have been taken. */
+  /** The number of bytes consumed so far. */
   position = 0;
   isEnded = false;
-  /** How many bytes wait. */
+  /** The number of bytes that are buffered. */
   length = 0;
   private chunks: Buffer[] = [];
 
@@ -15,7 +15,7 @@ export class Input {
     this.length += bytes.length;
   }
 
-  /** Waits for so many bytes, and returns all that are there. */
+  /** Waits until at least `count` bytes are buffered, and returns all buffered bytes without consuming them. */
   *peek(count = 1): Reading<Buffer> {
     while (this.length < count) yield;
     if (this.chunks.length !== 1) this.chunks = [Buffer.concat(this.chunks)];
@@ -44,7 +44,7 @@ export class Input {
     return all.toString("utf8", 0, end);
   }
 
-  /** Waits for a byte or for the end. */
+  /** Waits for a byte or for the end of the input, and returns whether there is a byte. */
   *hasMore(): Reading<boolean> {
     while (this.length === 0 && !this.isEnded) yield;
     return this.length > 0;
@@ -53,7 +53,7 @@ export class Input {
 
 const [CR, LF] = [13, 10];
 
-/** Most lines have a few bytes, for which a call of `indexOf` costs more than this loop. */
+/** Finds the first CRLF. Most lines are so short that this loop is faster than calling `indexOf`. */
 function lineEndIn(bytes: Buffer): number {
   for (let at = 1; at < bytes.length; at++) if (bytes[at] === LF && bytes[at - 1] === CR) return at - 1;
   return -1;
@@ -65,13 +65,13 @@ export function inputOf(bytes: Buffer): Input {
   return input;
 }
 
-/** The result, or undefined if bytes are missing. What was taken until then stays taken. */
+/** Runs a decoder on the buffered bytes. Returns undefined if it needs more; bytes that it consumed are not put back. */
 export function withoutWaiting<T>(reading: Reading<T>): T | undefined {
   const step = reading.next();
   return step.done === true ? step.value : undefined;
 }
 
-/** All complete messages in the bytes. */
+/** Decodes all complete messages in the bytes. */
 export function readAll<T>(bytes: Buffer, read: (input: Input) => Reading<T>): T[] {
   const input = inputOf(bytes);
   const messages: T[] = [];
@@ -101,7 +101,7 @@ export class Fields {
     return this.take(1).readUInt8();
   }
 
-  /** A text that ends with a zero. */
+  /** Reads a null-terminated string. */
   text(): string {
     const text = this.take(this.rest.indexOf(0)).toString();
     this.take(1);

@@ -1,13 +1,13 @@
 /** The Redis protocol, RESP2 and RESP3. */
 import type { Input, Reading } from "./input.ts";
 
-/** A map is a list of its keys and values in turn. An integer that a number cannot hold is a text. */
+/** A decoded RESP value. A map becomes a list of alternating keys and values, and an unsafe integer becomes a string. */
 export type RespValue = string | number | null | RespValue[];
 
 export interface RespOptions {
   /** Decodes bulk strings. Default: UTF-8. */
   readonly textOf?: (bytes: Buffer) => string;
-  /** Whether an error, at any depth, is thrown. Default: it is a text. */
+  /** Whether to throw an error reply, even a nested one. By default it is returned as a string. */
   readonly throwsErrors?: boolean;
 }
 
@@ -15,7 +15,7 @@ export function respCommand(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
 }
 
-/** Each character stands for a byte. */
+/** Encodes a command whose strings hold one byte per character, for sending as Latin-1. */
 export const latin1Command = (words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 

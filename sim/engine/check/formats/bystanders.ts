@@ -5,8 +5,8 @@ import type { RecordedOperation } from "./recorded-history.ts";
 import type { Remarks } from "./remarks.ts";
 
 /**
- * Leaves out who has a name and only does what no model knows, and never hears how it went (`info`): tests give such
- * names to their nemesis, which kills and parts machines.
+ * Removes bystanders: named (non-numeric) processes whose operations are all unknown to the model and indeterminate (`info`).
+ * Such a process is usually the test's nemesis, which kills and partitions machines.
  */
 export function withoutBystanders(
   operations: RecordedOperation[],
@@ -22,7 +22,7 @@ export function withoutBystanders(
   return left;
 }
 
-/** The same for operations that come one by one. Those that may be a bystander's wait until that is known. */
+/** The streaming form of `withoutBystanders`. A process's operations are buffered until it turns out to be a client. */
 export async function* streamWithoutBystanders(
   items: AsyncIterable<HistoryItem>,
   model: Model | undefined,
@@ -49,7 +49,7 @@ export async function* streamWithoutBystanders(
   else remarks.asideCount += 2 * left.length;
 }
 
-/** Whether an operation may be a bystander's. */
+/** Whether an operation may come from a nemesis: it is indeterminate, unknown to the model, and its process is not a number. */
 export function isStrange({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
   if (result !== "indeterminate" || /^\d+$/.test(process)) return false;
   return !(model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f));

@@ -1,16 +1,16 @@
 import { daysSince1970 } from "../../plan/recorded/time-text.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 
-/** More digits than a number has exactly. */
+/** Matches integers that may have too many digits for a double. */
 const LONG = /^-?\d{16,}$/;
 
-/** What else programs call the time of an event. It is one if it reads like a time. */
+/** Other field names for the timestamp of an event. Such a field is used only if its value parses as a time. */
 export const OTHER_TIME_NAMES: readonly string[] =
   "timestamp ts at t time-ns time_ns time-ms time_ms wall-time wall_time".split(" ");
 
 /**
- * Reads times as they are written: nanoseconds, or a date with a time. Since 1970 there have been more nanoseconds than a
- * number can hold, and what matters is how far times are apart: then they are counted from the first one.
+ * Creates a parser for timestamps, written as nanoseconds or as a date and time. Nanoseconds since 1970 do not fit in a double,
+ * and only differences matter, so such timestamps are returned relative to the first one.
  */
 export function createClockTexts(name: string): (text: string, line: number) => number | undefined {
   const toNs = createClock();
@@ -26,9 +26,9 @@ export function createClockTexts(name: string): (text: string, line: number) => 
 }
 
 /**
- * The same for an event, whose time may have several names.
+ * Creates a parser for the timestamp of an event, which may be under one of several field names.
  *
- * @returns is given the text of each field, empty for one that is not there
+ * @returns a function whose `textOf` gives the text of a field, or "" if the field is missing
  */
 export function createEventClock(name: string) {
   const toNs = createClockTexts(name);
@@ -45,7 +45,7 @@ export function createEventClock(name: string) {
   };
 }
 
-/** Milliseconds with all the digits of their nanoseconds. What is no number stays as it is. */
+/** Converts milliseconds to nanoseconds as text, without losing digits. Text that is not a number is returned unchanged. */
 function nsTextOfMs(text: string): string {
   const [, whole, fraction = ""] = /^"?(\d+)(?:\.(\d*))?[NM"]?$/.exec(text) ?? [];
   if (whole !== undefined) return whole + fraction.padEnd(6, "0").slice(0, 6);
@@ -53,9 +53,9 @@ function nsTextOfMs(text: string): string {
   return Number.isFinite(ms) ? `${Math.round(ms * 1_000_000)}` : text;
 }
 
-/** Null for what is no time. */
+/** Creates a function that parses a timestamp to nanoseconds, and returns null for any other text. */
 function createClock(): (text: string) => number | null {
-  /** Long and short numbers count from the same moment, or they could not be compared. */
+  /** Long and short timestamps must share one origin, or they could not be compared. */
   let originNs: bigint | null = null;
   let firstDateNs: bigint | null = null;
   return (text) => {
@@ -80,7 +80,7 @@ function createClock(): (text: string) => number | null {
 const DATE =
   /^(?:#inst\s*)?"?(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:Z|([+-])(\d\d)(?::?(\d\d))?)?(?:\[[\w/+-]+\])?"?$/;
 
-/** Nanoseconds since the year 0 of a date with a time; null when it is none. Simulations have no `Date`. */
+/** Parses a date and time to nanoseconds since 1970, or returns null. Avoids `Date`, which simulations must not use. */
 function nsOfDate(text: string): bigint | null {
   const parts = DATE.exec(text);
   if (parts === null) return null;

@@ -1,17 +1,14 @@
 import type { Data } from "./recorded-history.ts";
 
-/** What the same words mean to different tools. */
+/** Conventions on which history formats disagree. */
 export interface Dialect {
-  /**
-   * What a read of null says: that there was nothing, or nothing at all (any value may have been there, as Knossos has
-   * it).
-   */
+  /** Whether a read of null means that the key was absent, or carries no information (as in Knossos). */
   readonly nilRead: "absent" | "unknown";
   /**
-   * What a failed compare-and-set says: that the value was another one, or nothing at all. Where tools print errors, one
-   * that failed with an error says nothing (`mismatch-without-error`).
+   * Whether a failed compare-and-set proves that the value was different (`mismatch`), or carries no information (`ignored`).
+   * With `mismatch-without-error`, it proves a mismatch only if the event has no error.
    */
   readonly failedCas: "mismatch" | "mismatch-without-error" | "ignored";
-  /** What is there in the beginning, if the format says so for a model. */
+  /** The format's default initial values, by model name. */
   readonly initial: Readonly<Record<string, Data>>;
 }

@@ -2,11 +2,11 @@ import type { EtcdCondition, EtcdRequest, EtcdResponse, EtcdResult, EtcdStep } f
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data } from "./recorded-history.ts";
 
-/** Reads requests and responses as the tests of etcd write them, by the names of their fields in Go. */
+/** A request or response from etcd's robustness tests, as JSON with the field names of the Go structs. */
 
 export type Fields = Readonly<Record<string, Data>>;
 
-/** Null for a request that changes nothing that is judged. */
+/** Parses a request. Returns null for defragmentation and compaction, which do not affect the checked state. */
 export function requestIn(input: Fields, line: number): EtcdRequest | null {
   const type = textOf(input["Type"]);
   if (type === "defragment" || type === "compact") return null;
@@ -44,7 +44,7 @@ function conditionOf(condition: Fields): EtcdCondition {
 
 function stepOf(operation: Fields, line: number): EtcdStep {
   const type = textOf(operation["Type"]).replace(/-operation$/, "");
-  // Older reports have the fields of all three in one.
+  // Older reports put the fields of range, put and delete directly in the operation.
   if (type === "range") return getOf(fieldsOf(operation["Range"] ?? operation));
   if (type === "delete") return { f: type, key: textOf(fieldsOf(operation["Delete"] ?? operation)["Key"]) };
   if (type === "put") {
@@ -72,7 +72,7 @@ function getOf(range: Fields): EtcdStep {
 
 const LAST_KEY = "\u{10ffff}";
 
-/** The first key after all that begin with a text. */
+/** The smallest key that sorts after all keys with this prefix. */
 function afterPrefix(prefix: string): string {
   if (prefix === "") return LAST_KEY;
   return prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
@@ -92,7 +92,7 @@ export function responseIn(output: Fields): EtcdResponse {
   };
 }
 
-/** Puts have neither pairs nor a number, but that also is what a delete says that found nothing. */
+/** Returns the pairs that a read found, or the number of deleted keys. A put yields 0, like a delete that found nothing. */
 function foundOf({ KVs: pairs, Deleted: deleted }: Fields): EtcdResult {
   if (!Array.isArray(pairs)) return numberOf(deleted);
   return pairs.map((pair) => {
@@ -103,7 +103,7 @@ function foundOf({ KVs: pairs, Deleted: deleted }: Fields): EtcdResult {
 
 const HASHED_LENGTH = 20;
 
-/** Long values are reported by their hash: in most places, so that here they are in all. */
+/** etcd reports most long values by their hash. We hash the remaining long values too, so that they can be compared. */
 export function valueOf(value: Data | undefined): string {
   if (!isFields(value)) return textOf(value);
   if (numberOf(value["Hash"]) !== 0) return `#${textOf(value["Hash"])}`;
@@ -112,7 +112,7 @@ export function valueOf(value: Data | undefined): string {
   return bytes.length < HASHED_LENGTH ? text : `#${fnv1a(bytes)}`;
 }
 
-/** The hash of Fowler, Noll and Vo (1a) in 32 bits. */
+/** The 32-bit FNV-1a hash. */
 function fnv1a(bytes: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -7,9 +7,9 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * The operations that etcd's robustness tests report of each client, in Porcupine's form: `Input` is a request and
- * `Output` a response. What says nothing is left out: defragmentations, compactions, and reads that failed. What watchers
- * saw (`Responses`) tells which of the unanswered requests took place.
+ * Reads the client reports of etcd's robustness tests, which are Porcupine operations with a request as `Input` and a response as
+ * `Output`. Defragmentations, compactions and failed reads are skipped, because they carry no information. Watch events
+ * (`Responses`) show which of the requests without a response took effect.
  */
 export async function* etcdOperations(pieces: AsyncIterable<Piece>): AsyncGenerator<RecordedOperation> {
   const operations: EtcdOperation[] = [];
@@ -53,7 +53,7 @@ function operationOf(fields: ExactFields, line: number): EtcdOperation | null {
   if (request === null) return null;
   if (!fields.has("Output")) throw new HistoryProblem(line, "no Output field (etcd's response)");
   const output = fieldsOf(fields.exact("Output"));
-  // Older reports have an error without its text.
+  // Older reports have only `Err`, without an error message.
   const hasFailed =
     isText(output["Error"]) || isText(output["ClientError"]) || (output["Err"] ?? null) !== null;
   if (hasFailed && isEtcdRead(request)) return null;

@@ -1,18 +1,18 @@
 import type { Data, RecordedOperation } from "./recorded-history.ts";
 
-/** What clients ask of etcd and are answered, in short words. */
+/** One step of an etcd request. */
 export interface EtcdStep {
   readonly f: "get" | "put" | "delete" | "grant" | "revoke";
   /** A key, or the name of a lease. */
   readonly key: string;
   readonly value?: string;
   readonly lease?: string;
-  /** Of a read of all keys from one to before another, and how many it wants at the most. */
+  /** For a range read: the exclusive end of the range, and the maximum number of keys to return. */
   readonly end?: string;
   readonly limit?: number;
 }
 
-/** What a key must be for a transaction to go on; 0 where it is not there. */
+/** A transaction's condition on the revision or version of a key. A value of 0 means that the key is absent. */
 export interface EtcdCondition {
   readonly key: string;
   readonly revision?: number;
@@ -23,44 +23,44 @@ export interface EtcdRequest {
   readonly if?: readonly EtcdCondition[];
   readonly then: readonly EtcdStep[];
   readonly else?: readonly EtcdStep[];
-  /** Of a read of the past: its revision. */
+  /** The revision at which a historical read is made. */
   readonly at?: number;
-  /** Of a request without an answer: the revisions that it may have made, as others show. */
+  /** For a request without a response: the revisions that it may have created, inferred from other operations. */
   readonly within?: readonly number[] | undefined;
 }
 
-/** What a step found, `[key, value, revision]` each; else how many keys it deleted. */
+/** The result of a step: the `[key, value, revision]` entries that it read, or the number of keys that it deleted. */
 export type EtcdResult = readonly (readonly [key: string, value: string, revision: number])[] | number;
 
 export interface EtcdResponse {
   readonly results?: readonly EtcdResult[];
-  /** True when a condition was not met. */
+  /** True if a condition of the transaction failed, so that its `else` branch ran. */
   readonly isElse?: true;
-  /** That of the whole store. */
+  /** The revision of the whole store. */
   readonly revision?: number;
 }
 
-/** An operation as etcd has it. */
+/** A recorded operation with a parsed etcd request and response. */
 export interface EtcdOperation extends Omit<RecordedOperation, "f" | "input" | "output"> {
   readonly request: EtcdRequest;
-  /** Null where nobody knows whether it happened. */
+  /** Null if the outcome of the request is unknown. */
   readonly response: EtcdResponse | null;
   readonly callUs: number;
   readonly returnUs: number;
 }
 
-/** What watchers saw of a change. */
+/** A change that a watcher observed. */
 export interface EtcdChange extends Pick<EtcdStep, "key" | "value"> {
   readonly f: "put" | "delete";
   readonly revision: number;
 }
 
-/** What only reads. */
+/** Whether the request is read-only. */
 export function isEtcdRead({ then, else: otherwise = [] }: EtcdRequest): boolean {
   return [...then, ...otherwise].every(({ f }) => f === "get");
 }
 
-/** A request as a history shows it: a single step is called by its name, with its key and value alone. */
+/** Converts a request to the `f` and `input` of a history. A single unconditional step is shown as itself, not as a `txn`. */
 export function shownRequest(request: EtcdRequest): Pick<RecordedOperation, "f" | "input"> {
   const [only, ...others] = request.then;
   const isSingle = only !== undefined && others.length === 0 && request.if === undefined;

@@ -1,19 +1,19 @@
 import { countEach, groupBy } from "../../kernel/collections.ts";
 import type { EtcdChange, EtcdOperation, EtcdRequest, EtcdResponse } from "./etcd-request.ts";
 
-/** More revisions without a request than this, for each request, and they say nothing of the unanswered ones. */
+/** With more unexplained revisions per request than this, we do not try to match them to requests without a response. */
 const FREE_RATIO_MAX = 2;
 
-/** How many numbers all requests may carry together. */
+/** Limits the total size of the `within` lists of all requests. */
 const TESTS_MAX = 10_000_000;
 const UNREAD = "a value that nobody read";
 
 /**
- * Finds out what it can of requests that were never answered. Each change makes a revision of its own: whoever read what
- * such a request wrote names it; and any other one can only have made a revision that no answered request has made. What
- * had no room happened after all that was answered, or never.
+ * Narrows down the outcome of requests without a response, using the fact that each change creates its own revision. If the
+ * request's write was read, the read gives its revision. Otherwise it can only have created a revision that no completed request
+ * created. A request that fits no such revision took effect after all completed requests or never, and is dropped.
  *
- * @param changes what watchers saw
+ * @param changes the changes that watchers observed
  */
 export function settleUnanswered(
   operations: readonly EtcdOperation[],
@@ -42,7 +42,7 @@ export function settleUnanswered(
   });
 }
 
-/** Whether a request writes what watchers saw of a revision. */
+/** Whether a request contains all the changes that watchers observed at a revision. */
 function mayHaveMade({ then, else: otherwise = [] }: EtcdRequest, changes: readonly EtcdChange[] = []) {
   const steps = [...then, ...otherwise];
   return changes.every((change) =>
@@ -50,7 +50,7 @@ function mayHaveMade({ then, else: otherwise = [] }: EtcdRequest, changes: reado
   );
 }
 
-/** What nobody read may have been anything: then requests are alike, and a search has fewer to choose from. */
+/** Replaces values that were never read with a placeholder. This makes requests identical, which shrinks the search. */
 function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<string>): EtcdRequest {
   const steps = then.map((step) =>
     step.f === "put" && !read.has(nameOf(step.key, step.value)) ? { ...step, value: UNREAD } : step,
@@ -58,7 +58,7 @@ function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<stri
   return { ...request, then: steps };
 }
 
-/** Each key and value that an answer has. */
+/** Collects the key-value pairs that appear in any response. */
 function findRead(operations: readonly EtcdOperation[]): ReadonlySet<string> {
   const results = operations.flatMap(({ response }) => response?.results ?? []);
   return new Set(
@@ -68,18 +68,21 @@ function findRead(operations: readonly EtcdOperation[]): ReadonlySet<string> {
   );
 }
 
-/** Leases change without a revision. */
+/** Whether the request grants or revokes a lease, which can happen without a new revision. */
 function hasLeases({ then }: EtcdRequest): boolean {
   return then.some(({ f }) => f === "grant" || f === "revoke");
 }
 
 interface Seen {
   readonly revision: number;
-  /** When the first that saw it had returned. */
+  /** When the first operation that saw the value returned. */
   readonly returnUs: number;
 }
 
-/** By key and value: where it was seen. Only what was written once says who wrote it. */
+/**
+ * Maps each key-value pair to its first observation. Only pairs written exactly once are included, since they identify their
+ * writer.
+ */
 function findSeen(
   operations: readonly EtcdOperation[],
   changes: readonly EtcdChange[],
@@ -111,7 +114,7 @@ function nameOf(key: string, value: string | undefined): string {
   return JSON.stringify([key, value]);
 }
 
-/** A request whose write was seen has happened by then. */
+/** If another operation saw the write of a request without a response, the request is treated as completed by that time. */
 function withSeen(operation: EtcdOperation, seen: ReadonlyMap<string, Seen>): EtcdOperation {
   if (operation.response !== null) return operation;
   for (const { key, value } of operation.request.then) {
@@ -124,7 +127,7 @@ function withSeen(operation: EtcdOperation, seen: ReadonlyMap<string, Seen>): Et
   return operation;
 }
 
-/** Whether an answered request certainly made a revision. */
+/** Whether a completed request certainly created a revision. */
 function hasChanged({ then, else: otherwise = [] }: EtcdRequest, { results, isElse }: EtcdResponse): boolean {
   const done = isElse === true ? otherwise : then;
   return done.some(({ f }, place) => f === "put" || (f === "delete" && (results?.[place] ?? 0) !== 0));

@@ -1,36 +1,36 @@
 import { OTHER_TIME_NAMES } from "./clock-texts.ts";
 import type { Data } from "./recorded-history.ts";
 
-/** The fields of an event, by the names that Jepsen gives them. */
+/** The fields of an event, under their Jepsen names. */
 export interface EventFields {
   readonly names: readonly string[];
-  /** Null for what is not there. */
+  /** Returns null if the field is missing. */
   value(name: string): Data;
   has(name: string): boolean;
-  /** In nanoseconds; undefined when it is not there. */
+  /** The event's timestamp in nanoseconds, or undefined if it has none. */
   timeNs(): number | undefined;
 }
 
-/** What else programs call the key of an event: often what it is a key of. */
+/** Other field names that programs use for the key of an event. */
 const OTHER_KEY_NAMES: ReadonlySet<string> = new Set(
   "k object obj item resource register counter set queue topic lock account".split(" "),
 );
 
-/** What else programs call the value of an event. */
+/** Other field names that programs use for the value of an event. */
 const OTHER_VALUE_NAMES: ReadonlySet<string> = new Set(
   "v val values arg args argument arguments input output result ret return returned response data payload".split(
     " ",
   ),
 );
 
-/** What is read, and what identifies neither an object nor a time. */
+/** Field names that need no warning: we either read them, or they identify neither an object nor a time. */
 const PLAIN_NAMES: ReadonlySet<string> = new Set([
   ...OTHER_KEY_NAMES,
   ...OTHER_TIME_NAMES,
   ..."process type f value key time ttl-ms found index error exception node link debug final?".split(" "),
 ]);
 
-/** Null for an event without a key. */
+/** Returns the key of an event, or null if it has none. */
 export function keyOf(fields: EventFields): Data {
   const name = fields.names.includes("key")
     ? "key"
@@ -38,12 +38,12 @@ export function keyOf(fields: EventFields): Data {
   return name === undefined ? null : fields.value(name);
 }
 
-/** What an event without a value seems to have instead; undefined when there is nothing. */
+/** If an event has no `value` field, returns the name of a field that looks like a substitute. */
 export function otherValueName({ names }: EventFields): string | undefined {
   return names.includes("value") ? undefined : names.find((name) => OTHER_VALUE_NAMES.has(name));
 }
 
-/** The names of fields that are passed over and might matter. */
+/** The names of ignored fields that might matter to the verdict. */
 export function strangeNames({ names }: EventFields): readonly string[] {
   return names.every((name) => PLAIN_NAMES.has(name)) ? NONE : names.filter((name) => !PLAIN_NAMES.has(name));
 }

@@ -1,4 +1,4 @@
-/** Reads the events of Jepsen and Knossos, as EDN and as JSON. */
+/** Parsers for Jepsen and Knossos events, in EDN and in JSON. */
 import { createEventClock } from "./clock-texts.ts";
 import type { EventFields } from "./event-fields.ts";
 import { eventOf, type EventParser } from "./history-event.ts";
@@ -27,7 +27,7 @@ export function ednEvents(): EventParser {
   };
 }
 
-/** Reads the same events as JSON, as elle-cli has them: `{"process":0,"type":"invoke","f":"write","value":3}`. */
+/** Reads Jepsen events in JSON, as elle-cli accepts them: `{"process":0,"type":"invoke","f":"write","value":3}`. */
 export function jsonEvents(): EventParser {
   const toNs = createEventClock("time");
   return ({ text, line }) => {
@@ -36,7 +36,7 @@ export function jsonEvents(): EventParser {
   };
 }
 
-/** Names of Clojure's as other programs write them. */
+/** Strips the leading colon that some programs keep when they write a Clojure keyword as JSON. */
 function nameWithoutColon(name: string): string {
   return name.startsWith(":") ? name.slice(1) : name;
 }

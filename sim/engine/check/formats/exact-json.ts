@@ -1,27 +1,27 @@
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data } from "./recorded-history.ts";
 
-/** Stands before the digits of a whole number that JSON.parse would round. */
+/** The prefix that marks a string as the digits of an integer that JSON.parse would round. */
 const MARK = "\u0000";
 
-/** Texts, which are passed over, and whole numbers with more digits than are exact. */
+/** Matches integers of 16 or more digits. Strings are matched too, so that digits inside them can be skipped. */
 const TEXTS_AND_LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g;
 
-/** One JSON object, in which no whole number was rounded. */
+/** A JSON object that was parsed without rounding large integers. */
 export interface ExactFields {
   readonly names: readonly string[];
   has(name: string): boolean;
-  /** Null for a name that it does not have. A whole number beyond 2^53 is a text, as exact-number.ts has it. */
+  /** Returns null for a missing field. An integer beyond 2^53 becomes a string with the suffix "N" (see exact-number.ts). */
   value(name: string): Data;
-  /** The same with such numbers as their digits alone. */
+  /** Like `value`, but large integers become strings of digits without a suffix. */
   exact(name: string): Data;
-  /** A number as it is written; empty for a name that it does not have. */
+  /** Returns a numeric field as text, or "" if the field is missing. */
   digits(name: string): string;
 }
 
 /**
- * @param nameOf how fields are called that are written in several ways
- * @throws HistoryProblem when it is no JSON object
+ * @param nameOf normalizes field names that have several spellings
+ * @throws HistoryProblem if the text is not a JSON object
  */
 export function parseExactJson(text: string, line: number, nameOf = (name: string) => name): ExactFields {
   let hasLong = false;
@@ -43,7 +43,7 @@ export function parseExactJson(text: string, line: number, nameOf = (name: strin
   const record = parsed as Readonly<Record<string, Data>>;
   const written = Object.keys(record);
   const names = written.map(nameOf);
-  // Of two names that mean the same the last one counts, as of two that are the same.
+  // If two fields have the same normalized name, the last one wins, as with duplicate keys in JSON.
   const valueOf = (name: string): Data | undefined => {
     const place = names.lastIndexOf(name);
     return place === -1 ? undefined : record[written[place] as string];

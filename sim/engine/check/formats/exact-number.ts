@@ -1,11 +1,11 @@
 import type { Data } from "./recorded-history.ts";
 
 /**
- * Numbers of any size as plain data. One that a double holds stays a number. Any other becomes a text in Clojure's
- * notation, the same text for the same value: "9007199254740993N", "0.10000000000000000001M", "1/3", "##Inf".
+ * Represents numbers of any size as plain data. A number that fits in a double stays a number. Any other becomes a canonical
+ * string in Clojure's notation: "9007199254740993N", "0.10000000000000000001M", "1/3", "##Inf".
  */
 
-/** In lowest terms, with a positive denominator. */
+/** A fraction in lowest terms, with a positive denominator. */
 export interface Fraction {
   readonly numerator: bigint;
   readonly denominator: bigint;
@@ -15,13 +15,13 @@ const WHOLE = /^([+-]?)(\d+|0[xX][\da-fA-F]+)N?$/;
 const RADIX = /^([+-]?)([1-9]\d?)[rR]([\da-zA-Z]+)$/;
 const RATIO = /^([+-]?\d+)\/(0*[1-9]\d*)$/;
 const DECIMAL = /^([+-]?\d+)(?:\.(\d*))?(?:[eE]([+-]?\d+))?(M?)$/;
-/** The texts that `fractionData` makes. */
+/** Matches the strings that `fractionData` produces. */
 const EXACT_TEXT = /^-?\d+(?:N|\.\d+M|\/[1-9]\d*)$/;
 
 /** Limits the length of a number and its exponent: exact arithmetic is quadratic in them. */
 const DIGITS_MAX = 2000;
 
-/** The value of a word of EDN; undefined if it is no number. */
+/** Parses an EDN token as a number, or returns undefined if it is not one. */
 export function parseNumber(word: string): number | string | undefined {
   if (word.length > DIGITS_MAX) return undefined;
   const [, sign, digits] = WHOLE.exec(word) ?? [];
@@ -62,7 +62,7 @@ function parseRadix(word: string): Fraction | null {
   return fraction(sign === "-" ? -value : value, 1n);
 }
 
-/** The exact value of a number of a history; a double counts as the decimal that it prints as. Null for other data. */
+/** The exact value of a number in a history, or null for other data. A double counts as the decimal that it prints as. */
 export function fractionOf(value: Data): Fraction | null {
   if (Number.isSafeInteger(value)) return { numerator: BigInt(value as number), denominator: 1n };
   if (typeof value === "number") return parseFraction(String(value));
@@ -88,7 +88,7 @@ export function addFractions(a: Fraction, b: Fraction): Fraction {
   return fraction(a.numerator * b.denominator + b.numerator * a.denominator, a.denominator * b.denominator);
 }
 
-/** The nearest double, or one next to it. */
+/** Converts a fraction to the nearest double, or one next to it. */
 export function approximate({ numerator, denominator }: Fraction): number {
   return Number(numerator) / Number(denominator);
 }
@@ -99,7 +99,7 @@ function wholeData(value: bigint): number | string {
 
 export function fractionData({ numerator, denominator }: Fraction): number | string {
   if (denominator === 1n) return wholeData(numerator);
-  // A denominator that divides a power of ten divides this one.
+  // If the denominator divides any power of ten, it divides 10^(its bit length).
   const places = denominator.toString(2).length;
   const power = powerOfTen(places);
   if (power % denominator !== 0n) return `${numerator}/${denominator}`;

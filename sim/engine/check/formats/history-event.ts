@@ -7,7 +7,7 @@ import type { Data, UnreadValue } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 import { isTransaction, transactionOf } from "./transaction-parts.ts";
 
-/** One line of a history that records calls and returns apart, as Jepsen does. */
+/** One event of a history that records calls and returns separately, as Jepsen does. */
 export interface HistoryEvent {
   readonly process: string;
   readonly type: EventType;
@@ -18,25 +18,25 @@ export interface HistoryEvent {
   readonly ttlMs?: number;
   readonly isAbsent?: boolean;
   readonly isFinal?: boolean;
-  /** Its place in the history, where that is written down. */
+  /** The event's `:index` field, if it has one. */
   readonly index?: number;
-  /** True for a failure that gives another reason than what was found. */
+  /** True for a failure that carries an `:error`, which may be unrelated to the state of the object. */
   readonly hasReason?: boolean;
   readonly unread?: UnreadValue;
-  /** The names of fields that are passed over and might matter. */
+  /** The names of ignored fields that might matter to the verdict. */
   readonly strangeNames?: readonly string[];
 }
 
-/** What is no client's doing: the nemesis, which brings the faults about. */
+/** Returned in place of an event that comes from the nemesis (the fault injector) and not from a client. */
 export const ASIDE = "aside";
 
-/** Stands for the process of an event that has none; see `createUnnamedClients`. */
+/** The placeholder for an event without a process; see `createUnnamedClients`. */
 export const UNNAMED = "";
 
-/** Null for what is no event at all. A parser may remember what came before. */
+/** Parses one piece of a history, and returns null if it is not an event. A parser may keep state between pieces. */
 export type EventParser = (piece: Piece) => HistoryEvent | typeof ASIDE | null;
 
-/** A call, and the three ways to return from it. `info`: whether it happened is not known. */
+/** A call, and the three ways it can end. `info` means that it is unknown whether the operation took effect. */
 export type EventType = "invoke" | "ok" | "fail" | "info";
 
 const EVENT_TYPES: readonly string[] = ["invoke", "ok", "fail", "info"] satisfies readonly EventType[];
@@ -46,11 +46,11 @@ export function isEventType(text: unknown): text is EventType {
 }
 
 /**
- * What a map says that Jepsen, Knossos, Elle or Porcupine wrote: `:process`, `:type`, `:f` and `:value`, with `:key`
- * where there are several, `:time` in nanoseconds, `:index`, `:error`, `:final?`, and two names of our own: `:ttl-ms`, and `:found
- * false` for a read that found nothing. Other names are passed over, and so is what a nemesis says.
+ * Converts a map from Jepsen, Knossos, Elle or Porcupine to an event. Reads `:process`, `:type`, `:f`, `:value`, `:key`, `:time`
+ * (in nanoseconds), `:index`, `:error` and `:final?`, and our own `:ttl-ms` and `:found false` (a read that found nothing). Other
+ * fields are ignored, and a nemesis event yields `ASIDE`.
  *
- * @throws HistoryProblem when it is no event
+ * @throws HistoryProblem if the map is not a valid event
  */
 export function eventOf(fields: EventFields, line: number): HistoryEvent | typeof ASIDE {
   const process = processOf(fields.value("process"));
@@ -70,7 +70,7 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
     throw new HistoryProblem(line, `:type must be :invoke, :ok, :fail or :info, got ${got}`);
   }
   const { value, unread } = valueOf(fields, type);
-  // Elle needs no name for transactions, since there is nothing else.
+  // Elle histories may omit `:f`, because all their operations are transactions.
   const called = name ?? (transactionOf(value) === null ? null : "txn");
   if (typeof called !== "string") throw new HistoryProblem(line, "no :f field (the name of the operation)");
   // An event without a process, whose function no client calls, comes from a nemesis.
@@ -110,8 +110,8 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
 }
 
 /**
- * Only calls and answers have a value that says something. What an answer says matters if a model asks for it: a write
- * may have returned whatever the driver gave.
+ * Reads the value of an `invoke` or `ok` event. An unparsable result is an error only if the model later needs it, because a
+ * write may return an arbitrary driver object.
  */
 function valueOf(
   fields: EventFields,
@@ -128,7 +128,7 @@ function valueOf(
   }
 }
 
-/** Stands for an answer that cannot be read. */
+/** The placeholder for a result that cannot be parsed. */
 const UNREAD = "…";
 
 function processOf(value: Data): string | null {
@@ -137,20 +137,19 @@ function processOf(value: Data): string | null {
 }
 
 /**
- * Jepsen has one, by this name; tests that were made after it have several, such as nemesis-1. A process that is called so and
- * does what clients do is one of them.
+ * Jepsen's fault injector is the process `nemesis`. Similar tools have several, such as `nemesis-1`, but such a process counts as
+ * a client when it performs a client operation.
  */
 function isNemesis(process: string, called: Data): boolean {
   if (!/^:?nemesis(?![a-z])/i.test(process)) return false;
   return /^:?nemesis$/i.test(process) || typeof called !== "string" || !isKnownOperation(called);
 }
 
-/** Keywords as they are when a program of another language writes them. */
+/** Strips the colon from a Clojure keyword that another language wrote as a string. */
 function withoutColon(value: Data): Data {
   return typeof value === "string" ? value.trim().replace(/^:/, "") : value;
 }
 
-/** A key as a text; texts stay as they are. */
 export function keyText(key: Data): string {
   return typeof key === "string" ? key : JSON.stringify(key);
 }

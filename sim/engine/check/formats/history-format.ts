@@ -15,18 +15,18 @@ import type { Dialect } from "./dialect.ts";
 
 export interface HistoryFormat {
   readonly name: string;
-  /** One line for the help. */
+  /** A one-line description for `--help`. */
   readonly summary: string;
   readonly dialect: Dialect;
-  /** The model of such histories, where there is only one. */
+  /** The name of the model, if the format is used with only one. */
   readonly model?: string;
-  /** Whether operations are ordered by their times, whatever the order of their lines. */
+  /** Whether operations are ordered by their timestamps instead of by their lines. */
   readonly isTimed?: boolean;
   /** @throws HistoryProblem */
   read(text: AsyncIterable<string>): Promise<RecordedHistory>;
   /**
-   * The same, one by one, without anything that takes knowing them all: operations that have times have no places yet,
-   * and keys that are part of their values are still there.
+   * Yields the operations one by one. Steps that need the whole history are left out: timestamped operations have no `callAt` and
+   * `returnAt` yet, and keys are not extracted from [key, value] pairs.
    *
    * @throws HistoryProblem
    */
@@ -41,14 +41,14 @@ function formatOf(parts: Omit<HistoryFormat, "read">): HistoryFormat {
   return format;
 }
 
-/** JSON objects, one a line or in a list. */
+/** Splits text into JSON objects, which are either one per line or in an array. */
 async function* splitObjects(chunks: AsyncIterable<string>): AsyncGenerator<Piece> {
   const { beginning, text } = await peekText(chunks, 1);
   yield* /^\uFEFF?\s*\[/.test(beginning) ? splitForms(text, JSON_EXAMPLE) : splitLines(text);
 }
 
 const JSON_EXAMPLE = '{"process":0,"type":"invoke", ...}';
-/** All that a watcher of etcd saw is one object. */
+/** etcd writes all events of a watcher as a single object, so one object may be as large as a history. */
 const WATCHED_LENGTH_MAX = HISTORY_BYTES_MAX;
 const PORCUPINE_EXAMPLE = '{"ClientId":0,"Input":{...}, ...}';
 const EDN_EXAMPLE = "{:process 0, :type :invoke, ...}";
@@ -108,22 +108,22 @@ export function formatByName(name: string): HistoryFormat | undefined {
 }
 
 /**
- * The format that a text seems to be in, from its beginning; null when it is none of them.
+ * Guesses the format of a history from its beginning. Returns null if no format fits.
  *
- * @param beginning some lines, or all there is
+ * @param beginning the first lines, or the whole text if it is short
  */
 export function guessFormat(beginning: string): HistoryFormat | null {
   return formatByName(guessName(beginning.replace(/^\uFEFF/, "").trimStart())) ?? null;
 }
 
-/** What follows a name in JSON; in EDN it may be a keyword. */
+/** Matches a quoted name, a colon and a JSON value. The value is needed because in EDN the colon could start a keyword. */
 const JSON_BEGINNING = /^(?:\[\s*)?\{\s*"[^"]*"\s*:\s*(?:["\d[{-]|(?:true|false|null|NaN|Infinity|None)\b)/;
 
 function guessName(text: string): string {
   if (JSON_BEGINNING.test(text)) return guessJson(text);
   if (/^(?:\{\s*[:"]|[[(;#])/.test(text))
     return /:f\s+:(?:get|put|append)\b/.test(text) ? "porcupine" : "edn";
-  // A log may begin with anything; a line of it, or of history.txt, is like no other.
+  // A Jepsen log may begin with anything, so look for an operation line anywhere in the text.
   return /^(?:.*\bjepsen\.(?:util|print)(?: -|:)?\s.*|\s*(?:"[^"\n]*"|\S+|[^\t\n"]+\t)\s*:(?:invoke|info)\s+:\S.*)$/m.test(
     text,
   )
@@ -131,10 +131,10 @@ function guessName(text: string): string {
     : "";
 }
 
-/** What only requests of etcd have. */
+/** Field names that only etcd requests have. */
 const ETCD_REQUEST = /"(?:LeaseGrant|OperationsOnSuccess)"\s*:/;
 
-/** By the names of fields, which are the same in each object. */
+/** Guesses a JSON format from its field names. */
 function guessJson(text: string): string {
   if (/"callUs"\s*:|"cache-sim\/history"/.test(text)) return "jsonl";
   if (/":?type"\s*:\s*":?(?:invoke|ok|fail|info)"/i.test(text)) return "json";

@@ -1,6 +1,6 @@
 import { failed, type Loaded } from "../../plan/load/load-problem.ts";
 
-/** What is wrong with a line of a history. Readers throw it; who reads a file turns it into a {@link Problem}. */
+/** An error at a line of a history. Parsers throw it, and `toProblems` converts it to a {@link Problem} with the file name. */
 export class HistoryProblem extends Error {
   override readonly name = "HistoryProblem";
   readonly line: number;
@@ -15,16 +15,12 @@ export class HistoryProblem extends Error {
 
 const SHOWN_LENGTH_MAX = 60;
 
-/** A piece of a line as a message shows it. */
+/** Quotes and truncates text for an error message. */
 export function excerpt(text: string): string {
   return JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX - 3)}...` : text);
 }
 
-/**
- * What a reader threw, as the problem of a file.
- *
- * @throws whatever is no {@link HistoryProblem}
- */
+/** Converts a {@link HistoryProblem} to a failed result for the file, and rethrows any other error. */
 export function toProblems(file: string, error: unknown): Loaded<never> {
   if (!(error instanceof HistoryProblem)) throw error;
   const { line, column, message } = error;

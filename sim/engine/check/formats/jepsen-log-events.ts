@@ -5,23 +5,23 @@ import { createFirstReader, parseEdn } from "./parse-edn.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * An operation as Jepsen prints it: `3<tab>:ok<tab>:cas<tab>[1 2]`, then perhaps an error. In a log it follows the name
- * of its logger; in history.txt it stands alone.
+ * Jepsen prints an operation as `3<tab>:ok<tab>:cas<tab>[1 2]`, optionally followed by an error. In a log it follows the logger's
+ * name, and in history.txt it is the whole line.
  */
 const LOGGER = /jepsen\.(?:util|print)/;
 const LOGGED = /^(?: -|:)?\s+("(?:[^"\\]|\\.)*"|\S+)\s+:(\w+)\s+:(\S+)\s*(.*)$/;
 const ALONE = /^\s*("(?:[^"\\]|\\.)*"|[^\s"]+|[^\t"]+(?=\t))\s+:(invoke|ok|fail|info)\s+:(\S+)\s*(.*)$/;
 
-/** How an entry of a log begins: perhaps with a time, then with its level. */
+/** The start of a log entry: an optional timestamp, then the log level. */
 const ENTRY = /^(?:\d{4}-\d\d-\d\d[ T]\S+\s+)?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b/;
-/** The time of an entry. */
+/** Captures the timestamp of a log entry. */
 const TIME = /^(?:[A-Z]+\s+\[)?(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:[.,]\d+)?)/;
 
-/** Reads logs of Jepsen, old and new, from a file or a terminal, and its history.txt. */
+/** Parses Jepsen's history.txt and its logs, in the old and new formats, from a file or a terminal. */
 export function jepsenLogEvents(): EventParser {
   const toNs = createClockTexts("the time");
   const readFirst = createFirstReader();
-  /** Whether lines may follow that go on with the last one. */
+  /** Whether the next line may be a continuation of the previous log entry. */
   let mayGoOn = true;
 
   function operation(printed: readonly string[], { text, line, isUnended }: Piece): ReturnType<EventParser> {
@@ -40,7 +40,7 @@ export function jepsenLogEvents(): EventParser {
         names: [],
         value(name) {
           if (name === "value") return rest === "" ? null : first.value();
-          // A name is printed as it is, or in quotes.
+          // The process name may be printed with or without quotes.
           if (name === "process") return process.startsWith('"') ? parseEdn(process, line) : process;
           return names[name] ?? null;
         },

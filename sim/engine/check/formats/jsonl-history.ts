@@ -7,8 +7,8 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * Our own form: JSON Lines, one operation a line with its call and its return in microseconds, `null` for a return
- * that never came, in any order. A first line with the name of the form may say how far clocks were apart.
+ * Our own history format: JSON Lines with one operation per line, in any order. Call and return times are in microseconds, and
+ * the return is `null` if there was none. An optional header line may declare the clock skew.
  */
 
 export const HISTORY_FORMAT = "cache-sim/history";
@@ -39,12 +39,12 @@ const FIELDS = Object.keys(operationSchema.shape);
 
 export type JsonOperation = z.input<typeof operationSchema>;
 
-/** An operation of a history, or what its header says. */
+/** An operation of a history, or the contents of its header. */
 export type HistoryItem = RecordedOperation | { readonly clockSkewMs: number };
 
-/** The operations as they come, without their places. */
+/** Yields the operations in file order, with `callAt` and `returnAt` not yet assigned. */
 export async function* jsonlItems(lines: AsyncIterable<Piece>): AsyncGenerator<HistoryItem> {
-  /** One text for many equal ones. */
+  /** Interns strings, so that repeated process and function names share memory. */
   const texts = new Map<string, string>();
   const same = (text: string): string => {
     const known = texts.get(text);
@@ -67,8 +67,8 @@ export async function* jsonlItems(lines: AsyncIterable<Piece>): AsyncGenerator<H
 }
 
 /**
- * A process does one thing at a time; only after what it has given up on, it goes on. To be given the operations of each
- * process in the order of their calls.
+ * Creates a check that each process has only one operation in progress, not counting indeterminate ones. Pass it the operations
+ * of each process in call order.
  */
 export function createOverlapCheck(): (operation: RecordedOperation) => void {
   const lastOf = new Map<string, RecordedOperation>();
@@ -108,7 +108,7 @@ function readOperation(given: z.infer<typeof operationSchema>, line: number): Re
     input: toData(input, line),
     output: result === "ok" ? toData(output, line) : null,
     result,
-    // Places are given when all times are known.
+    // Positions are assigned later, when all timestamps are known.
     callAt: 0,
     returnAt: 0,
     callUs,
@@ -135,7 +135,7 @@ function toData(value: unknown, line: number): Data {
   return parseAs(dataSchema, value, line);
 }
 
-/** JSON.parse would round it, and two values that differ would be one. */
+/** Rejects integers that JSON.parse would round, because two different values could then compare as equal. */
 function refuseInexact({ text, line }: Piece): void {
   if (!/\d{16}/.test(text)) return;
   const numbers = text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""').match(/-?\d[\d.eE+-]*/g) ?? [];
@@ -160,11 +160,11 @@ function parseAs<T>(schema: z.ZodType<T>, value: unknown, line: number): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const { issues } = parsed.error;
-  // What is missing may be there under another name.
+  // Report an unknown field first, because it may be a misspelling of a missing one.
   const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0];
   if (issue?.code === "unrecognized_keys") {
     const [name = ""] = issue.keys;
-    // One that is passed over may be one that matters, spelled in another way.
+    // Unknown fields are rejected, because ignoring a misspelled field could change the verdict.
     const expected = `expected ${FIELDS.join(", ")} and nothing else${didYouMean(name, FIELDS)}`;
     throw new HistoryProblem(line, `unrecognized key ${excerpt(name)}: ${expected}`);
   }

@@ -4,23 +4,23 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import { isTransaction } from "./transaction-parts.ts";
 
 /**
- * Where the keys of a history are, which has no names for them:
- * - `pairs`: each value is a pair of key and value, as `jepsen.independent` makes them;
- * - `none`: all operations are about one thing;
- * - `either`: each value is a pair, and nothing says of what;
- * - `hardly`: the same, but reads are called without a key, so that values are likely to be pairs.
+ * Where the keys are in a history that has no key field:
+ * - `pairs`: each value is a [key, value] pair, as `jepsen.independent` writes them;
+ * - `none`: all operations are on one object;
+ * - `either`: each value is a pair, but its first element may or may not be a key;
+ * - `hardly`: like `either`, but reads are called without a key, so the pairs are probably plain values.
  */
 export type KeysIn = "pairs" | "none" | "either" | "hardly";
 
-/** Finds out where the keys are, from operations that come one by one. */
+/** Determines `KeysIn` from a stream of operations. */
 export interface KeyNotes {
   note(operation: RecordedOperation): void;
   keysIn(): KeysIn;
 }
 
 /**
- * What is called without a value, a read or a dequeue, is called with a key and nil where there are keys: nothing else
- * writes `[1 nil]` in every such place. And where there are keys, each answer has that of its call.
+ * In a keyed history, an operation without an argument (a read or a dequeue) is called with a key and nil, so `[1 nil]` is a sure
+ * sign of keys. Also, each response then has the same key as its call.
  */
 export function createKeyNotes(): KeyNotes {
   let isPossible = true;
@@ -45,7 +45,7 @@ export function createKeyNotes(): KeyNotes {
       const [ownKey, value] = pair;
       const isSwap = isCompareAndSet(f);
       if (value === null && !isSwap) isCertain = true;
-      // A compare-and-set has a pair for its value anyway, and perhaps of two pairs.
+      // The argument of a compare-and-set is a pair even without keys, and its elements may be pairs too.
       if (isSwap && (!isPair(value) || isPair(ownKey))) isLikely = false;
       if (output !== null && !(isPair(output) && keyText(output[0]) === keyText(ownKey))) isLikely = false;
     },
@@ -63,22 +63,22 @@ export function keysOf(operations: readonly RecordedOperation[]): KeysIn {
   return notes.keysIn();
 }
 
-/** A pair of key and value, if there are keys: that of the call, or of the answer to a call without a value. */
+/** The possible [key, value] pair of an operation: its input, or its output if it has no input. */
 function pairOf({ input, output }: RecordedOperation): readonly [Data, Data] | null {
   const value = input ?? output;
   return isPair(value) ? value : null;
 }
 
-/** The key that an operation has in its values, if there are keys; null when it has none. */
+/** The key from an operation's [key, value] pair, or null if its value is not a pair. */
 export function keyInValues(operation: RecordedOperation): string | null {
   const pair = pairOf(operation);
   return pair === null ? null : keyText(pair[0]);
 }
 
 /**
- * An operation whose values are pairs of key and value, with that key.
+ * Moves the key out of an operation's [key, value] pairs and into its `key` field.
  *
- * @throws HistoryProblem when they are not
+ * @throws HistoryProblem if the operation's value is not a pair
  */
 export function keyedOperation(operation: RecordedOperation): RecordedOperation {
   const { input, output, line, f } = operation;
@@ -97,7 +97,6 @@ export function keyedOperation(operation: RecordedOperation): RecordedOperation 
   };
 }
 
-/** Whether an operation has a pair for its value anyway: what it expects, and what it writes. */
 export function isCompareAndSet(f: string): boolean {
   return f === "cas" || f === "compare-and-set";
 }

@@ -9,9 +9,9 @@ interface Moment {
 }
 
 /**
- * The calls and returns of a history, one after the other, as Jepsen writes them down: processes are numbers, and do
- * one thing at a time. A client that calls while its last operation may still take effect goes on as a new process; so what
- * was concurrent stays concurrent, and what was not does not become it.
+ * Converts operations to a sequence of call and return events in Jepsen's style, where processes are numbered and have one
+ * operation in progress at a time. A client that calls while its last operation may still take effect continues as a new process.
+ * This preserves exactly which operations were concurrent.
  */
 export function* lineUpEvents({ operations }: RecordedHistory): Generator<HistoryEvent> {
   const processOf = new Map<string, number>();
@@ -31,7 +31,7 @@ export function* lineUpEvents({ operations }: RecordedHistory): Generator<Histor
     const timeUs = isReturn ? returnUs : callUs;
     const process = open.get(operation) ?? freeProcess(operation.process);
     if (!isReturn) open.set(operation, process);
-    // Of a process that has not heard back nothing more is heard.
+    // After an indeterminate operation a process stays busy forever, so its number is never reused.
     if (!isReturn) busy.add(process);
     else if (result !== "indeterminate") busy.delete(process);
     yield {
@@ -48,8 +48,8 @@ export function* lineUpEvents({ operations }: RecordedHistory): Generator<Histor
 }
 
 /**
- * Jepsen's clients return the operation that they were called with, and put into it only what they found. Knossos takes
- * the value of the return for that of the call, so that a write must repeat what was written.
+ * The value for an `ok` event. A write repeats its input, as Jepsen's clients do, because Knossos takes the operation's value
+ * from the return event.
  */
 function answerOf({ f, input, output }: RecordedOperation): Data {
   return output === null && isChange(f) ? input : output;
@@ -71,7 +71,7 @@ function momentsOf(operations: readonly RecordedOperation[]): Moment[] {
   });
   return moments.sort((a, b) => {
     if (a.at !== b.at) return a.at - b.at;
-    // At one instant calls come first: what touches is concurrent.
+    // At equal times calls come before returns, so that operations that touch count as concurrent.
     if (a.isReturn !== b.isReturn) return a.isReturn ? 1 : -1;
     return placeOf(a) - placeOf(b) || a.operation.callAt - b.operation.callAt;
   });
@@ -79,6 +79,6 @@ function momentsOf(operations: readonly RecordedOperation[]): Moment[] {
 
 function placeOf({ operation, isReturn }: Moment): number {
   if (!isReturn) return operation.callAt;
-  // Two that never return are told apart by their calls.
+  // Avoid Infinity - Infinity in the comparison: two operations without a return are ordered by their calls.
   return Math.min(operation.returnAt, Number.MAX_SAFE_INTEGER);
 }

@@ -6,11 +6,11 @@ import type { RecordedOperation } from "./recorded-history.ts";
 import { createRemarks, type ReadOptions, type Remarks } from "./remarks.ts";
 import { isTransaction } from "./transaction-parts.ts";
 
-/** Calls and returns to operations, in the order in which they come. */
+/** Pairs a stream of call and return events into operations. */
 export interface Pairing {
-  /** @throws HistoryProblem when the event contradicts those before it */
+  /** @throws HistoryProblem if the event contradicts earlier events */
   add(event: HistoryEvent, line: number): void;
-  /** The operations without a return, which may have happened, or not. */
+  /** Returns the operations that never returned, which are indeterminate. */
   finish(): RecordedOperation[];
 }
 
@@ -20,14 +20,14 @@ const RESULTS: Readonly<Record<Exclude<EventType, "invoke">, ResultKind>> = {
   info: "indeterminate",
 };
 
-/** Between two places, which are whole numbers. */
+/** An offset that puts an event between two integer positions. */
 const JUST_AFTER = 0.5;
 
 /**
- * Each process has one operation open at most. After an `info` it may call again under the same number: the operation
- * that nobody knows the end of has no return.
+ * Each process has at most one operation in progress. After an `info` event the process may call again, and the indeterminate
+ * operation is recorded without a return.
  *
- * @param settled is given each operation when nothing more can be heard of it
+ * @param settled called with each operation as soon as its last event has been seen
  */
 export function createPairing(
   settled: (operation: RecordedOperation) => void,
@@ -120,8 +120,8 @@ export function createPairing(
   }
 
   /**
-   * Of some tests only the answers are published. Such a transaction began at some time after the one before it of the
-   * same process; the earliest contradicts nothing.
+   * Records a transaction that has a response but no invocation, since some tests publish only responses. It is assumed to start
+   * right after the process's previous transaction: the earliest possible start cannot cause a false violation.
    */
   function settleUncalled(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
     const { process, f, key, value, timeUs } = event;
@@ -156,8 +156,8 @@ export function createPairing(
 }
 
 /**
- * A named process that only logs remarks (`info`), without ever calling anything, is no client: tests give their
- * nemesis such names. One that calls as well has lost a call, which must not go unnoticed.
+ * Tracks named processes that log only `info` events and never invoke anything. They are taken for a nemesis. If such a process
+ * later makes a call, it is a client whose earlier invocation is missing, and that is an error.
  */
 function createBystanders() {
   const callers = new Set<string>();
@@ -180,8 +180,8 @@ function createBystanders() {
 }
 
 /**
- * Looks whether events come in the order of their times; without times, in that of their indices. Old versions of Jepsen
- * write some lines a little late, so that times which go back are only remarked. Indices never go back in one history.
+ * Checks that events are ordered by timestamp, or by index if they have none. Old Jepsen versions write some lines late, so a
+ * decreasing timestamp is only recorded in `remarks`. A decreasing index is an error.
  */
 function createOrderCheck(remarks: Remarks): (event: HistoryEvent, line: number) => void {
   let latestUs = Number.NEGATIVE_INFINITY;

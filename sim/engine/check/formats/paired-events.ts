@@ -7,10 +7,7 @@ import type { ReadOptions } from "./remarks.ts";
 import type { Piece } from "./split-lines.ts";
 import { isTransaction } from "./transaction-parts.ts";
 
-/**
- * The operations of a history that records calls and returns apart, each as soon as nothing more can be heard of it.
- * Their places are those of their lines.
- */
+/** Pairs call and return events into operations, and yields each as soon as it is complete. Positions follow the line order. */
 export async function* pairedEvents(
   pieces: AsyncIterable<Piece>,
   parse: EventParser,
@@ -45,8 +42,8 @@ export async function* pairedEvents(
 }
 
 /**
- * Gives names to the clients of events that have no process. Each call has a client of its own, so that nothing is said
- * of what one client did first; a return belongs to the earliest open call that it can be the answer to.
+ * Assigns process names to events that have none. Each call gets a new name, so that no session order is implied. A return is
+ * matched with the earliest open call that it fits.
  */
 function createUnnamedClients(): (event: HistoryEvent) => HistoryEvent {
   const open: HistoryEvent[] = [];
@@ -63,7 +60,7 @@ function createUnnamedClients(): (event: HistoryEvent) => HistoryEvent {
   };
 }
 
-/** Whether a value can be what was returned for another one: the same, but with places filled that had nothing. */
+/** Whether `returned` can be the result of a call with `called`: the two are equal, except where either has nil. */
 function isAnswer(called: Data, returned: Data): boolean {
   if (called === null || returned === null) return true;
   if (!Array.isArray(called) || !Array.isArray(returned))

@@ -4,34 +4,33 @@ import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data } from "./recorded-history.ts";
 
 /**
- * EDN (https://github.com/edn-format/edn) as plain data. Keywords and symbols become texts without their colon, lists
- * become lists and sets sorted lists, tags are read over, and so is what `#_` takes out. Numbers stay exact; see
- * exact-number.ts.
+ * Parses EDN (https://github.com/edn-format/edn) to plain data. Keywords and symbols become strings without the colon, lists
+ * become arrays, and sets become sorted arrays. Tags and `#_` forms are skipped. Numbers stay exact; see exact-number.ts.
  */
 
 const DEPTH_MAX = 64;
 const FEW_NAMES = 16;
 
-/** What begins or ends something else than a single word. */
+/** Characters that start or end something other than a plain token. */
 const SPECIAL: ReadonlySet<string> = new Set('"#()[]{}\\');
 
-/** Codes of characters. Spaces, commas and what begins a tag have lower ones than most of what begins a form. */
+/** Character codes. Whitespace and `#` have lower codes than the comma, which allows a fast path when skipping whitespace. */
 const [QUOTE, TAG, COMMENT_OR_TAG, ZERO, SEMICOLON, BACKSLASH] = [
   0x22, 0x23, 0x2c, 0x30, 0x3b, 0x5c,
 ] as const;
 const DIGITS_FEW = 9;
 
 const SYMBOLIC_NUMBER = /##(?:-?Inf|NaN)\b/y;
-/** As `*print-dup*` writes numbers of Java. */
+/** Matches a boxed Java number, as Clojure prints it under `*print-dup*`. */
 const BOXED_NUMBER =
   /#=\(java\.(?:lang\.(?:Byte|Short|Integer|Long|Float|Double)|math\.BigInteger)\. "[^"]*"\)/y;
 const SPACE = /[\s,]*/y;
 const TOKEN = /[^\s,"()[\]{};]*/y;
-/** A text without escapes, breaks and tabs, which is most of them. */
+/** Matches a string without escapes, line breaks or tabs, which is the common case. */
 const PLAIN_TEXT = /"([^"\\\n\r\t]*)"/y;
 
 /**
- * One form, and nothing after it.
+ * Parses a text that contains exactly one EDN form.
  *
  * @param firstLine the line on which `text` begins
  * @throws HistoryProblem with line and column
@@ -46,13 +45,13 @@ export function parseEdn(text: string, firstLine: number): Data {
 
 /** The first form of a text, and what follows it. */
 export interface FirstForm {
-  /** @throws HistoryProblem when it is no value */
+  /** @throws HistoryProblem if the form is not a valid EDN value */
   value(): Data;
   /** @throws HistoryProblem when the form is cut off */
   rest(): string;
 }
 
-/** Reads one text after the other. Each stands until the next one is read: a history has millions. */
+/** Creates a reader for the first form of a text. Each call overwrites the previous result, to avoid millions of allocations. */
 export function createFirstReader(): (text: string, firstLine: number) => FirstForm {
   const reader = createReader();
   let written = "";
@@ -70,28 +69,28 @@ export function createFirstReader(): (text: string, firstLine: number) => FirstF
   };
 }
 
-/** A map whose values are understood only when they are asked for: what nobody reads may be whatever Clojure prints. */
+/** An EDN map whose values are parsed lazily, so that unused fields may contain anything that Clojure prints. */
 export interface Fields {
   readonly names: readonly string[];
   /**
-   * Null for a name that it does not have.
+   * Returns null for a missing field.
    *
-   * @throws HistoryProblem when it is no value
+   * @throws HistoryProblem if the field is not a valid EDN value
    */
   value(name: string): Data;
-  /** As it is written; empty for a name that it does not have. */
+  /** The source text of a field, or "" if the field is missing. */
   text(name: string): string;
 }
 
 /**
- * Reads one map after the other. Each stands until the next one is read: a history has millions.
+ * Creates a reader for EDN maps. Each call overwrites the previous result, to avoid millions of allocations.
  *
- * @returns throws a HistoryProblem for what is no map
+ * @returns a function that throws a HistoryProblem if its text is not a map
  */
 export function createFieldReader(): (text: string, firstLine: number) => Fields {
   const reader = createReader();
   let written = "";
-  /** The names of the map, and where the value of each begins and ends. */
+  /** The keys of the current map. `places` holds the start and end offset of each value. */
   let names: readonly string[] = [];
   const places: number[] = [];
   const fields: Fields = {
@@ -127,11 +126,11 @@ function createReader() {
     throw new HistoryProblem(line, message, place - before.lastIndexOf("\n"));
   }
 
-  /** What a sticky expression finds here, which is passed over. */
+  /** Consumes and returns the match of a sticky regular expression at the current offset. */
   function match(expression: RegExp): string {
     const from = at;
     expression.lastIndex = at;
-    // A test makes no list of what it has found.
+    // Unlike `exec`, `test` allocates no result array.
     if (expression.test(text)) at = expression.lastIndex;
     return text.slice(from, at);
   }
@@ -152,7 +151,7 @@ function createReader() {
     }
   }
 
-  /** Goes past a form that has nothing but brackets, words and plain texts; false where there is anything else. */
+  /** The fast path for skipping a form that has only brackets, tokens and plain strings. Returns false for any other form. */
   function passOverPlain(): boolean {
     let depth = 0;
     for (let place = at; place < text.length; place++) {
@@ -171,7 +170,7 @@ function createReader() {
     return false;
   }
 
-  /** Goes past one form without understanding it, which works for everything that Clojure prints. */
+  /** Skips one form without parsing it. This works for everything that Clojure prints, even if it is not valid EDN. */
   function passOver(): void {
     skip();
     if (/[[{("]/.test(text.charAt(at)) && passOverPlain()) return;
@@ -197,7 +196,7 @@ function createReader() {
         at += 2;
         token();
       } else {
-        // What follows a tag belongs to it; a var and a number such as ##Inf are whole.
+        // A tag includes the form that follows it. A var (#'x) or a symbolic number (##Inf) is complete by itself.
         isTagged = first === "#" && !/^#['#]/.test(text.slice(at, at + 2));
         at++;
         token();
@@ -242,15 +241,15 @@ function createReader() {
   function mapping(depth: number): Data {
     const values: Data[] = [];
     const names = entries(depth, () => values.push(form(depth + 1)));
-    // Unlike an assignment, this cannot reach a prototype.
+    // Unlike assignment, `fromEntries` is safe for a key named `__proto__`.
     return Object.fromEntries(names.map((name, index) => [name, values[index] ?? null]));
   }
 
-  /** The names of a map, whose values are read by the way. */
+  /** Reads a map and returns its keys. Calls `readValue` to consume each value. */
   function entries(depth: number, readValue: () => void): string[] {
     const from = at++;
     const names: string[] = [];
-    /** Only of a large map: few names are found sooner in a list. */
+    /** The set is built only for large maps, because searching a short array is faster. */
     let known: Set<string> | null = null;
     for (skip(); text.charAt(at) !== "}"; skip()) {
       const name = nameOf(form(depth + 1));
@@ -266,7 +265,7 @@ function createReader() {
     return names;
   }
 
-  /** The names of a map, and where its values begin and end. */
+  /** Reads a map and returns its keys. Stores the start and end offset of each value in `places`. */
   function fields(places: number[]): string[] {
     skip();
     if (text.charAt(at) !== "{") fail(`expected a map, got ${excerpt(text)}`);
@@ -292,7 +291,7 @@ function createReader() {
     const plain = match(PLAIN_TEXT);
     if (plain !== "") return plain.slice(1, -1);
     const from = at;
-    // Line breaks may stand in a text of EDN as they are.
+    // Unlike JSON, an EDN string may contain raw line breaks and tabs.
     const quoted = rawString().replaceAll("\n", "\\n").replaceAll("\r", "\\r").replaceAll("\t", "\\t");
     try {
       return JSON.parse(quoted) as string;
@@ -305,7 +304,7 @@ function createReader() {
     return match(TOKEN);
   }
 
-  /** A whole number with few digits; -1 for anything else. */
+  /** The fast path for a short non-negative integer. Returns -1 for anything else. */
   function smallNumber(): number {
     let number = 0;
     let place = at;
@@ -356,7 +355,7 @@ function createReader() {
       at = place;
       return form();
     },
-    /** Nothing may follow. */
+    /** Fails if any text remains. */
     end(): void {
       skip();
       if (at < text.length) fail(`unexpected ${excerpt(text.slice(at))} after the value`);
@@ -370,7 +369,7 @@ function nameOf(name: Data): string {
   return typeof name === "string" ? name : JSON.stringify(name);
 }
 
-/** Equal sets become equal lists: first the numbers by their size, then the rest by its text. */
+/** Sorts the members of a set so that equal sets become equal arrays: numbers by value, then the rest by canonical text. */
 function sortedMembers(members: readonly Data[]): Data[] {
   const numbers = members.filter((member) => typeof member === "number").sort((a, b) => a - b);
   const others = members

@@ -1,10 +1,10 @@
-/** The beginning of a text, and the whole text, of which nothing is lost. */
+/** The beginning of a text, and a stream that still yields the whole text. */
 export interface PeekedText {
   readonly beginning: string;
   readonly text: AsyncGenerator<string>;
 }
 
-/** @param lengthMin how much of it is needed, without the space that it begins with; all when it is shorter */
+/** @param lengthMin the minimum number of characters to peek at, not counting leading whitespace */
 export async function peekText(chunks: AsyncIterable<string>, lengthMin: number): Promise<PeekedText> {
   const iterator = chunks[Symbol.asyncIterator]();
   const held: string[] = [];

@@ -1,10 +1,10 @@
 import type { RecordedOperation } from "./recorded-history.ts";
 
 /**
- * Numbers the calls and returns of operations that have times. Intervals are closed: at one instant all calls come
- * before all returns, so that operations which touch are concurrent.
+ * Assigns `callAt` and `returnAt` from timestamps. At equal times all calls come before all returns, so that operations that
+ * touch count as concurrent.
  *
- * @returns in the order of the calls
+ * @returns the operations in call order
  */
 export function placeByTime(operations: readonly RecordedOperation[]): RecordedOperation[] {
   const inOrder = operations

@@ -6,9 +6,9 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * Porcupine's operations as Go writes them in JSON: `ClientId`, `Input`, `Call`, `Output` and `Return`. What is in
- * `Input` and `Output` is up to each program; read are those that say it in words: `{"Op":"put","Key":"x","Value":"3"}`
- * and `{"Value":"4"}`. Small letters will do.
+ * Reads Porcupine operations as Go serializes them to JSON: `ClientId`, `Input`, `Call`, `Output` and `Return`. The shape of
+ * `Input` and `Output` depends on the program. We support `{"Op":"put","Key":"x","Value":"3"}` and `{"Value":"4"}`, with field
+ * names in any case.
  */
 export async function* porcupineOperations(pieces: AsyncIterable<Piece>): AsyncGenerator<RecordedOperation> {
   const toNs = createClockTexts("Call and Return");
@@ -21,7 +21,7 @@ export async function* porcupineOperations(pieces: AsyncIterable<Piece>): AsyncG
       return ns / 1000;
     };
     const input = inputOf(operation, line);
-    // As long as a program can say it: nobody knows whether it ended.
+    // A return time of math.MaxInt64 means that the operation never returned.
     const isOpen = operation.digits("return") === "9223372036854775807";
     const callUs = time("call");
     const returnUs = isOpen ? Number.POSITIVE_INFINITY : time("return");
@@ -41,7 +41,7 @@ export async function* porcupineOperations(pieces: AsyncIterable<Piece>): AsyncG
   }
 }
 
-/** `ClientId`, `clientId` and `client_id` are one. */
+/** Normalizes a field name, so that `ClientId`, `clientId` and `client_id` are the same. */
 function plainName(name: string): string {
   return name.replaceAll("_", "").toLowerCase();
 }

@@ -17,7 +17,7 @@ export interface ReadHistory {
   readonly remarks: Remarks;
 }
 
-/** What the user says of a history; whatever is left out is found out. */
+/** The user's options for reading a history. Omitted options are detected from the text. */
 export interface ReadHistoryOptions {
   readonly model?: Model | undefined;
   readonly format?: HistoryFormat | undefined;
@@ -25,10 +25,10 @@ export interface ReadHistoryOptions {
   readonly keys?: Extract<KeysIn, "pairs" | "none"> | undefined;
 }
 
-/** A guess needs to see at least the first operation. */
+/** The number of characters used to guess the format. They must include at least the first operation. */
 const BEGINNING_LENGTH = 65_536;
 
-/** The same for one that is open. */
+/** Reads all operations of a history that `openHistory` has opened. */
 export async function readOpened(
   { chosen, likely, text }: OpenedHistory,
   file: string,
@@ -44,7 +44,7 @@ export async function readOpened(
   }
 }
 
-/** The user may have named the wrong format. */
+/** Adds a hint to a parse error if the text looks like a different format than the user named. */
 function withLikelyFormat(
   error: unknown,
   format: HistoryFormat | undefined,
@@ -63,18 +63,18 @@ export function noOperation({ asideCount }: Remarks): HistoryProblem {
 
 export interface OpenedHistory {
   readonly chosen: HistoryFormat;
-  /** What it seems to be in, whatever the user says. */
+  /** The format guessed from the text, even if the user named another. */
   readonly likely: HistoryFormat | null;
-  /** What it begins with; all of it is in `text`. */
+  /** The start of the history, which `text` also includes. */
   readonly beginning: string;
   readonly text: PeekedText["text"];
 }
 
 /**
- * The format of a text, and the text, of which nothing is lost.
+ * Determines the format of a history without consuming its text.
  *
- * @param format undefined to guess it from the beginning
- * @throws HistoryProblem when it is none that is known
+ * @param format undefined to guess the format from the beginning
+ * @throws HistoryProblem if no format is given and none fits
  */
 export async function openHistory(
   chunks: AsyncIterable<string>,

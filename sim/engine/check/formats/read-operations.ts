@@ -7,7 +7,7 @@ import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
 import type { ReadOptions } from "./remarks.ts";
 import type { Model } from "../models/model.ts";
 
-/** What reading needs of a `HistoryFormat`. */
+/** The part of `HistoryFormat` that `readOperations` needs. */
 interface StreamedFormat {
   readonly name: string;
   readonly isTimed?: boolean;
@@ -20,9 +20,9 @@ export interface ReadOperations {
 }
 
 /**
- * Reads a whole history: operations in the order of their calls, with their keys.
+ * Reads a whole history, and returns its operations in call order with their keys extracted.
  *
- * @param keys where they are; without it whatever the values show
+ * @param keys where the keys are; detected from the values by default
  * @throws HistoryProblem
  */
 export async function readOperations(

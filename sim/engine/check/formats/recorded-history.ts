@@ -1,58 +1,58 @@
 import type { Data, ResultKind } from "../../contract/history.ts";
 
 /**
- * A history of any system, as it was recorded: what the checkers of `cache-sim check` know of it. Names of
- * operations and the meaning of their values are the business of a model (`../models`).
+ * The types of a recorded history of any system, which is the input of `cache-sim check`. A model (`../models`) gives meaning to
+ * the operation names and values.
  */
 
 export type { Data };
 
-/** An answer that is no value, such as an object that Clojure printed. It matters only to who asks for it. */
+/** A result that could not be parsed, such as a printed Clojure object. It is an error only if the model needs the result. */
 export interface UnreadValue {
   readonly line: number;
   readonly column: number;
-  /** What is wrong with it. */
+  /** The parse error. */
   readonly message: string;
 }
 
 export interface RecordedOperation {
-  /** The line of the file on which it was called, from 1. */
+  /** The line of the file that has the call, from 1. */
   readonly line: number;
-  /** The client that called it. It has one call at a time. */
+  /** The client that made the call. Each client has one call in progress at a time. */
   readonly process: string;
-  /** What was called, as "read" or "cas". */
+  /** The name of the operation, such as "read" or "cas". */
   readonly f: string;
-  /** What it was done to; null where the whole history is about one thing. */
+  /** The object that the operation acts on, or null if the history has only one object. */
   readonly key: string | null;
   readonly input: Data;
-  /** What was returned; null when there was no answer, or none but that it happened. */
+  /** The returned value, or null if there was no response or the response had no value. */
   readonly output: Data;
-  /** True when the history itself says that a read found nothing, whatever null means otherwise. */
+  /** True if the history explicitly marks a read as a miss, regardless of what null means in its dialect. */
   readonly isAbsent?: boolean;
   readonly result: ResultKind;
-  /** True for a failure that gives another reason than what was found: then it says nothing of what was there. */
+  /** True for a failure that carries an error. Such a failure reveals nothing about the state of the object. */
   readonly hasReason?: boolean;
   /** True for an operation marked `:final?`: the test called it after the system had time to settle. */
   readonly isFinal?: boolean;
-  /** In place of an output that could not be read. */
+  /** Set if the output could not be parsed. */
   readonly unread?: UnreadValue;
   /**
-   * Places in the order of all calls and returns, whole numbers: `a` came before `b` exactly if `a.returnAt` is below
-   * `b.callAt`. `Infinity` for an operation without a known end.
+   * Positions in the sequence of all calls and returns: `a` precedes `b` if and only if `a.returnAt < b.callAt`. `returnAt` is
+   * `Infinity` for an operation without a known end.
    */
   readonly callAt: number;
   readonly returnAt: number;
-  /** The same in time, microseconds, where the history has it. */
+  /** The time of the call in microseconds, if the history has timestamps. */
   readonly callUs?: number;
-  /** When the caller had its answer or gave up; `Infinity` when neither was recorded. */
+  /** When the client received its response or gave up. `Infinity` if neither was recorded. */
   readonly returnUs?: number;
-  /** How long a written value may be read, milliseconds. */
+  /** The time to live of the written value, in milliseconds. */
   readonly ttlMs?: number;
 }
 
 export interface RecordedHistory {
-  /** In the order of their calls. */
+  /** The operations in call order. */
   readonly operations: readonly RecordedOperation[];
-  /** The width of the band in which all clocks were, milliseconds, where the history says it. */
+  /** The maximum difference between any two clocks in milliseconds, if the history declares it. */
   readonly clockSkewMs?: number;
 }

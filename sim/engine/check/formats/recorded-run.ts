@@ -4,12 +4,15 @@ import { placeByTime } from "./place-by-time.ts";
 import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
 
 /**
- * What the clients of a run saw, in the words that other checkers know: get and set are read and write, and a delete
- * writes nothing (nil). A compareAndSet is a cas if it has set its value, and a read if it found another one; one that
- * failed is left out, since elsewhere a failed cas says what it found. A getOrLoad is a read or a write. A touch has no
- * equal: it is a read if it found nothing, and otherwise left out. A call that is about no register is itself.
+ * Converts the client history of a run to the operations that other checkers understand:
+ * - get and set become read and write, and delete becomes a write of nil;
+ * - compareAndSet becomes a cas if it set its value, and a read if it found another value. A failed one is dropped, because other
+ * checkers take a failed cas as proof of a mismatch;
+ * - getOrLoad becomes a read or a write;
+ * - touch becomes a read if it found nothing, and is dropped otherwise;
+ * - calls that are not register operations stay as they are.
  *
- * The line of an operation is its place in the history, from 1.
+ * The `line` of an operation is its position in the history, from 1.
  */
 export function recordedRun(run: Pick<RunRecord, "history" | "plan" | "expiryAllowanceUs">): RecordedHistory {
   const { history, plan, expiryAllowanceUs: allowanceUs } = run;
@@ -17,7 +20,7 @@ export function recordedRun(run: Pick<RunRecord, "history" | "plan" | "expiryAll
   const operations = placeByTime(
     history.flatMap((operation, index) => recorded(operation, index, hasTtls) ?? []),
   );
-  // Whatever makes values end early, in the words of a history: clocks that are wrong.
+  // A history can express early expiry only as clock skew, so the whole expiry allowance is converted to that.
   const clockSkewMs = allowanceUs === undefined ? plan.clockSkewMs : allowanceUs / 2000;
   return { operations, ...(clockSkewMs !== undefined && { clockSkewMs }) };
 }
@@ -31,7 +34,7 @@ function recorded(operation: Operation, index: number, hasTtls: boolean): Record
   const isSwap = kind === "compareAndSet" && effect !== "found" && hasCondition;
   const isRead = kind === "get" || effect === "found" || isOnlyLook;
   if (!isRead && (kind === "touch" || (isSwap && operation.result === "fail"))) return null;
-  // What was loaded may or may not have been stored.
+  // A loaded value may or may not have been stored.
   const result = effect === "loaded" ? "indeterminate" : operation.result;
   const value = effect === "found" ? found : isOnlyLook ? null : operation.value;
   return {

@@ -1,19 +1,19 @@
-/** What reading a history shows besides its operations. Readers write it, as they go. */
+/** Observations that parsers collect about a history while they read it. */
 export interface Remarks {
-  /** Events that are no client's doing: those of the nemesis. */
+  /** The number of nemesis events. */
   asideCount: number;
-  /** Transactions of which only the answer is there. */
+  /** The number of transactions that have a response but no invocation. */
   uncalledCount: number;
-  /** Where an event is earlier than one of a line before it, by its time; null while all are in order. */
+  /** Where the timestamps contradict the line order, or null if they never do. */
   disorder: Disorder | null;
-  /** The names of fields that were passed over and might matter. */
+  /** The names of ignored fields that might matter to the verdict. */
   readonly strangeNames: Set<string>;
 }
 
 export interface Disorder {
-  /** How many events are earlier than one before them. */
+  /** The number of events with an earlier timestamp than a previous line. */
   readonly count: number;
-  /** The line of the first of them, and the line that it should come before. */
+  /** The line of the first out-of-order event. `laterLine` is the previous line that has a later timestamp. */
   readonly line: number;
   readonly laterLine: number;
 }
@@ -22,15 +22,15 @@ export function createRemarks(): Remarks {
   return { asideCount: 0, uncalledCount: 0, disorder: null, strangeNames: new Set() };
 }
 
-/** What says which came first: the lines, or the times in them. */
+/** Whether events are ordered by their lines or by their timestamps. */
 export type Order = "lines" | "times";
 
 export interface ReadOptions {
-  /** Without it the lines, and times that contradict them are remarked. */
+  /** By default events are ordered by line, and contradicting timestamps are recorded in `remarks`. */
   readonly order?: Order | undefined;
-  /** Whether events are put in the order of their times before they are paired, which takes holding all of them. */
+  /** Whether to sort events by timestamp before pairing them, which requires holding them all in memory. */
   readonly isSorting?: boolean;
   readonly remarks?: Remarks;
-  /** Whether events may lack a process, where it does not matter who did what. Transactions always may. */
+  /** Whether events may omit the process, for checkers that do not need it. Transactions may always omit it. */
   readonly allowsUnnamed?: boolean;
 }

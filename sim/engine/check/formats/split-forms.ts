@@ -2,11 +2,10 @@ import { HistoryProblem } from "./history-problem.ts";
 import { LINE_LENGTH_MAX, type Piece } from "./split-lines.ts";
 
 /**
- * The maps of an EDN text, or the objects of JSON, one after the other or in one list around them all, on a line each or not. Only finds where
- * they begin and end.
+ * Splits text into top-level EDN maps or JSON objects, without parsing them. They may span lines, and may be wrapped in one list.
  *
- * @param example of one, for the problems
- * @param lengthMax of one, in characters: a longer one was cut off
+ * @param example a sample form to show in error messages
+ * @param lengthMax the maximum length of a form in characters; a longer one is reported as cut off
  */
 export async function* splitForms(
   chunks: AsyncIterable<string>,
@@ -18,7 +17,7 @@ export async function* splitForms(
   scan.end();
 }
 
-/** The codes of characters that matter within a map; everything else is passed over at once. */
+/** A lookup table of the characters that matter inside a map. The scanner skips all others in a tight loop. */
 const SIGNIFICANT = Uint8Array.from({ length: 128 }, (_, code) =>
   Number('"\\;{}()[]\n'.includes(String.fromCharCode(code))),
 );
@@ -40,9 +39,9 @@ function createScan(example: string, lengthMax: number) {
   let isEscaped = false;
   let form = "";
   let formLine = 1;
-  /** The bracket around all, once it was seen. */
+  /** The state of the optional list that wraps all forms. */
   let outer: "none" | "open" | "closed" = "none";
-  /** What stands before a map. */
+  /** The tag read so far in front of a map, such as `#jepsen.history.Op`. */
   let tag = "";
 
   function* take(chunk: string): Generator<Piece> {
@@ -84,7 +83,7 @@ function createScan(example: string, lengthMax: number) {
     if (depth > 0) form += chunk.slice(from);
   }
 
-  /** Before a map there may be the bracket around all of them, a comma, or a tag such as `#jepsen.history.Op`. */
+  /** Handles a character between maps: whitespace, a comma, the opening bracket of the outer list, or part of a tag. */
   function between(character: string): void {
     if (/[\s,]/.test(character)) {
       if (tag !== "") endTag();

@@ -4,14 +4,14 @@ import { HistoryProblem } from "./history-problem.ts";
 export interface Piece {
   readonly line: number;
   readonly text: string;
-  /** True for the last line when nothing ends it: perhaps it was cut off. */
+  /** True if this is the last line and has no line ending, so it may have been cut off. */
   readonly isUnended: boolean;
 }
 
-/** No honest line of a history is longer, and one that is must not fill the memory. */
+/** No valid line of a history is this long. The limit keeps a malformed file from filling the memory. */
 export const LINE_LENGTH_MAX = 1_048_576;
 
-/** Lines that say something, without their ends. */
+/** Yields the non-blank lines, without line endings. */
 export async function* splitLines(
   chunks: AsyncIterable<string>,
   lengthMax = LINE_LENGTH_MAX,

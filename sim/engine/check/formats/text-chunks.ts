@@ -2,8 +2,8 @@ import { type Bytes, decodeStream, TextError } from "@phyxius/text";
 import { HistoryProblem } from "./history-problem.ts";
 
 /**
- * All operations of a history are held at once, in about seven times the bytes of its text; so many fit a heap of two
- * gigabytes. A larger file is checked part by part: see `checkLarge`.
+ * The largest history that is checked in memory. Parsed operations take about seven times the size of their text, so this fits a
+ * 2 GB heap. A larger file is checked in parts: see large-history.ts.
  */
 export const HISTORY_BYTES_MAX = 268_435_456;
 
@@ -12,9 +12,9 @@ const TOO_LARGE =
   "(unpacked), which is checked part by part";
 
 /**
- * The text of a history, piece by piece. Refuses what is too large to be held.
+ * Decodes a history to chunks of text.
  *
- * @param lengthMax how much can be held
+ * @param lengthMax the number of characters above which the history is rejected as too large
  */
 export async function* textChunks(bytes: Bytes, lengthMax = HISTORY_BYTES_MAX): AsyncGenerator<string> {
   let length = 0;

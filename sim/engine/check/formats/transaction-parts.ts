@@ -5,11 +5,11 @@ import { HistoryProblem } from "./history-problem.ts";
 export interface Part {
   readonly f: "append" | "write" | "read";
   readonly key: Data;
-  /** What was written or found; undefined for a read that has no place for what it finds. */
+  /** The value written or read. Undefined for a read that is written without a value slot, as in `[:r 5]`. */
   readonly value: Data | undefined;
 }
 
-/** What Jepsen, Elle and others call the parts of a transaction. */
+/** The names that Jepsen, Elle and other tools use for the steps of a transaction. */
 const NAMES: ReadonlyMap<string, Part["f"]> = new Map([
   ["append", "append"],
   ["w", "write"],
@@ -18,7 +18,7 @@ const NAMES: ReadonlyMap<string, Part["f"]> = new Map([
   ["read", "read"],
 ]);
 
-/** One part as Jepsen writes it, `[:append 5 1]`, or as an object with names; null for what is none. */
+/** Parses one step of a transaction, written as `[:append 5 1]` or as an object. Returns null for anything else. */
 function partOf(value: Data): Part | null {
   if (Array.isArray(value)) {
     return value.length === 2 || value.length === 3 ? named(value[0], value[1], value[2]) : null;
@@ -34,17 +34,17 @@ function named(name: Data | undefined, key: Data | undefined, value: Data | unde
   return f === undefined || (f !== "read" && value === undefined) ? null : { f, key, value };
 }
 
-/** A transaction with the key of the part of the data that it belongs to, as `jepsen.independent` has it. */
+/** A parsed transaction. `group` is its `jepsen.independent` key, or null if it has none. */
 export interface TransactionValue {
   readonly group: Data;
   readonly parts: readonly Part[];
 }
 
 /**
- * The reads and writes in a value, `[[:r 5 nil] [:append 6 1]]`, or in a pair of a key and such a list. An empty list may
- * be a transaction that did nothing.
+ * Parses a list of reads and writes such as `[[:r 5 nil] [:append 6 1]]`, or a pair of a key and such a list. An empty list
+ * counts as an empty transaction.
  *
- * @returns null for a value that is no transaction
+ * @returns null if the value is not a transaction
  */
 export function transactionOf(value: Data): TransactionValue | null {
   if (!Array.isArray(value)) return null;
@@ -71,8 +71,8 @@ export function isTransaction(value: Data): boolean {
 }
 
 /**
- * Whether an insert is one of a pair of which only one may succeed, since each looks for the other first:
- * `[5 nil]` and `[nil 6]`, as Jepsen tests for anti-dependencies.
+ * Whether this is an insert from Jepsen's anti-dependency test. Of the inserts `[5 nil]` and `[nil 6]` at most one may succeed,
+ * because each first checks for the other.
  */
 export function isGuardedInsert(f: string, input: Data): boolean {
   if (f !== "insert" || !Array.isArray(input) || input.length !== 2) return false;

@@ -3,10 +3,10 @@ import { HISTORY_FORMAT, HISTORY_VERSION, type JsonOperation } from "./jsonl-his
 import { lineUpEvents } from "./line-up-events.ts";
 import type { Data, RecordedHistory } from "./recorded-history.ts";
 
-/** A form that histories can be written in. */
+/** An output format for histories. */
 export interface HistoryWriter {
   readonly name: "jsonl" | "edn" | "jepsen";
-  /** Lines, each with its end. */
+  /** Yields the lines of the file, including line endings. */
   readonly write: (history: RecordedHistory) => Iterable<string>;
 }
 
@@ -16,7 +16,7 @@ export const historyWriters: readonly HistoryWriter[] = [
   { name: "jepsen", write: jepsenLogLines },
 ];
 
-/** Everything, exactly. An operation without a time gets its place instead. */
+/** Writes our own lossless format. An operation without timestamps uses its positions as timestamps. */
 function* jsonlLines({ operations, clockSkewMs }: RecordedHistory): Generator<string> {
   const header = { format: HISTORY_FORMAT, version: HISTORY_VERSION, clockSkewMs };
   yield `${JSON.stringify(header)}\n`;
@@ -41,8 +41,8 @@ function* jsonlLines({ operations, clockSkewMs }: RecordedHistory): Generator<st
 }
 
 /**
- * As Jepsen keeps histories, for Knossos and others. Values are pairs of key and value where there are keys, times are
- * nanoseconds; `:ttl-ms` and `:found false` are names of our own, which others pass over.
+ * Writes Jepsen's EDN format, which Knossos reads. Keyed values become [key value] pairs, and times are in nanoseconds. `:ttl-ms`
+ * and `:found false` are our own fields, which other tools ignore.
  */
 function* ednLines(history: RecordedHistory): Generator<string> {
   let index = 0;
@@ -62,7 +62,7 @@ function* ednLines(history: RecordedHistory): Generator<string> {
   }
 }
 
-/** As Jepsen logs them: without times and times to live. */
+/** Writes Jepsen's log format, which has neither timestamps nor TTLs. */
 function* jepsenLogLines(history: RecordedHistory): Generator<string> {
   for (const event of lineUpEvents(history)) {
     const { process, type, f } = event;
@@ -83,7 +83,7 @@ function ednText(value: Data): string {
   return `{${entries.join(", ")}}`;
 }
 
-/** A whole number beyond those that are exact is written as what it is, a fraction that was rounded. */
+/** Appends ".0" to an integer beyond 2^53, so that it is read back as a double and not as an exact integer. */
 function numberText(value: number): string {
   const text = String(value);
   return Number.isSafeInteger(value) || !/^-?\d+$/.test(text) ? text : `${text}.0`;

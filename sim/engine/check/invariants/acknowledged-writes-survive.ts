@@ -8,25 +8,22 @@ import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * Durability: what was acknowledged is still there when the system has recovered.
+ * Durability: acknowledged writes are still there when the system has recovered.
  *
- * A *final read* is a get that ended `ok` and was called when the system must have settled. It breaks the rule
- * if some acknowledged set `w` of its key ended before the read was called, and
- * - *lost*: the read found nothing, or found a value whose own acknowledged set ended before `w` was called;
- * - *and nothing excuses it*: no delete (acknowledged or indeterminate) and no expiry may have taken effect
- *   after `w` was called and before the read ended. A delete may take effect from its call on, an expiry
- *   (of any set that may have happened, `w` or one that replaced it) from that set's call + ttl on, less the
- *   allowance for clocks that are not right.
- *   What ended before `w` was called excuses nothing: a delete by its end, an expired set likewise by the end
- *   of the set itself, since `w` replaced it.
+ * A final read is a successful get that was called after the system must have settled. It is a violation if an acknowledged set
+ * `w` of its key ended before the read was called, and both of these hold:
+ * - The write is lost: the read found nothing, or a value whose acknowledged set ended before `w` was called.
+ * - No delete (acknowledged or indeterminate) and no expiry may have taken effect between the call of `w` and the end of the
+ * read. A delete may take effect from its call on. The value of any set that may have happened may expire from the set's call +
+ * ttl on, minus the allowance for clock skew. A delete or set that ended before `w` was called does not count, because `w`
+ * replaced it.
  *
- * If any set proves the loss, then so does the one that was called last of those that ended before the read:
- * fewer excuses come after it, and more values are older than it.
+ * It is enough to test the last-called set among those that ended before the read: if any set proves a loss, that one does.
  *
- * Not flagged: final reads without an answer (see `operations-end`), values that were never written (see
- * `linearizable`), values of indeterminate sets, which may have taken effect after any other.
+ * Not reported here: final reads without a response (see `operations-end`), values that were never written (see `linearizable`),
+ * and values of indeterminate sets, which may have taken effect after any other set.
  *
- * At most one violation a key: the first such read.
+ * Reports the first violating read of each key.
  */
 export const acknowledgedWritesSurvive = defineInvariant({
   name: "acknowledged-writes-survive",
@@ -51,7 +48,7 @@ export const acknowledgedWritesSurvive = defineInvariant({
 interface Loss {
   readonly write: Operation;
   readonly read: Operation;
-  /** The set of the older value that the read found; null for a miss. */
+  /** The write of the older value that the read found, or null if the read missed. */
   readonly older: Operation | null;
 }
 
@@ -81,7 +78,7 @@ function findLoss(
   return null;
 }
 
-/** From when on an operation may make the key absent; `Infinity` when it never does. */
+/** The earliest time at which an operation may make the key absent, or `Infinity` if it never does. */
 function absentFromUs(operation: Operation, allowanceUs: number): number {
   if (operation.kind === "get" || operation.result === "fail") return Number.POSITIVE_INFINITY;
   return operation.kind === "delete" ? operation.callUs : expiresFromUs(operation, allowanceUs);

@@ -6,16 +6,15 @@ import { counted } from "../wording.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { pushTo } from "../../kernel/collections.ts";
 
-/** How many operations of one kind of failure a violation names. */
+/** The maximum number of operations listed in one violation. */
 const SHOWN_MAX = 3;
 
 /**
- * Each incarnation of a machine has, in its journal, exactly one start and, later, exactly one end for each operation.
- * A missing end is excused when that incarnation ended in a crash, or when the run ended before the start + the plan's
- * deadline + the clients' patience. Nothing excuses a second start, a second end, or an end without a start before it.
+ * In the audit log of each incarnation of a machine, every operation has exactly one start, followed by exactly one end. The end
+ * may be missing only if the incarnation crashed, or if the run ended before the operation's deadline plus `CLIENT_PATIENCE_MS`.
  *
- * One violation for each incarnation and kind of failure, with the first few operations in its notes; in the order of
- * the incarnations' first entries. There is no certificate: a system numbers its operations as it likes.
+ * Reports one violation per incarnation and kind of failure. The first few operations are listed in its notes and not as a
+ * counterexample, because the system's operation ids need not match those of the history.
  */
 export const auditComplete = defineInvariant({
   name: "audit-complete",

@@ -2,10 +2,10 @@ import { time } from "../../text/time-text.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * Nothing grows beyond its bound: neither what a machine stores nor what it keeps for its own use. Each machine that
- * says how full it is (`Gauge`) is asked whenever it ends an operation, when it crashes, and when the run ends.
+ * No data structure of a machine grows beyond its bound, whether it holds user data or internal state. Each `Gauge` is sampled
+ * when its machine ends an operation, when the machine crashes, and when the run ends.
  *
- * One violation for each incarnation and bound, with the highest level that was seen.
+ * Reports one violation per incarnation and bound, with the highest level seen.
  */
 export const bounds = defineInvariant({
   name: "bounds",

@@ -12,17 +12,17 @@ import type { TransactionFinding } from "../transactions/transaction-report.ts";
 import { UndecidedError } from "./linearizable-by-model.ts";
 
 /**
- * The operations of a run, which are transactions, keep isolation levels: an invariant for each, of its name.
+ * Creates one invariant per isolation level, for runs whose operations are transactions.
  *
- * @param initial what each register is in the beginning; nothing without it
+ * @param initial the initial value of each register; null by default
  */
 export function createIsolation(levels: readonly IsolationLevel[], initial: Data = null): Invariant[] {
-  /** Several levels are judged by one look at a run. */
+  /** Caches the analysis of a run, which all the levels share. */
   const judgedRuns = new WeakMap<History, JudgedTransactions>();
   return levels.map((level) => ({
     name: level.name,
     summary: `Transactions keep ${level.name}.`,
-    // One that had not ended yet may be aborted later: then only levels that forbid to read from it stay broken.
+    // An open transaction may still abort, so a violation in a prefix is final only if the level forbids aborted reads (G1a).
     isPrefixClosed: level.forbids.includes("G1a"),
     check(run) {
       const { history } = run;
@@ -53,7 +53,7 @@ function violationsOf(judged: JudgedTransactions, level: IsolationLevel, history
   const { findings } = reportTransactions(judged, level, (line) => history[line - 1]?.id ?? "");
   const kinds = new Set<string>();
   return findings.flatMap((finding) => {
-    // One of a kind says it all: whoever mends its cause runs the seed again.
+    // Report each kind of anomaly once. Further instances will show when the seed is run again after a fix.
     if (!finding.isForbidden || kinds.has(finding.anomaly)) return [];
     kinds.add(finding.anomaly);
     return violationOf(finding, level, history);

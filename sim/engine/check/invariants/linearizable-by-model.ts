@@ -6,20 +6,20 @@ import { recordedRun } from "../formats/recorded-run.ts";
 import type { Model } from "../models/model.ts";
 import { defineInvariant } from "../counterexample.ts";
 
-/** A run records everything exactly: what was read was there, and an operation that failed did not happen. */
+/** Simulated histories are exact: a read of null means absent, and a failed operation had no effect. */
 const DIALECT: Dialect = { nilRead: "absent", failedCas: "ignored", initial: {} };
 
-/** A search was given up: whether the history is right is not known, and must not be taken for either. */
+/** Thrown when a search runs out of budget. The history must be reported as neither correct nor violating. */
 export class UndecidedError extends Error {
   override readonly name = "UndecidedError";
 }
 
 /**
- * Every key behaves as one object of a sequential model: each operation can be given one moment between its call and
- * its end so that, one after the other, the model explains every answer. What failed did not happen; what is
- * indeterminate happened at any time after its call, or never.
+ * Every key is linearizable with respect to a sequential model: each operation can be assigned an instant between its call and
+ * its return so that the model explains every response. A failed operation has no effect. An indeterminate one takes effect at
+ * any time after its call, or never.
  *
- * @param initial what each object is in the beginning; the model's own without it
+ * @param initial the initial value of each object; defaults to that of the model
  */
 export function createLinearizableByModel(model: Model, initial?: Data): Invariant {
   return defineInvariant({
@@ -42,7 +42,7 @@ export function createLinearizableByModel(model: Model, initial?: Data): Invaria
   });
 }
 
-/** Findings speak of the lines of a file: here is none, but every operation has a name. */
+/** Replaces "of line N" in a finding with the id of the operation, because a simulated run has no file. */
 function withNames(summary: string, history: RunRecord["history"]): string {
   return summary.replaceAll(/\bof line (\d+)\b/g, (_match, line: string) => {
     return history[Number(line) - 1]?.id ?? `of line ${line}`;

@@ -135,7 +135,7 @@ function content({ value }: Operation): string {
   return value === null ? "nothing" : quoted(value);
 }
 
-/** What a write did to the key. */
+/** Describes the effect of a write, for a message. */
 function effect(write: Operation): string {
   if (write.kind === "set") return `wrote ${content(write)}`;
   return write.kind === "delete" ? "removed it" : "found nothing";

@@ -11,11 +11,11 @@ import { listed } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * When the run ends, the members of the cluster agree about who they are, and no change is under way: a change that has begun is
- * completed, or nobody remembers it. And they are those that the operators wanted. A change that was given up is made or not,
- * as a whole. A replaced member that stands by is not expected back.
+ * When the run ends, all members agree on the membership, it is the one that the plan's changes requested, and no change is left
+ * half done. An abandoned change must be applied completely or not at all. A member that was replaced and is now a standby is not
+ * expected to rejoin.
  *
- * Machines that left long ago may not have heard of it. One violation a machine.
+ * Former members are not checked, because they may have missed later changes. Reports one violation per machine.
  */
 export const membersAgree = defineInvariant({
   name: "members-agree",
@@ -55,7 +55,7 @@ function problemOf({ members }: MachineEnd, latest: KnownMembers): string | null
   return members.isChanging ? "remembers a change of members that is not complete" : null;
 }
 
-/** Whether the changes of the plan may lead to these members. */
+/** Whether the plan's membership changes can result in these members. */
 function mayResult(plan: Plan, members: readonly string[]): boolean {
   const changes = (plan.changes ?? []).map((change) => {
     const { add, drain, remove } = changeOf(change);
@@ -69,7 +69,7 @@ function mayResult(plan: Plan, members: readonly string[]): boolean {
   return (
     plan.cluster.machines.every((machine) => isAsWanted(machine) || named.flat().includes(machine)) &&
     named.every((machines) => {
-      // What became of the others depends on later changes as well.
+      // Skip machines that other changes also name, since their final state does not depend on this change alone.
       const alone = machines.filter((machine) => timesNamed(machine) === 1);
       return alone.every(isAsWanted) || !alone.some(isAsWanted);
     })

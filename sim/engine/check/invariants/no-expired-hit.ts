@@ -11,23 +11,22 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 
 export interface NoExpiredHitOptions {
   /**
-   * The name of the operation that reads copies, and returns a value or null. Copies expire by the monotonic clock of
-   * the machine that has them, so they may live longer if that one runs slow.
+   * The name of an operation that reads locally cached copies, and returns a value or null. A copy expires by the monotonic clock
+   * of its machine, so it may live longer if that clock runs slow.
    */
   readonly copies?: string;
 }
 
 /**
- * No get returns a value that has certainly expired: wrong is a hit that is called after the end of the value's
- * write + its ttl. The write's end is the latest moment from which an honest system can count.
+ * No get returns a value that has certainly expired. A hit is a violation if it was called after the end of the value's write
+ * plus its TTL, because the end of the write is the latest instant from which a correct system can count the TTL.
  *
- * Of an indeterminate write that is the moment at which its client gave up, since a system fixes the expiry
- * when it takes the request, not when a copy arrives somewhere; or the moment at which a busy machine took the
- * request after all, if that was later. A write still open when the run ended never expires. A touch that may have
- * touched the value counts likewise, from its own end. A value that was never written, or only by a failed write, is the
- * business of `linearizable`.
+ * An indeterminate write ends when its client gave up, or when a busy machine began to process it if that was later: a system
+ * fixes the expiry when it accepts the request, not when a replica receives the value. A write that is still open at the end of
+ * the run never expires. A touch that may have applied to the value extends it in the same way, from its own end. Values that no
+ * successful or indeterminate write wrote are left to `linearizable`.
  *
- * At most one violation a key: the first hit of all.
+ * Reports the first expired hit of each key.
  */
 export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invariant {
   return defineInvariant({
@@ -62,14 +61,14 @@ function asGet(read: Operation): Operation {
   return { ...read, kind: "get", value: typeof read.output === "string" ? read.output : null };
 }
 
-/** Whether the value's time is over by the clock of the machine that read it, too. */
+/** Whether the value has also expired by the clock of the machine that served the read. */
 function hasOutlived({ machine, callUs }: Operation, write: RegisterOperation, run: RunRecord): boolean {
   const { returnUs } = write;
   const { ownTimeUs, clockTimeUs = ownTimeUs } = run;
   return clockTimeUs(machine, returnUs, callUs) > usedUntilUs(write) - returnUs;
 }
 
-/** The writes that may have happened and whose values expire, by value. */
+/** Indexes by value the writes that have a TTL and may have taken effect. */
 function limitedWrites(operations: readonly RegisterOperation[]): Map<string, RegisterOperation> {
   const writes = new Map<string, RegisterOperation>();
   for (const operation of operations) {

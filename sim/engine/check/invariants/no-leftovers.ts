@@ -4,10 +4,10 @@ import { time } from "../../text/time-text.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
 
 /**
- * At rest, no machine still has what only work in progress needs, such as requests that wait for answers. In a run it is little, but
- * a server that runs for months would collect it. Machines are looked at before the final reads, and when the run ends.
+ * An idle machine holds no state of finished work, such as requests that still wait for a response. Such a leak is small in a
+ * run, but would accumulate in a server that runs for months. Machines are inspected before the final reads and at the end.
  *
- * One violation for each machine and kind of thing.
+ * Reports one violation per machine and kind of leaked item.
  */
 export const noLeftovers = defineInvariant({
   name: "no-leftovers",
@@ -24,7 +24,7 @@ export const noLeftovers = defineInvariant({
 
 const RECENT_US = 3_000_000;
 
-/** A plan with fixed times does not wait until the system is at rest. So each of its last operations may have left one thing. */
+/** A plan with fixed phases does not wait for the system to go idle, so each of its last operations may leave one item behind. */
 function recentIn({ history, endUs }: RunRecord): History {
   return history.filter(({ returnUs }) => returnUs > endUs - RECENT_US);
 }

@@ -8,17 +8,16 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 import { lastCalledOf } from "../register/running-best.ts";
 
 /**
- * What was deleted stays away: no get returns a value whose set had ended before a delete was called, when that delete
- * was acknowledged before the get was called. If any delete proves it, then so does the one that was called last of
- * those that were acknowledged in time.
+ * A deleted value never comes back. A get is a violation if the set of its value ended before some delete was called, and that
+ * delete was acknowledged before the get was called. It is enough to test the last-called such delete.
  *
- * At most one violation a key: the first such get.
+ * Reports the first violating get of each key.
  */
 export const noResurrection = defineInvariant({
   name: "no-resurrection",
   evidence: countingReads("afterDelete"),
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
-  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: ({ history }) =>
     checkKeys(history, (operations, key) => {

@@ -7,10 +7,10 @@ import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * Nothing comes from nowhere: every value that a get returns was written to that key, by a set that did not fail and
- * was called before the get ended. The weakest thing to ask of a store.
+ * Every value that a get returns was written to that key by a set that did not fail and was called before the get ended. This is
+ * the weakest guarantee that a store can give.
  *
- * At most one violation a key: the first such get.
+ * Reports the first violating get of each key.
  */
 export const noThinAir = defineInvariant({
   name: "no-thin-air",

@@ -3,9 +3,8 @@ import { defineInvariant } from "../counterexample.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
- * No promise was rejected without anybody handling it, and no callback threw: in production either may end the
- * process. An error that the system says it has survived is a mistake all the same. One violation for each machine and
- * message.
+ * There is no unhandled promise rejection and no uncaught exception, since either may end a production process. An unexpected
+ * error that the system reports and survives also counts. Reports one violation per machine and message.
  */
 export const noUnhandledRejection = defineInvariant({
   name: "no-unhandled-rejection",

@@ -12,23 +12,22 @@ import { defineInvariant, type Counterexample, firstFew } from "../counterexampl
 import { pushTo } from "../../kernel/collections.ts";
 import { programTroubles } from "./program-troubles.ts";
 
-/** How the id of an operation ends that repeats another. */
+/** Matches the suffix in the id of a retried operation. */
 const ATTEMPT = /~\d+$/;
 
-/** How long after its deadline an answer may still come. */
+/** How long after its deadline a response may still arrive. */
 const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
 
 /**
  * Liveness, in two rules:
- * 1. *answered*: an operation has an answer of any kind by its deadline + the allowance. None means that it was
- *    open when the run ended, that its client gave up on it, or that the answer came later still. Only the time counts in
- *    which its machine ran: not while that was down, paused or busy, or after the run had ended. With `Recovery.queuesByKey`,
- *    it counts from the operation's turn.
- * 2. *progress*: the clients of a healed quorum, and the final reads, repeat each operation until it succeeds. The last attempt ends
- *    `ok`, unless the policy cannot do it at all. Nothing is demanded of the result of any other operation.
+ * 1. Response: every operation gets some response by its deadline plus `ALLOWANCE_US`. It is a violation if the operation was
+ * still open when the run ended, its client gave up, or the response came later. Only the time in which the machine ran counts,
+ * not the time in which it was down, paused or busy. With `Recovery.queuesByKey`, the time starts when the earlier operations on
+ * the key have ended.
+ * 2. Progress: the clients of a healed quorum, and the final reads, retry each operation until it succeeds. The last attempt must
+ * end `ok`, unless the policy does not support the operation. All other operations may have any result.
  *
- * One violation for each machine and kind of failure, with the first few operations as its certificate; in the
- * order of the first failures.
+ * Reports one violation per machine and kind of failure, with the first few operations as the counterexample.
  */
 export const operationsEnd: Invariant = defineInvariant({
   name: "operations-end",
@@ -50,7 +49,7 @@ export const operationsEnd: Invariant = defineInvariant({
         return run.ownTimeUs(machine, Math.min(turnUs, endUs), endUs);
       };
       const kind = failureOf(operation, ownTimeUs) ?? shortfallOf(operation, run);
-      // The faults are over by then, so a crash is the system's own.
+      // Injected faults have ended before retries start, so a crash does not excuse a retried operation.
       const wasRepeated = run.progress?.demanded.has(operation.id) === true && ATTEMPT.test(operation.id);
       if (kind === null || (!wasRepeated && isExcused(operation, run.endUs, crashes))) continue;
       const group = `${operation.machine} ${kind}`;
@@ -62,7 +61,7 @@ export const operationsEnd: Invariant = defineInvariant({
   },
 });
 
-/** A client may give up early, but its machine is bound only by a deadline that it was told. */
+/** For a system with one fixed deadline, extends shorter client deadlines to it, because the machine never learns of them. */
 function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[] {
   if (recovery?.hasOneDeadline !== true) return [...history];
   return history.map((operation) => {
@@ -73,14 +72,15 @@ function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[]
   });
 }
 
-/** Takes operations in the order of their calls, and says when the earlier ones on the same machine and key have ended. */
+/** Creates a function that returns when an operation reaches the head of its machine's queue for the key. Use it in call order. */
 function createTurns({ lateAnswersUs }: RunRecord): (operation: Operation) => number {
   const busyUntilUs = new Map<string, number>();
   return (operation) => {
     const { id, machine, key, callUs, returnUs, deadlineUs, error } = operation;
     const queue = `${machine} ${key}`;
     const turnUs = Math.max(callUs, busyUntilUs.get(queue) ?? 0);
-    // The machine goes on with an operation that its client has given up. One that it never answers has had its time.
+    // A machine keeps working after its client gives up. An operation that never gets a response is assumed to use its full
+    // timeout.
     const hasNoAnswer = error === "deadline" || returnUs === Number.POSITIVE_INFINITY;
     const endUs = lateAnswersUs?.get(id) ?? (hasNoAnswer ? turnUs + deadlineUs - callUs : returnUs);
     busyUntilUs.set(queue, Math.max(turnUs, endUs));
@@ -88,7 +88,7 @@ function createTurns({ lateAnswersUs }: RunRecord): (operation: Operation) => nu
   };
 }
 
-/** What is wrong with an operation, as the end of "n1 left 3 operations ..."; null when nothing is. */
+/** Describes a missing or late response, to complete "n1 left 3 operations ...". Returns null if the response was in time. */
 function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number): string | null {
   const { returnUs, deadlineUs, callUs } = operation;
   const grantedUs = deadlineUs - callUs;
@@ -101,13 +101,13 @@ function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number)
   return null;
 }
 
-/** The same of an operation that was answered, but should have succeeded. */
+/** Like `failureOf`, for an operation that got a response in time but was required to succeed. */
 function shortfallOf(operation: Operation, run: RunRecord): string | null {
   const { kind, result, error } = operation;
-  // Asked for what the policy cannot do, it has said so.
+  // A policy may reject an operation that it does not support.
   const isRefused = error === REFUSED && REFUSABLE_KINDS.has(kind);
   if (result === "ok" || isRefused || !isDemanded(operation, run)) return null;
-  // A machine that stands by is not ready, and rejects requests.
+  // A standby machine is not ready, and rejects requests.
   if (result === "fail" && latestMembers(run.machines)?.standbys?.includes(operation.machine) === true)
     return null;
   const since = isPlanned(operation) ? "after the system should have recovered" : "in a healed quorum";
@@ -115,7 +115,10 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
   return `${result === "fail" ? "failed" : "indeterminate"}${reason} ${since}`;
 }
 
-/** A plan with fixed times gives each final operation one attempt. That counts unless the network held a message back meanwhile. */
+/**
+ * Whether the operation must succeed. In a plan with fixed phases each final operation has one attempt, which must succeed unless
+ * the network delayed a message for long during it.
+ */
 function isDemanded(
   { id, callUs, returnUs }: Operation,
   { plan, progress, longJourneys }: RunRecord,
@@ -164,14 +167,14 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
     ...certificate,
-    // Otherwise it would look like any operation without an answer, and shrinking could end at one of those.
+    // Without a distinct cause, shrinking could drift to an unrelated operation that has no response.
     ...(!isPlanned(first) &&
       isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],
   };
 }
 
-/** Since when a client had tried, and under which fault. */
+/** Notes on how long the client retried, and on which fault was still active. */
 function attemptNotes(last: Operation, { history, progress }: RunRecord): string[] {
   if (progress?.demanded.has(last.id) !== true) return [];
   const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");

@@ -12,8 +12,8 @@ type Troubled = Pick<RunRecord, "endings" | "unreachable"> & {
 };
 
 /**
- * Says why programs could not help with an operation: they had ended, or waited for something that does not exist. A
- * program that cannot start lets others fail, and only its own words tell why. The text follows another sentence.
+ * Explains a failed operation by programs that had exited, or were waiting for something that does not exist. A program that
+ * cannot start makes others fail, and only its own output shows why. The result is appended to another sentence.
  */
 export function programTroubles(run: Troubled, operation: Pick<Operation, "callUs" | "returnUs">): string {
   const ended = endedPrograms(run, operation);

@@ -13,25 +13,23 @@ import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * Every key behaves as a regular register: a get returns the last value that was written before it, or one whose
- * write it overlaps. What is asked of each get alone: there is an order of the writes, in keeping with time, in
- * which the value that it found is the last before it. (L. Lamport, "On interprocess communication", 1986; with
- * several writers this is MWRegWeak of C. Shao, J. Welch, E. Pierce, H. Lee, "Multiwriter consistency conditions for
- * shared memory registers", SIAM J. Computing 40(1), 2011.) Two gets may disagree about the order, so the newer of
- * two values may be found first: that is what `linearizable` forbids besides.
+ * Every key behaves as a regular register: a get returns the last value written before it, or the value of a concurrent write.
+ * For each get separately, there must be an order of the writes that respects real time and in which the value found is the last
+ * one before the get. (L. Lamport, "On interprocess communication", 1986. With several writers this is MWRegWeak of C. Shao, J.
+ * Welch, E. Pierce, H. Lee, "Multiwriter consistency conditions for shared memory registers", SIAM J. Computing 40(1), 2011.)
+ * Unlike with `linearizable`, two gets may disagree on the order, so a newer value may be read before an older one.
  *
- * A get is wrong if and only if
- * - *thin air*: nobody wrote its value, or only a write that failed;
- * - *read before write*: it ended before the write of its value was called;
- * - *stale*: some acknowledged write w ended before it was called, and the write of its value ended before w was
- *   called. A miss takes for its value the beginning of the history, any delete that may have happened, or any set
- *   whose value may have expired when the get ended: all of them must be stale.
+ * A get is a violation if and only if one of these holds:
+ * - Thin air: its value was never written, or only by a failed write.
+ * - Read before write: it ended before the write of its value was called.
+ * - Stale: an acknowledged write w ended before the get was called, and the write of the value found ended before w was called. A
+ * miss is stale if all its possible sources are: the initial state, each delete that may have happened, and each set whose value
+ * may have expired when the get ended.
  *
- * Such a w exists exactly if the acknowledged write called last, of those that ended before the get was called, is
- * one; so this is exact and O(n log n). For a miss, of the writes that can explain it, the one that ends last
- * is the best. What a get found after its time to live is the business of `no-expired-hit`. Values must be unique.
+ * It is enough to test as w the last-called acknowledged write that ended before the get, and for a miss the source that ends
+ * last. So the check is exact and takes O(n log n). Written values must be unique. Expired hits are left to `no-expired-hit`.
  *
- * At most one violation a key: the first wrong get.
+ * Reports the first violating get of each key.
  */
 export const regular = defineInvariant({
   name: "regular",
@@ -67,7 +65,7 @@ function checkKey(key: string, all: readonly RegisterOperation[], run: RunRecord
   return null;
 }
 
-/** The writes after which the key may be absent, from the moment on when it may be. */
+/** Indexes the deletes and expiring sets by the earliest time at which each may make the key absent. */
 function absencesOf(writes: readonly Operation[], allowanceUs: number): RunningBest<Operation> {
   const absentFromUs = (write: Operation): number =>
     write.kind === "delete" ? write.callUs : expiresFromUs(write, allowanceUs);
@@ -75,7 +73,7 @@ function absencesOf(writes: readonly Operation[], allowanceUs: number): RunningB
   return runningBest(able, absentFromUs, effectEndUs);
 }
 
-/** Thin air, or a read before its write. */
+/** Describes a read of a value that was never written, or was written only after the read. */
 function neverThere(key: string, operations: readonly Operation[]): Counterexample {
   const get = operations.find(({ kind }) => kind === "get") as Operation;
   const write = operations.find(({ kind }) => kind === "set");

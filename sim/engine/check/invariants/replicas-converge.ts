@@ -10,24 +10,23 @@ import { groupBy } from "../../kernel/collections.ts";
 import { survivingWrites } from "./replication-factor.ts";
 
 /**
- * When the run ends, the machines that are up agree on every key.
+ * When the run ends, the running machines agree on every key.
  *
- * If the policy says which machines own a key, then all its replicas that are up hold equal records; a replica
- * without a record differs from one with a record, be it a tombstone. If no machine owns a key (`owners` gives
- * null), then all machines that hold a record of it hold equal ones. Equal means equal fingerprints.
+ * If the policy assigns owners to a key, all its running owners must hold equal records, and a missing record differs even from a
+ * tombstone. If `owners` returns null, all machines that hold a record of the key must hold equal ones. Records are compared by
+ * fingerprint.
  *
- * A value that may have expired when the run ended, by any machine's clock, counts as no record: each machine
- * clears away what has expired at a moment of its own. Example: n1 still holds a value that expired, n2 has cleared it: they agree. But if n2
- * holds an older value that lives on, they do not. The same holds for a tombstone at the end of its grace.
+ * A value that may have expired by any machine's clock counts as no record, because each machine removes expired values at its
+ * own time. For example, if n1 still holds an expired value and n2 has removed it, they agree; if n2 holds an older, live value,
+ * they do not. The same applies to a tombstone at the end of its grace period.
  *
- * A machine that has no room for a new key may lack one.
+ * A full machine may lack a key. A key that was written after the settle phase is skipped, because that write may still be in
+ * flight.
  *
- * A key that was still written to after all had to be settled is not judged: what came last may be under way.
+ * The final reads may repair replicas that would not have converged by themselves. So the check also applies at the end of the
+ * settle phase, to the keys that were not written during it.
  *
- * Reads may bring the machines to an agreement that they had not reached by themselves. So the same must hold when the
- * settle phase ends, for keys that were not written to during it.
- *
- * One violation a key, in the order of the keys. The certificate is the sets of the values that differ.
+ * Reports one violation per key, with the writes of the differing values as the counterexample.
  */
 export const replicasConverge = defineInvariant({
   name: "replicas-converge",
@@ -78,11 +77,11 @@ function countComparedKeys(run: RunRecord, isWaived: IsWaived): Evidence {
 }
 
 interface Moment {
-  /** The machines that were up. */
+  /** The machines that were up at this time. */
   readonly holders: readonly Holder[];
   readonly atUs: number;
   readonly when: string;
-  /** A key that was written to later may not have reached all of its replicas. */
+  /** Keys written after this time are skipped, because the write may not have reached all replicas yet. */
   readonly writtenUntilMs: number;
 }
 
@@ -109,7 +108,7 @@ function differencesIn(
     if (agree(statesOf(copies, holders, replicas))) continue;
     history ??= byKey(run.history);
     const operations = history.get(key) ?? [];
-    // A key that no operation names may have been written by any call.
+    // If no operation names the key, any custom call may have written it.
     const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
     if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");
@@ -130,11 +129,11 @@ function mayBeLast(write: Operation, operations: readonly Operation[]): boolean 
 
 interface State {
   readonly machine: string;
-  /** Undefined where the machine holds nothing. */
+  /** Undefined if the machine has no record of the key. */
   readonly entry: ReplicaEntry | undefined;
 }
 
-/** What each of the machines that count holds of a key. */
+/** Returns the record of a key on each machine that must agree on it. */
 function statesOf(
   copies: ReadonlyMap<string, ReplicaEntry>,
   up: readonly Holder[],
@@ -151,8 +150,8 @@ function agree(states: readonly State[]): boolean {
 }
 
 /**
- * The copies of a key, except those that may have come to their end by then. If what was written last may have expired, a
- * tombstone may be what is left of it: a machine that missed the value stores no more when it hears of its end.
+ * Drops the copies of a key that may have expired by `atUs`. If the last write may have expired, tombstones are dropped too: a
+ * machine that missed the value stores only a tombstone when it learns of the expiry.
  */
 function withoutExpired(
   copies: ReadonlyMap<string, ReplicaEntry>,

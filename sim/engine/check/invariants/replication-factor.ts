@@ -7,12 +7,10 @@ import { listed, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * When the run ends, each key is on as many machines as it should be: on all its replicas that are up or, if the policy
- * has no fixed replicas, on as many of the machines that are up as the plan's replication says. What they hold is the
- * business of `replicas-converge`.
+ * When the run ends, each key is stored on all its running owners. If the policy has no fixed owners, it is stored on as many
+ * running machines as the plan's replication factor. The contents of the copies are left to `replicas-converge`.
  *
- * Only keys that certainly have a value: some acknowledged set that no delete and no expiry may have followed. A set
- * proves that if it was called last of all acknowledged ones, or not at all.
+ * Only keys that certainly have a value are checked: no delete or expiry may have followed their last-called acknowledged set.
  */
 export const replicationFactor = defineInvariant({
   name: "replication-factor",
@@ -37,7 +35,7 @@ export const replicationFactor = defineInvariant({
   },
 });
 
-/** The last write of each key that must have a value when the run ends. */
+/** Returns the last write of each key that must still have a value when the run ends. */
 export function survivingWrites(run: RunRecord): Operation[] {
   const allowanceUs = expiryAllowanceUs(run);
   return [...byKey(run.history).values()].flatMap(
@@ -56,7 +54,7 @@ function holdersByKey({ machines }: RunRecord): ReadonlyMap<string, ReadonlySet<
   return holders;
 }
 
-/** The acknowledged set that was called last, if nothing may have removed a value since. */
+/** Returns the last-called acknowledged set, or null if a delete or an expiry may have removed the value since. */
 function certainWrite(
   operations: readonly Operation[],
   endUs: number,

@@ -4,8 +4,8 @@ import { listed, quoted } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * Fixed replicas of a key are in as many zones as possible: the loss of one zone must not be the loss of a key. That is so at any
- * time, whatever has happened and whatever the key holds.
+ * The owners of a key are spread over as many zones as possible, so that losing one zone does not lose the key. This must hold
+ * regardless of faults and of the key's value.
  */
 export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",
@@ -31,7 +31,7 @@ export const spreadOverZones = defineInvariant({
   },
 });
 
-/** Zones may have no members. */
+/** Whether the replicas cover as many zones as they can. Zones without members are not counted. */
 function isSpread(replicas: readonly string[], plan: Plan): boolean {
   const members = membersAtLast(plan);
   const all = Object.values(plan.cluster.zones ?? {}).filter((zone) =>

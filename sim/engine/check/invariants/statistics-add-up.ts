@@ -7,16 +7,13 @@ import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
- * What a machine counts of its own doing is what it did, by two accounts:
- * 1. *its journal*: in each incarnation, a tally is the sum of the entries that it names;
- * 2. *its clients*: over all incarnations of a machine, a tally is the number of operations that it answered so. Operations
- *    that it may have done without anybody hearing of it (the client gave up, the machine crashed, the run ended) may
- *    be counted or not.
+ * Each counter that a machine reports (see `Tally`) must match two independent sources:
+ * 1. Its audit log: in each incarnation, the counter equals the number of entries of the types that it names.
+ * 2. Its clients: summed over all incarnations, the counter equals the number of matching responses. Operations without a
+ * response (the client gave up, the machine crashed, or the run ended) may or may not be counted.
  *
- * An incarnation is looked at when it ends, in a crash or with the run. Systems name their own tallies; see `Tally`.
- *
- * One violation for each tally that is wrong: by incarnation, then by machine. There is no certificate: a count says how many
- * are missing, not which.
+ * Counters are read when an incarnation crashes or the run ends. Reports one violation per wrong counter. There is no
+ * counterexample, because a count does not show which operations are missing.
  */
 export const statisticsAddUp = defineInvariant({
   name: "statistics-add-up",

@@ -1,4 +1,4 @@
-/** How many operations were answered, and how soon. */
+/** Measures of availability and latency. */
 import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import type { Plan } from "../../contract/plan.ts";
@@ -12,7 +12,7 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** The share of operations that were answered, whatever the answer was. */
+/** The share of operations that got a successful response, including misses. */
 export function availability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record));
 }
@@ -25,7 +25,7 @@ export function writeAvailability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record).filter((operation) => !isRead(operation)));
 }
 
-/** The share of what was called while some fault was there. */
+/** The availability of the operations that were due while a fault was active. */
 export function faultAvailability({ record }: Outcome): Figure {
   const windows = record.plan.faults.map(({ startMs, endMs }) => ({
     fromUs: startMs * 1000,
@@ -36,19 +36,19 @@ export function faultAvailability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record).filter(isFaulty));
 }
 
-/** The share of what was called, during a partition, at a machine on the side of more than half of all machines. */
+/** The availability of the operations sent to the majority side of a partition. */
 export function majoritySideAvailability({ record }: Outcome): Figure {
   return answeredOf(onSide(record.plan, workloadOperations(record), "majority"));
 }
 
-/** The same on every other side. Of two equal halves neither is a majority. */
+/** The availability of the operations sent to a minority side of a partition. Two equal halves are both minorities. */
 export function minoritySideAvailability({ record }: Outcome): Figure {
   return answeredOf(onSide(record.plan, workloadOperations(record), "minority"));
 }
 
 type Side = "majority" | "minority";
 
-/** A one-way cut, a bridge and a ring have no two sides of which each knows only itself: they are left out. */
+/** The partition shapes that have two fully separated sides. One-way cuts, bridges and rings do not. */
 const SIDED: ReadonlySet<unknown> = new Set([
   "halves",
   "isolate-one",
@@ -68,7 +68,7 @@ function cutsOf({ faults, cluster }: Plan): Cut[] {
     if (fault.kind !== "partition" || !("shape" in fault) || !SIDED.has(fault.shape)) return [];
     if (fault.shape === "sides" && fault.left.length + fault.right.length < cluster.machines.length)
       return [];
-    // One that flaps is no partition for half of its time.
+    // Skip flapping partitions, which are healed for half of the time.
     if ("periodMs" in fault && fault.periodMs !== undefined) return [];
     const sides = [fault.left, fault.right].flatMap((machines: readonly string[]) => {
       const side: Side = 2 * machines.length > cluster.machines.length ? "majority" : "minority";
@@ -84,7 +84,7 @@ function onSide(plan: Plan, operations: readonly Operation[], side: Side): reado
   return operations.filter((operation) => {
     const [dueUs, machine] = [dueUsOf(operation), operation.remote?.home ?? operation.machine];
     const during = cuts.filter(({ fromUs, untilUs }) => dueUs >= fromUs && dueUs < untilUs);
-    // Of several partitions at once, one that puts the machine into a minority decides.
+    // With overlapping partitions, a machine counts as a minority if any of them puts it in one.
     const sides = new Set(during.map(({ sides: sideOf }) => sideOf.get(machine)));
     return side === "minority" ? sides.has("minority") : sides.has("majority") && !sides.has("minority");
   });
@@ -94,7 +94,7 @@ function answeredOf(operations: readonly Operation[]): Figure {
   return ratio(operations.filter(isAnswered).length, operations.length);
 }
 
-/** The share of answered reads that found a value. */
+/** The share of successful reads that found a value. */
 export function hitRatio({ record }: Outcome): Figure {
   const reads = workloadOperations(record).filter(isRead);
   const answered = reads.filter(isAnswered);
@@ -107,12 +107,12 @@ export function readLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter(isRead));
 }
 
-/** The same of all operations other than reads. */
+/** Like `readLatency`, for all other operations. */
 export function writeLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
 }
 
-/** The same figure without the failures. */
+/** Wraps a latency measure so that it leaves out failed operations. */
 export function ofSuccesses(latencyOf: (outcome: Outcome) => Figure): (outcome: Outcome) => Figure {
   return (outcome) => {
     const figure = latencyOf(outcome);

@@ -1,20 +1,20 @@
 import { unknownName } from "../../text/suggest.ts";
 import { measureByName, measures } from "./index.ts";
 
-/** What a policy has to meet, as studies (`bounds`) and scenarios (`expect`) write it. */
+/** A limit on a measure, such as "read-p99 < 20ms", from the `bounds` of a study or the `expect` of a scenario. */
 export interface Bound {
   readonly text: string;
   readonly measure: string;
   readonly operator: "<" | "<=" | "=" | ">=" | ">";
   readonly limit: number;
-  /** What it is only about: a part of a study's condition, or a policy; null for all. */
+  /** The study condition or the policy that the bound is restricted to, or null if it applies to all. */
   readonly within: string | null;
 }
 
-/** What a bound may end with: `in` a part of a study's conditions, `for` a policy. */
+/** The allowed suffix of a bound: `in` followed by a study condition, or `for` followed by a policy. */
 export interface Ending {
   readonly word: "in" | "for";
-  /** What the names are, to be read after "expected". */
+  /** The plural noun for `names` in error messages, such as "policies". */
   readonly what: string;
   readonly names: readonly string[];
 }
@@ -23,9 +23,9 @@ const FORM =
   /^\s*(?<measure>[a-z][a-z0-9.-]*)\s*(?<operator><=|>=|<|>|=)\s*(?<number>\d+(?:\.\d+)?)\s*(?<unit>ms|s|%|\/s)?(?:\s+(?<word>in|for)\s+(?<within>\S+))?\s*$/;
 
 /**
- * The bound, or what is wrong with its text.
+ * Parses a bound, or returns a description of the error.
  *
- * @param ending without it, a bound may end with any name
+ * @param ending the allowed suffix; without it any name is accepted
  */
 export function parseBound(text: string, ending?: Ending): Bound | { readonly problem: string } {
   const groups = FORM.exec(text)?.groups;
@@ -60,7 +60,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
     text: text.trim(),
     measure: name,
     operator: operator as Bound["operator"],
-    // This rounds only once, so 99.9% is the number that 999 of 1000 are. 99.9 / 100 is a little more.
+    // Parsing rounds only once, so 99.9% equals 999 / 1000. Computing 99.9 / 100 would give slightly more.
     limit: Number(`${number}e${exponent}`),
     within,
   };
@@ -73,8 +73,8 @@ function suffixesOf(unit: string): string[] {
 }
 
 /**
- * What is wrong with the limit of a share; null when nothing is. A user who writes `stale-hits < 5` means a count or a
- * percentage, and would get a bound that nothing exceeds. `parseBound` accepts it, so that saved results still load.
+ * Returns an error message if the limit on a share is implausible, and null otherwise. A user who writes `stale-hits < 5` means a
+ * count or a percentage, but would get a bound that always holds. `parseBound` accepts it, so that saved results still load.
  */
 export function shareProblem({ text, measure, operator, limit }: Bound): string | null {
   if (measureByName(measure)?.unit !== "share" || limit < 1) return null;
@@ -104,15 +104,15 @@ export function meets({ operator, limit }: Bound, value: number | null): boolean
 }
 
 /**
- * The end of an interval that has to meet the bound, for it to be met as surely as the interval is right. "= 0" is
- * met by what was never seen: no number of runs makes its interval a point.
+ * The end of a confidence interval that is least favorable to the bound. An "=" bound uses the observed value, because no number
+ * of runs shrinks the interval to a point.
  */
 export function worstOf({ operator }: Bound, value: number, low: number, high: number): number {
   if (operator === "<" || operator === "<=") return high;
   return operator === "=" ? value : low;
 }
 
-/** The other end: when even that does not meet the bound, it is not met, as surely as the interval is right. */
+/** The end of a confidence interval that is most favorable to the bound. If even that end fails, the bound is violated. */
 export function bestOf({ operator }: Bound, value: number, low: number, high: number): number {
   if (operator === "<" || operator === "<=") return low;
   return operator === "=" ? value : high;

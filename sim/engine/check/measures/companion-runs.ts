@@ -49,7 +49,7 @@ function controlPlan({ plan, rateChanges = [] }: Outcome, source: PlanSource | u
   return { ...steady, faults: [], monitors: "basic" };
 }
 
-/** The same outcome, as if the calls of its application had been planned. Those are the writes that the system can lose. */
+/** Replaces the application in an outcome's plan with the calls that it made, so that its writes can be probed for loss. */
 function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
   if (application === undefined) return outcome;

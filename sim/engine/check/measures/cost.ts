@@ -6,7 +6,7 @@ import { dueUsOf, isAnswered, receivedUsOf, workloadOperations } from "./workloa
 
 type Cost = "messages" | "bytes" | "syncs";
 
-/** A plan that is no measurement has no window, so its whole run counts. */
+/** The work done in the measurement window, or in the whole run if the plan has no window. */
 function workOf({
   statistics: { window, network, disk, arrivals, cpuUs = {} },
 }: Outcome): Omit<Work, "durationUs"> {
@@ -37,15 +37,12 @@ export function idleCostPerSecond(cost: Cost): (outcome: Outcome) => Figure {
   return ({ idle }) => ratio(idle?.[cost] ?? 0, (idle?.durationUs ?? 0) / 1_000_000);
 }
 
-/**
- * How unevenly messages arrive at the members: the most that arrived at one machine, over the mean. 1 when all get
- * the same; null when none got any.
- */
+/** The number of messages that the busiest machine received, divided by the mean. 1 means an even load; null means no messages. */
 export function loadSkew(outcome: Outcome): Figure {
   return skewOf(workOf(outcome).arrivals);
 }
 
-/** The most records, tombstones included, that a machine held at any time; null when no machine says. */
+/** The most records, tombstones included, that any machine held at any time. Null if no machine reports its record count. */
 export function recordsPeak({ record: { accounts } }: Outcome): Figure {
   const levels = accounts.flatMap(({ peaks }) =>
     peaks.filter(({ name }) => name === "records").map(({ level }) => level),
@@ -53,7 +50,7 @@ export function recordsPeak({ record: { accounts } }: Outcome): Figure {
   return value(levels.length === 0 ? null : Math.max(...levels));
 }
 
-/** Records, tombstones included, that a machine holds at the end. */
+/** The mean number of records, tombstones included, on each running machine at the end of the run. */
 export function recordsHeld({ record: { machines } }: Outcome): Figure {
   const up = machines.filter(({ isUp }) => isUp);
   const count = sumOf(up, ({ replicas }) => replicas.length);
@@ -68,12 +65,12 @@ export function throughput({ record }: Outcome): Figure {
   return ratio(operations.filter(isAnswered).length, (Math.min(untilUs, record.endUs) - fromUs) / 1_000_000);
 }
 
-/** The CPU time of the busiest machine, over the mean of all. Null without CPU costs. */
+/** The CPU time of the busiest machine, divided by the mean. Null if the scenario has no CPU costs. */
 export function cpuSkew(outcome: Outcome): Figure {
   return skewOf(workOf(outcome).cpuUs);
 }
 
-/** The greatest amount, over the mean. */
+/** The maximum divided by the mean. */
 function skewOf(amounts: readonly number[]): Figure {
   const total = sumOf(amounts, (amount) => amount);
   return value(total === 0 ? null : (Math.max(...amounts) * amounts.length) / total);

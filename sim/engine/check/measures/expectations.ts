@@ -6,14 +6,14 @@ import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
 import { CRASHES, hasTriggers } from "./triggers.ts";
 
-/** What of a scenario decides which of its bounds can be measured. */
+/** The parts of a scenario that determine which measures apply to it. */
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
 
 /**
- * What is wrong with one of a scenario's bounds; null when nothing is. A bound that no run could ever say anything of
- * would be met for ever.
+ * Validates one bound of a scenario, and returns an error message or null. A bound on something that no run can measure is an
+ * error, because it would always pass.
  *
- * @param policies the names of all that there are
+ * @param subjects the names of all known policies
  */
 export function expectationProblem(
   text: string,
@@ -33,22 +33,23 @@ export function expectationProblem(
   return `${named.measure}: nothing to measure, since ${why}; remove the bound, or add what is missing`;
 }
 
-/** Why no run of a scenario could say anything of a measure; null when some could. */
+/** Explains why a measure does not apply to a scenario, or returns null if it does. */
 export function whyUnmeasurable(name: string, scenario: Measured): string | null {
   const unmet = measureByName(name)?.needs?.find((need) => !NEEDS[need].isMet(scenario));
   return unmet === undefined ? null : NEEDS[unmet].why;
 }
 
-/** A bound of a scenario with what it bounds. */
+/** A bound of a scenario, together with its measure. */
 export interface Expectation {
   readonly bound: Bound;
   readonly measure: Measure;
 }
 
 /**
- * The bounds of a scenario that are about a policy, in their order. Those of a shipped scenario assume its default parameters.
+ * Returns the bounds of a scenario that apply to a policy. The bounds of a shipped scenario assume the policy's default
+ * parameters.
  *
- * @throws RangeError for a text that is no bound
+ * @throws RangeError if a bound cannot be parsed
  */
 export function expectationsFor(
   { expect, isShipped }: Pick<Scenario, "expect" | "isShipped">,
@@ -63,7 +64,7 @@ export function expectationsFor(
     );
 }
 
-/** @throws RangeError for a text that is no bound */
+/** @throws RangeError if the text is not a valid bound */
 export function expectationOf(text: string): Expectation {
   const bound = parseBound(text);
   if ("problem" in bound) throw new RangeError(bound.problem);

@@ -5,8 +5,8 @@ const EXACT_COUNT_MAX = 10_000;
 const BUCKET_RATIO = 1.001;
 
 /**
- * Merges the samples of a long run into buckets that are 0.1% wide. A bucket stands for its largest value, so a quantile is
- * still an observed value, and never too low. Zeros and failures have buckets of their own.
+ * Merges the samples of a long run into buckets that are 0.1% wide. Each bucket is represented by its largest value, so a
+ * quantile is still an observed value, and never too low. Zeros and failures have buckets of their own.
  */
 export function asHistogram(figure: Figure): Figure {
   if (figure.kind !== "samples" || figure.counts !== undefined || figure.values.length <= EXACT_COUNT_MAX)

@@ -50,10 +50,10 @@ const LATENCIES = [
   ["write", "operations other than reads", writeLatency, WRITES],
 ] as const;
 
-/** By default, less is better. */
+/** A measure whose `better` may be omitted, and then defaults to "less". */
 type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
 
-/** Every measure, by which policies can be compared and expectations be set. Adding one means naming it here. */
+/** All measures that policies can be compared by and that bounds can refer to. Register a new measure here. */
 const DEFINITIONS: readonly Definition[] = [
   ...LATENCIES.flatMap(([name, what, figure, needs]) =>
     QUANTILES.map(([label, quantile]): Definition => ({

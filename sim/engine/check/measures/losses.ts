@@ -34,14 +34,14 @@ export function lostWrites({ record: whole, probedWrites }: Outcome): Figure {
   return ratio(lostKeys.size, lostKeys.size > 0 || checked === acknowledged ? checked : 0);
 }
 
-/** The number of keys that were both written and read with success. Other keys are no evidence. */
+/** The number of keys that had both a successful write and a successful read. Other keys provide no evidence. */
 function testedKeyCount(history: History): number {
   return [...byKey(history.filter(({ result }) => result === "ok")).values()].filter(
     (operations) => operations.some(isGet) && !operations.every(isGet),
   ).length;
 }
 
-/** On how many of the keys something was served after its time to live was over. */
+/** The share of keys for which a value was served after its TTL had passed. */
 export function expiredKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const keys = new Set(noExpiredHit.check(record).map(({ key }) => key));
@@ -49,7 +49,7 @@ export function expiredKeys(outcome: Outcome): Figure {
   return ratio(keys.size, Math.max(keys.size, tested));
 }
 
-/** How many of the keys do not behave as one register. */
+/** The share of keys that are not linearizable. */
 export function brokenKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const broken = linearizable.check(record).length;

@@ -1,22 +1,22 @@
 import type { Outcome } from "../../run/outcome.ts";
 
 /**
- * What one run says about one quantity, kept in a form that can be put together with other runs: the share of all
- * operations is not the mean of the shares of runs, and a quantile of all latencies is no mean of quantiles.
+ * The result of one run for one measure, in a form that can be pooled with other runs. Averaging would be wrong: the overall
+ * share is not the mean of the runs' shares, and an overall quantile is not the mean of their quantiles.
  */
 export type Figure =
-  /** So much of so much: `part` of `whole`. Runs together: the sums. */
+  /** The fraction `part / whole`. Runs are pooled by summing both fields. */
   | { readonly kind: "ratio"; readonly part: number; readonly whole: number }
-  /** Single values of equal weight, rising; `Infinity` for a failed operation. Runs together: all of them, of which quantiles are taken. */
+  /** Samples of equal weight in ascending order, with `Infinity` for a failed operation. Runs are pooled by merging them. */
   | {
       readonly kind: "samples";
       readonly values: readonly number[];
-      /** Only in the histograms of studies: how many samples each value stands for. */
+      /** The number of samples that each value represents. Present only in the histograms of studies. */
       readonly counts?: readonly number[];
     }
   /**
-   * One value, or null when the run says nothing of it. Runs together: the mean of those that do. Studies set
-   * `isEndless` if there is no value because what is measured never ended.
+   * A single value, or null if the run gave no evidence. Runs are pooled by averaging the non-null values. Studies set
+   * `isEndless` if the value is missing because the measured period never ended.
    */
   | { readonly kind: "value"; readonly value: number | null; readonly isEndless?: true };
 
@@ -46,34 +46,42 @@ export type Unit =
   | "bytes/s"
   | "syncs";
 
-/** Something that policies can be compared by: which figure of a run, and what of it. */
+/** A quantity that policies can be compared by, with the function that computes it for a run. */
 export interface Measure {
   readonly name: string;
-  /** One line, for lists and legends. */
+  /** A one-line description for lists and legends. */
   readonly summary: string;
   readonly unit: Unit;
-  /** Which way is better. */
+  /** Whether lower or higher values are better. */
   readonly better: "less" | "more";
-  /** Pure. Measures of the same figure share the function, so that it is asked once a run. */
+  /** Computes the figure of a run, and must be pure. Measures that share this function compute it only once per run. */
   readonly figure: (outcome: Outcome) => Figure;
-  /** Of samples: which quantile, in [0, 1]. */
+  /** For a figure of samples, the quantile to report, in [0, 1]. */
   readonly quantile?: number;
-  /** True when each run has a value of its own, so that a bound must hold in every run. */
+  /** True if the measure has one value per run, so that a bound must hold in every run. */
   readonly isOfRun?: true;
-  /** What a scenario must have for runs to say anything of it. */
+  /** The features that a scenario must have for this measure to apply. */
   readonly needs?: readonly Need[];
   /** @deprecated No measure sets this: without evidence, no bound is met. */
   readonly isBestUnmeasured?: true;
-  /** The further run that the figure needs: see `withCompanionRuns`. */
+  /** The additional run that the figure needs: see `withCompanionRuns`. */
   readonly companion?: "probed-writes" | "idle" | "control" | "control-with-origin";
-  /** Whether a run has no value because what is measured never came to its end. */
+  /** Whether a run has no value because the measured period, such as a recovery, never ended. */
   readonly isEndless?: (outcome: Outcome) => boolean;
 }
 
 export type Need =
-  "operations" | "faults" | "triggers" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
+  | "operations"
+  | "faults"
+  | "triggers"
+  | "crashes"
+  | "partitions"
+  | "reads"
+  | "writes"
+  | "cpu"
+  | "origin";
 
-/** What a measure of one or several runs together is, in the unit of the measure; null when they say nothing of it. */
+/** Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no evidence. */
 export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Figure[]): number | null {
   const scale = unit === "per thousand" ? 1000 : 1;
   let part = 0;
@@ -95,7 +103,7 @@ export function sampleCount(figure: Figure): number {
   return figure.counts?.reduce((sum, count) => sum + count, 0) ?? figure.values.length;
 }
 
-/** The samples of all figures, rising, each with the index of its figure. */
+/** Merges the samples of all figures in ascending order, each with the index of its run. */
 export function pooledSamples(figures: readonly Figure[]): { value: number; count: number; run: number }[] {
   return figures
     .flatMap((figure, run) =>
@@ -119,16 +127,15 @@ export function quantilesOf(figures: readonly Figure[], quantiles: readonly numb
   });
 }
 
-/** Counted from 1. */
+/** The rank of a quantile among `count` sorted values, counted from 1. */
 export function rankOf(quantile: number, count: number): number {
   return Math.min(count, Math.max(1, Math.ceil(quantile * count - 1e-9)));
 }
 
 /**
- * The smallest of the values that at least the share `quantile` of them does not exceed: an observed value, never
- * one in between. Null when there is none.
+ * The nearest-rank quantile, which is always an observed value and never interpolated. Null if there are no values.
  *
- * @param sorted rising
+ * @param sorted values in ascending order
  */
 export function quantileOf(sorted: readonly number[], quantile: number): number | null {
   return sorted[rankOf(quantile, sorted.length) - 1] ?? null;

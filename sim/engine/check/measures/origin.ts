@@ -7,7 +7,7 @@ import { dueUsOf, inWindow, isAnswered, isRead, workloadOperations } from "./wor
 
 const SECOND_US = 1_000_000;
 
-/** The window ends with the last arrival. */
+/** The measurement window, which ends when the last operation is due. */
 export function windowOf(record: RunRecord): { fromUs: number; untilUs: number; seconds: number } {
   const fromUs = Math.round((record.plan.measuredFromMs ?? 0) * 1000);
   const untilUs = workloadOperations(record).reduce((last, each) => Math.max(last, dueUsOf(each)), fromUs);
@@ -24,7 +24,7 @@ export function originLoad({ record }: Outcome): Figure {
   return ratio(record.origin.arrivalsUs.filter((atUs) => atUs >= fromUs && atUs <= untilUs).length, seconds);
 }
 
-/** The most queries in any one second. Null if the window is shorter. */
+/** The most origin queries in any one second. Null if the measurement window is shorter than a second. */
 export function peakOriginLoad({ record }: Outcome): Figure {
   const { fromUs, seconds } = windowOf(record);
   if (record.origin === undefined || record.plan.origin === undefined || seconds < 1) return value(null);

@@ -15,7 +15,7 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** The operations of the window by due time. Unsupported ones say nothing about a fault. */
+/** The operations in the measurement window, sorted by due time, without those that the policy does not support. */
 function attemptsOf({ record }: Outcome): History {
   return workloadOperations(record)
     .filter(({ error }) => error !== REFUSED)
@@ -27,8 +27,8 @@ function healUsOf({ record }: Outcome): number {
 }
 
 /**
- * The most milliseconds from the end of a fault, or else of a rate change, to the last failure before the next fault. Null without a
- * trigger, without an attempt after it, or if the system never recovered.
+ * The longest time in milliseconds from the end of a fault (or of a rate change) to the last failure before the next fault. Null
+ * if there was no such trigger, no operation after it, or no recovery.
  */
 export function recoveryTime(outcome: Outcome): Figure {
   const us = recoveryUs(outcome);
@@ -47,7 +47,7 @@ function recoveryUs(outcome: Outcome): number | null {
   const periods = recoveryPeriods(outcome, dueUsOf(last));
   const healUs = outcome.plan.faults.length > 0 ? healUsOf(outcome) : periods[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
-  // The last request may be a hit, which says nothing about the origin.
+  // A successful last request may be just a cache hit, so with an origin `neverRecovers` is checked too.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts
     .filter((each) => !isAnswered(each))
@@ -59,9 +59,9 @@ function recoveryUs(outcome: Outcome): number | null {
 }
 
 /**
- * How long after the end of the last fault clients still found what had been replaced, in milliseconds: until the
- * call of the last stale hit. 0 when there was none; null without faults, or without a hit after them. Clients cannot see more of
- * whether replicas agree, and it is as fine as the time between their reads.
+ * The time in milliseconds from the end of the last fault to the call of the last stale hit, or 0 if there was none. Null if
+ * there were no faults, or no hits after them. This is convergence as clients see it, so its resolution is the time between
+ * reads.
  */
 export function convergenceTime(outcome: Outcome): Figure {
   const { record, plan } = outcome;
@@ -86,19 +86,19 @@ export function readOutage(outcome: Outcome): Figure {
   return longestOutage(outcome, isRead);
 }
 
-/** The same of all operations other than reads. */
+/** Like `readOutage`, for all other operations. */
 export function writeOutage(outcome: Outcome): Figure {
   return longestOutage(outcome, (operation) => !isRead(operation));
 }
 
 /**
- * A failed operation shows an outage from its due time until it ends, or until a later operation on its key succeeds. The time
- * until the next failure is unknown. It counts only if the key has had no success, and both failures are within one deadline or
+ * A failed operation is evidence of an outage from its due time until it ends, or until a later operation on its key succeeds.
+ * The gap until the next failure counts too, if the key had no success in between and both failures are within one deadline or
  * one fault.
  */
 function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
   const { plan, crashedAtUs, endUs } = outcome.record;
-  // A planned crash may come late or never, so its real time counts.
+  // A planned crash may come late or never, so use the time at which it really happened.
   const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
   const startsUs = [...crashedAtUs.values(), ...others.map(({ startMs }) => Math.round(startMs * 1000))];
   const firstStartUs = Math.min(...startsUs);
@@ -158,7 +158,7 @@ function longestGapUs(outcome: Outcome): number {
   const { record, plan } = outcome;
   const attempts = attemptsOf(outcome).filter((operation) => !isRead(operation));
   const lastSuccess = attempts.findLast(isAnswered);
-  // A key whose last write fails before this time was merely not tried again.
+  // If a key's last write failed before this time, the key was merely not retried, so its gap does not count as endless.
   const endlessFromUs = Math.min(healUsOf(outcome), lastSuccess === undefined ? 0 : dueUsOf(lastSuccess));
   const startsUs = new Set([
     ...plan.faults.map(({ startMs }) => Math.round(startMs * 1000)),
@@ -167,7 +167,7 @@ function longestGapUs(outcome: Outcome): number {
   let longestUs = -Infinity;
   for (const writes of byKey(attempts).values()) {
     for (const startUs of startsUs) {
-      // A reply that is already on its way says nothing about the writes that follow.
+      // A write that was in flight may succeed before the fault affects it, so the later writes are also measured on their own.
       const open = writes.filter(({ returnUs }) => returnUs >= startUs);
       const later = open.filter(({ callUs }) => callUs >= startUs);
       longestUs = Math.max(
@@ -180,7 +180,7 @@ function longestGapUs(outcome: Outcome): number {
   return longestUs;
 }
 
-/** Leaves out pauses of more than a deadline between attempts, since nothing is known about them. */
+/** The failover gap of one key. Pauses of more than a deadline between attempts are subtracted, since nothing is known about them. */
 function gapUs(writes: History, startUs: number, endlessFromUs: number): number {
   const [first, last] = [writes[0], writes.at(-1)];
   if (first === undefined || last === undefined) return -Infinity;

@@ -1,8 +1,8 @@
-/** What measures say about a run that simulated only a sample of its keys. */
+/** Adjusts measures for runs that simulate only a sample of their keys. */
 import { memoized } from "../../kernel/collections.ts";
 import { type Figure, type Measure, ratio, samples, value } from "./measure.ts";
 
-/** Each sampled request has the same weight, so these need no correction. The origin records real numbers itself. */
+/** Measures that need no correction, because all sampled requests have the same weight, and the origin records unsampled counts. */
 const UNCHANGED: ReadonlySet<string> = new Set([
   ...["", "read-", "write-", "fault-", "majority-", "minority-"].map((kind) => `${kind}availability`),
   "hit-ratio",
@@ -12,8 +12,9 @@ const UNCHANGED: ReadonlySet<string> = new Set([
 const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
 
 /**
- * Makes the measures above give real numbers for a sampled run. All others give no evidence, because they depend on extremes, on
- * races for hot keys, on messages that delay each other, or on background work that does not shrink with the sample.
+ * Wraps the measures for sampled runs: `UNCHANGED` ones stay, and `SCALED` ones are multiplied by the sampling factor. All others
+ * give no evidence, because they depend on extremes, on races for hot keys, on messages that delay each other, or on background
+ * work that does not shrink with the sample.
  */
 export function withSampling(measures: readonly Measure[]): Measure[] {
   // Measures that share a figure function must keep sharing one, so that it is computed once for a run.

@@ -6,29 +6,28 @@ import { type Figure, ratio, samples, value } from "./measure.ts";
 import { isGet, withoutCalls, systemOperations } from "./workload-operations.ts";
 
 /**
- * How old what clients find is. A hit is stale when its value had certainly been replaced before the read was
- * called: by a write that was called after its own had ended, and that had ended itself. A miss is never called
- * stale here; see the hit ratio, and `lostWrites`.
+ * The share of hits that are stale. A hit is stale if its value had certainly been replaced before the read was called, by a
+ * write that began after the value's own write had ended. Misses are covered by the hit ratio and `lostWrites`.
  */
 export function staleHits(outcome: Outcome): Figure {
   const hits = systemOperations(outcome.record).filter(isHit);
   return ratio(staleOf(outcome).length, hits.length);
 }
 
-/** By how much the stale ones were, in milliseconds: how long ago what they found had been replaced. 0 if all hits were fresh. */
+/** For each stale hit, the milliseconds since its value had been replaced. 0 if all hits were fresh. */
 export function staleAge(outcome: Outcome): Figure {
   const ages = staleOf(outcome).map(({ byUs }) => byUs / 1000);
   return ages.length === 0 && hasHits(outcome) ? value(0) : samples(ages);
 }
 
-/** How many versions behind the hits were: 0 for those that are not stale. */
+/** For each hit, the number of versions by which it was out of date. A fresh hit counts as 0. */
 export function versionsBehind(outcome: Outcome): Figure {
   const behind = staleOf(outcome).map(({ versions }) => versions);
   const hitCount = systemOperations(outcome.record).filter(isHit).length;
   return samples([...Array.from({ length: hitCount - behind.length }, () => 0), ...behind]);
 }
 
-/** Of the hits, those that are at least so many versions behind: k-staleness, as in the same paper. */
+/** The share of hits that are at least `versionCount` versions behind (k-staleness; Bailis et al., VLDB 2012). */
 export function behindBy(versionCount: number): (outcome: Outcome) => Figure {
   return (outcome) => {
     const behind = staleOf(outcome).filter(({ versions }) => versions >= versionCount);
@@ -36,7 +35,7 @@ export function behindBy(versionCount: number): (outcome: Outcome) => Figure {
   };
 }
 
-/** Of the hits that come so long after the last write of their key had ended, or later, those that are stale. */
+/** The share of stale hits among those called at least `ms` after the last write of their key had ended. */
 export function staleAfter(ms: number): (outcome: Outcome) => Figure {
   return (outcome) => {
     const late = observedHits(outcome).filter(({ sinceMs }) => sinceMs >= ms);
@@ -44,7 +43,7 @@ export function staleAfter(ms: number): (outcome: Outcome) => Figure {
   };
 }
 
-/** The worst of a run, in milliseconds; 0 if all hits were fresh, and null without hits. */
+/** The age of the stalest hit of a run in milliseconds. 0 if all hits were fresh, and null if there were no hits. */
 export function oldestHit(outcome: Outcome): Figure {
   if (!hasHits(outcome)) return value(null);
   return value(staleOf(outcome).reduce((most, { byUs }) => Math.max(most, byUs / 1000), 0));
@@ -58,9 +57,8 @@ export interface ObservedHit {
 }
 
 /**
- * Every hit that was called after some write of its key had ended, with how long after the latest of them: the
- * share of those at t or later that are right is what Bailis et al. call t-visibility ("Probabilistically Bounded
- * Staleness", VLDB 2012), as a workload meets it.
+ * Lists each hit that followed a write of its key, with the time since the latest such write. The share of fresh hits at time t
+ * or later is the t-visibility of Bailis et al. ("Probabilistically Bounded Staleness", VLDB 2012).
  */
 export function observedHits({ record }: Outcome): readonly ObservedHit[] {
   const inWindow = new Set(

@@ -9,18 +9,18 @@ import { type Figure, quantileOf, value } from "./measure.ts";
 import { type Period, recoveryPeriods } from "./triggers.ts";
 import { dueUsOf, isAnswered, isRead, receivedUsOf, workloadOperations } from "./workload-operations.ts";
 
-/** A recovered system may have this much fewer successes than the control run. */
+/** A recovered system may have this share fewer successes than the control run. */
 const TOLERANCE = 0.05;
-/** The last part of a period, which must show that the recovery lasts. */
+/** The share at the end of a period that must stay healthy for the recovery to count as lasting. */
 const FINAL_SHARE = 0.1;
-/** A control run with more failures is itself down, and excuses nothing. */
+/** A control run with a higher failure rate is itself considered down, and the system is compared with zero failures instead. */
 const CONTROL_FAILURES_MAX = 0.2;
-/** Failures within this many standard deviations of the control run's rate are chance. */
+/** Failures within this many standard deviations of the control run's rate are attributed to chance. */
 const DEVIATIONS = 4;
 /** The origin's queue is observed in intervals of this length. */
 const INTERVAL_US = 100_000;
 
-/** The strictest standard, which applies if there is no control run. */
+/** The baseline if there is no control run: no failures and no waiting. */
 const FLAWLESS: ControlLevels = { failedReads: 0, failedWrites: 0, rejectedQueries: 0, waitUs: 0 };
 
 /** A request, or an interval of the origin's queue. */
@@ -29,7 +29,7 @@ interface Observation {
   readonly isBad: boolean;
 }
 
-/** Null without a trigger, without a request after it, or if the system never recovered. */
+/** The recovery time in milliseconds. Null if there was no trigger, no request after it, or no recovery. */
 export function timeToRecover(outcome: Outcome): Figure {
   const us = timeToRecoverUs(outcome);
   return value(us === null || us === Infinity ? null : us / 1000);
@@ -75,8 +75,8 @@ function beforeNextTrigger({ fromUs, untilUs }: Period, requests: readonly Opera
 }
 
 /**
- * The time until the first observation from which on the running share of bad ones is never excessive. The result depends on no
- * bucket size, and a stray failure long after the recovery does not move it. Null if nothing was tried after a failure.
+ * The time until the first observation after which the running share of bad observations is never excessive. This needs no bucket
+ * size, and a stray failure long after the recovery does not change it. Null if nothing was tried after a failure.
  *
  * @param usualShare the share of bad observations in the control run
  */

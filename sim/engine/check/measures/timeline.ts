@@ -11,11 +11,11 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** One run, divided into intervals of equal length from time 0. An operation counts where it was due. */
+/** The counts of one run, in intervals of equal length from time 0. An operation counts in the interval in which it was due. */
 export interface TimeCounts {
   readonly intervalMs: number;
   readonly intervals: readonly IntervalCounts[];
-  /** Queries per second. Only with an origin. */
+  /** The origin's capacity in queries per second, if the run has an origin. */
   readonly originCapacity?: number;
   /** If set, the counts are scaled from a sample by this factor, and the latencies are not those of the real traffic. */
   readonly samplingFactor?: number;
@@ -34,7 +34,7 @@ interface IntervalCounts {
   readonly latencies: Map<number, number>;
 }
 
-/** A value for each interval, or null where nothing was measured. */
+/** One value per interval, or null for an interval without measurements. */
 export type TimeValues = readonly (number | "failed" | null)[];
 
 export interface Timeline {
@@ -43,12 +43,12 @@ export interface Timeline {
   readonly faults: readonly number[];
   /** Successes per second. */
   readonly goodput: TimeValues;
-  /** Failures rank above every success. */
+  /** The median latency. Failures rank above every success. */
   readonly p50Ms: TimeValues;
   readonly p99Ms: TimeValues;
-  /** Of the reads that were due, so that failing all misses does not raise it to 100%. */
+  /** Hits divided by all reads that were due, so that failing every miss does not raise the ratio to 100%. */
   readonly hitRatio: TimeValues;
-  /** Queries per second. Only with an origin. */
+  /** The origin's load and capacity in queries per second, if the scenario has an origin. */
   readonly origin?: { readonly load: TimeValues; readonly capacity: number };
 }
 
@@ -107,7 +107,7 @@ export function timelineOf(runs: readonly TimeCounts[]): Timeline {
   const perSecond = (count: "succeeded" | "originQueries"): TimeValues =>
     pooled.map((all) => {
       const measuredMs = sumOf(all, (each) => each.measuredMs);
-      // A sliver at the edge of the window gives no reliable rate.
+      // An interval that lies mostly outside the measurement window gives no reliable rate.
       if (measuredMs < (all.length * intervalMs) / 2) return null;
       return ratio(1000 * sumOf(all, (each) => each[count]), measuredMs);
     });

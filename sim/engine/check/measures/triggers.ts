@@ -21,7 +21,7 @@ export const CRASHES: ReadonlySet<string> = new Set([
 
 type Triggered = Pick<Scenario, "faults" | "workload">;
 
-/** The changes of the rate, without the start of the traffic and its final stop. */
+/** The changes of the request rate, not counting the start of the traffic and its final stop. */
 export function rateChangesOf({ workload: { rate } }: Triggered): RateChange[] {
   const steps = [{ atMs: 0, rampMs: 0, perSecond: rate?.perSecond ?? 0 }, ...(rate?.changes ?? [])];
   const active = steps.slice(

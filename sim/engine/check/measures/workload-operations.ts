@@ -18,7 +18,7 @@ export function inWindow<Each extends Operation>(history: readonly Each[], plan:
   return history.filter((each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isPlanned(each));
 }
 
-/** The same run without the calls of a system of its own, which only that system's model can judge. */
+/** Removes the custom calls from a run's history, since only the system's own model can check them. */
 export function withoutCalls(record: RunRecord): RunRecord {
   const isRegister = ({ kind }: Operation): boolean => kind !== "call";
   return record.history.every(isRegister)
@@ -35,7 +35,7 @@ export function isHit({ kind, value, found = null, isLoaded }: Operation): boole
   return kind === "get" ? value !== null : kind === "getOrLoad" && found !== null && isLoaded !== true;
 }
 
-/** Unlike getOrLoad, a get never stores a value. */
+/** Whether the operation is a plain get, which unlike getOrLoad never stores a value. */
 export function isGet({ kind }: Operation): boolean {
   return kind === "get";
 }
@@ -44,7 +44,7 @@ export function dueUsOf({ remote, callUs }: Operation): number {
   return remote?.dueUs ?? callUs;
 }
 
-/** When the client had the response, or gave up. */
+/** When the client received the response, or gave up. */
 export function receivedUsOf({ remote, returnUs }: Operation): number {
   return remote?.receivedUs ?? returnUs;
 }

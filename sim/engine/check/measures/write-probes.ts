@@ -1,14 +1,15 @@
 /**
- * Finds out, for each write of a run, whether it would have survived if nothing had replaced it. The write is repeated at the same
- * time and under the same faults, as the last write of a probe key that never expires and is read at the end.
+ * Finds out, for each write of a run, whether it would have survived if nothing had replaced it. A second run repeats the write
+ * at the same time and under the same faults, as the last write of a probe key that never expires and is read at the end.
  *
- * A key that is written only once would not do. Policies lose writes in conflicts, and some fail over only the keys that are in use.
- * So a probe key also gets the writes that came before from other machines, the last write before the next fault, and a read
+ * A key that is written only once is not enough, because policies lose writes in conflicts, and some fail over only the keys that
+ * are in use. So a probe key also gets the earlier writes from other machines, the last write before the next fault, and a read
  * during that fault.
  *
- * A new primary may also lack a write and then overwrite or delete its key, which discards the write for good. So where another
- * machine does that during a fault, the probe reads there instead, to see whether that machine had the write. The overwrite must
- * itself survive. If it has no probe, because it is a delete or was not sampled, it gets a witness: a probe that is not counted.
+ * A new primary may also lack a write and then overwrite or delete its key, which discards the write for good. So if another
+ * machine overwrote the key during a fault, the probe reads on that machine instead, to see whether it had the write. The
+ * overwrite must itself survive. If it has no probe, because it is a delete or was not sampled, it gets a witness: a probe that
+ * is not counted.
  */
 import { type Operation, REFUSED } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
@@ -27,12 +28,12 @@ const PREFIX = "probe:";
 const OVERWRITE = "overwrite/";
 const WITNESS = "witness/";
 const EARLIER_WRITES_MAX = 2;
-/** Of more writes, an even sample is probed. */
+/** If a run has more writes than this, an evenly spaced sample of them is probed. */
 const PROBES_MAX = 2000;
 /** The final reads get this much time for each key, and are repeated up to the limit if they fail. */
 const READ_BACK = { msPerKey: 2, limitMs: 5000 };
 
-/** Null if the system has no probes, or the run has no writes. */
+/** Builds the plan of the probe run. Returns null if the system does not support probes, or the run has no writes. */
 export function probedPlan({ plan: given, record }: Outcome, system: System): Plan | null {
   const { durabilityProbe, audit: read } = system.workload;
   if (durabilityProbe === undefined || read === null) return null;
@@ -70,7 +71,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   ];
   const successes = byKey(attempts.filter(({ result }) => result === "ok"));
   const acknowledged = byKey(writes.filter(({ result }) => result === "ok"));
-  /** By key: the latest acknowledged write of each machine, the newest first. */
+  /** Maps each key to the latest acknowledged write of each machine, newest first. */
   const latest = new Map<string, Operation[]>();
   const changes = byKey(
     attempts.filter((each) => each.result === "ok" && (each.kind === "delete" || writeOf(each) !== null)),
@@ -126,13 +127,13 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   );
 }
 
-/** An operation of the plan's traffic, which only the history has kept. */
+/** Reconstructs a plan operation from the history, for generated traffic that the plan does not list. */
 function asDrawn(operation: Operation): PlanOperation {
   const { id, kind, f = kind, key, input } = operation;
   return { id, client: id.slice(0, id.indexOf("#")), atMs: dueUsOf(operation) / 1000, f, key, input };
 }
 
-/** Enough to find any order of three replicas among five machines. In a larger cluster, often only the primary is the same. */
+/** The number of probe key names to try. It is enough to find any order of three replicas among five machines. */
 const NAME_TRIES = 400;
 
 function keyWithSameReplicas(name: string, original: string, { owners }: Outcome["record"]): string | null {
@@ -144,7 +145,7 @@ function keyWithSameReplicas(name: string, original: string, { owners }: Outcome
   return null;
 }
 
-/** The write that other replicas still have if a fault keeps this one from them. A failover may bring it back. */
+/** The last write before the next fault, which other replicas still hold if the fault blocks `write`. A failover may bring it back. */
 function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { faults }: Plan): Operation[] {
   const next = faults.find(({ endMs }) => endMs * 1000 > write.callUs);
   if (next === undefined) return [];
@@ -152,7 +153,7 @@ function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { f
   return writes.filter(({ returnUs }) => returnUs < untilUs).slice(-1);
 }
 
-/** The last operation of another machine between a write and the next end of a fault. */
+/** The last operation on another machine between a write and the end of the next fault. */
 function lastInNextFault(
   write: Operation,
   operations: readonly Operation[],
@@ -166,7 +167,7 @@ function lastInNextFault(
   );
 }
 
-/** A later write of another machine during a fault. Within a deadline of the first write, its copies may simply be on their way. */
+/** Finds a later write on another machine during a fault. It must come at least one deadline later, to give replication time. */
 function overwriteInFault(write: Operation, writes: readonly Operation[], plan: Plan): Operation | undefined {
   const last = lastInNextFault(write, writes, plan);
   if (last === undefined || last.callUs < write.returnUs + plan.deadlineMs * 1000) return undefined;
@@ -174,7 +175,7 @@ function overwriteInFault(write: Operation, writes: readonly Operation[], plan: 
   return plan.faults.some(({ startMs, endMs }) => startMs <= atMs && atMs < endMs) ? last : undefined;
 }
 
-/** The read in place of the overwrite, if it found nothing or a value from before the probe. */
+/** Returns the read that replaced the overwrite, if it found nothing or a value older than the probe. */
 function blindOverwriteOf(probe: Operation, succeeded: readonly Operation[]): Operation | undefined {
   const read = succeeded.find(({ id }) => id === OVERWRITE + probe.key);
   if (read === undefined || read.callUs < probe.returnUs) return undefined;
@@ -218,7 +219,7 @@ export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWri
   const witnesses = succeeded.filter(({ id }) => id.startsWith(WITNESS));
   const momentOf = ({ machine, callUs }: Operation): string => `${machine} ${callUs}`;
   const lasting = new Set([...found, ...witnesses.filter(survives)].map(momentOf));
-  // An overwrite that is lost itself, such as that of a deposed primary, discards nothing.
+  // An overwrite that is itself lost, such as that of a deposed primary, discards nothing.
   const discarded = found.filter((probe) => {
     const overwrite = blindOverwriteOf(probe, ofKey.get(probe.key) ?? []);
     return overwrite !== undefined && lasting.has(momentOf(overwrite));

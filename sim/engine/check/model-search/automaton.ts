@@ -1,34 +1,31 @@
 import { type Call, canonicalText } from "../models/call.ts";
 import { ENTRY_BYTES, OBJECT_BYTES, stringBytes, tableBytes } from "./held-bytes.ts";
 
-/**
- * A sequential model whose states and calls are small numbers. Each transition is computed once, so that a search
- * compares and remembers numbers only.
- */
+/** A sequential model whose states and calls are numbered. Transitions are memoized, so a search handles only integers. */
 export interface Automaton {
   readonly initial: number;
-  /** The number of a call: the same for equal calls. */
+  /** Interns a call: equal calls get the same number. */
   callNumber(call: Call): number;
-  /** Whether a call never changes anything, in whatever state. */
+  /** Whether a call is read-only in every state. */
   isQuery(call: number): boolean;
   /** The state after a call, or {@link ILLEGAL}. */
   step(state: number, call: number): number;
-  /** The state as a text to read. */
+  /** Formats a state for a message. */
   describe(state: number): string;
-  /** How much the states and transitions take that were met so far; see held-bytes.ts. */
+  /** The estimated memory of the states and transitions seen so far; see held-bytes.ts. */
   heldBytes(): number;
 }
 
 export const ILLEGAL = -1;
 
-/** What a search needs of a model; see `ModelSpec`. */
+/** The part of `ModelSpec` that an automaton needs. */
 interface Behavior<State> {
   readonly queries: readonly string[];
   step(state: State, call: Call): State | undefined;
   identify(state: State): string;
 }
 
-/** @param condense makes one state of many that make no difference */
+/** @param condense maps indistinguishable states to one representative */
 export function createAutomaton<State>(
   spec: Behavior<State>,
   initial: State,
@@ -38,7 +35,7 @@ export function createAutomaton<State>(
   const stateNumbers = new Map<string, number>();
   const calls: Call[] = [];
   const callNumbers = new Map<string, number>();
-  /** By call, then by state: there are few calls, and may be millions of states. */
+  /** Indexed by call and then by state, because there are few calls but may be millions of states. */
   const transitions: Map<number, number>[] = [];
   let bytes = 0;
 
@@ -47,7 +44,7 @@ export function createAutomaton<State>(
     const known = stateNumbers.get(identity);
     if (known !== undefined) return known;
     stateNumbers.set(identity, states.length);
-    // A state is about as large as its identity, with a pointer in place of each few characters.
+    // Estimate the size of a state from the length of its identity string, assuming one pointer per few characters.
     bytes += ENTRY_BYTES + 2 * OBJECT_BYTES + stringBytes(identity.length) + 4 * identity.length;
     return states.push(state) - 1;
   }

@@ -7,37 +7,37 @@ export type Decision = (
   | SearchOutcome
   | {
       readonly kind: "unknown";
-      /** What there was no more of. */
+      /** The budget that ran out. */
       readonly lacks: "steps" | "memory";
-      /** The operation at whose return the search stood, and the configurations that it kept. */
+      /** The operation whose return the search had reached, and the number of configurations that it held. */
       readonly operation: number;
       readonly frontierSize: number;
     }
 ) & {
-  /** Transitions that were tried, by both searches together. */
+  /** The number of transitions that both searches tried together. */
   readonly steps: number;
 };
 
-/** A few seconds at most. */
+/** The default step budget, which takes a few seconds at most. */
 export const STEPS_USUAL = 2_000_000;
 
 const FIRST_TURN_STEPS = 1000;
-/** How often a search looks whether the memory is full. */
+/** The number of steps between checks of the memory budget. */
 const STEPS_A_LOOK = 64;
 
-/** How long and how far to search. */
+/** Limits on the steps and the memory of a search. */
 export interface SearchBudget {
   readonly stepsMax?: number | undefined;
-  /** What both searches may hold together, bytes; see held-bytes.ts. */
+  /** The maximum estimated memory of both searches together, in bytes; see held-bytes.ts. */
   readonly bytesMax?: number | undefined;
 }
 
 /**
- * Whether one object's history is linearizable. Two searches take turns, each twice as long as the last, so that the
- * answer comes when the better one has it, at no more than a few times its cost. Counted in steps and estimated bytes,
- * never in time: the same history and budget give the same answer on every machine.
+ * Decides whether the history of one object is linearizable. Two search algorithms take turns of doubling length, so the total
+ * cost is a small multiple of the faster one's. Budgets are in steps and estimated bytes, never in time, so the verdict is the
+ * same on every machine.
  *
- * When the memory is full the search that holds more of it is given up, and the other goes on alone.
+ * When the memory budget is exceeded, the search that holds more is abandoned and the other continues alone.
  */
 export function decide(
   problem: SearchProblem,
@@ -45,7 +45,7 @@ export function decide(
 ): Decision {
   let searches: readonly Search[] = [createFrontierSearch(problem), createDepthFirstSearch(problem)];
   let { progress } = searches[0] as Search;
-  /** Of a search that was given up. */
+  /** The steps taken by a search that was abandoned. */
   let endedSteps = 0;
   let lookCount = 0;
   const steps = (): number => searches.reduce((sum, search) => sum + search.steps, endedSteps);
@@ -62,7 +62,7 @@ export function decide(
       if (left <= 0) return unknown("steps");
       const outcome = search.advance(Math.min(turn, left), isFull);
       if (outcome !== null) return { ...outcome, steps: steps() };
-      // The frontier says best how far it is.
+      // Report the progress of the first search, since the frontier is the better indicator.
       if (index === 0) ({ progress } = search);
       if (heldBytes() <= bytesMax) continue;
       const [heavier, other] = [...searches].sort((a, b) => b.heldBytes() - a.heldBytes());

@@ -10,40 +10,39 @@ import {
   STATES_SHOWN_MAX,
 } from "./search.ts";
 
-/** A call or a return in the list of what has not taken effect yet. */
+/** A call or a return in the doubly linked list of operations that are not linearized yet. */
 interface Entry {
   readonly at: number;
   readonly operation: number;
   readonly isReturn: boolean;
-  /** Of a call: the entry of its return, if it has one. */
+  /** For a call, the entry of its return, if it has one. */
   end: Entry | null;
   previous: Entry | null;
   next: Entry | null;
 }
 
 export interface DepthFirstSearch extends Search {
-  /** The operations that have taken effect, in that order; all that must when the answer is `linearizable`. */
+  /** The operations linearized so far, in order. This is a complete linearization once the outcome is `linearizable`. */
   readonly order: () => readonly number[];
 }
 
 /**
- * Puts one operation after the other as long as that is legal, and goes back when it comes to a return whose operation
- * has not taken effect: Wing and Gong's search (JPDC 17, 1993) with Lowe's memory of configurations that were tried
- * (Concurrency and Computation 29(4), 2017), in the form in which Porcupine has it. Finds an order soon where there are
- * many; where there is none it must try everything.
+ * Linearizes one operation after another while that is legal, and backtracks when it reaches the return of an operation that is
+ * not linearized yet. This is Wing and Gong's search (JPDC 17, 1993) with Lowe's cache of visited configurations (Concurrency and
+ * Computation 29(4), 2017), as Porcupine implements it. It is fast if many orders are valid, but exhaustive if none is.
  */
 export function createDepthFirstSearch({ automaton, operations }: SearchProblem): DepthFirstSearch {
   const head = listOf(operations);
   const { kinds, calls: optionalCalls } = optionalKinds(operations);
   const memory = createMemory(operations, optionalCalls.length);
   const path: { readonly entry: Entry; readonly state: number }[] = [];
-  /** Operations with an end that have not taken effect. */
+  /** The number of completed operations that are not linearized yet. */
   let missing = operations.filter((operation) => !isOptional(operation)).length;
   let state = automaton.initial;
   let entry = head.next;
   let steps = 0;
   const stuck = { at: -1, operation: 0, states: new Set<number>() };
-  /** By kind: its operations, in the order of their calls. They take effect in that order. */
+  /** The indeterminate operations of each kind, in call order. They are linearized only in that order. */
   const optional: number[][] = optionalCalls.map(() => []);
   kinds.forEach((kind, operation) => optional[kind]?.push(operation));
 
@@ -56,7 +55,7 @@ export function createDepthFirstSearch({ automaton, operations }: SearchProblem)
     if (at === stuck.at) stuck.states.add(state);
   }
 
-  /** Whether the call can take effect now, in a way that was not tried before; then it does. */
+  /** Linearizes the call if that is legal and leads to an unvisited configuration. Returns whether it did. */
   function takesEffect(called: Entry): boolean {
     const { operation } = called;
     const kind = kinds[operation] as number;
@@ -80,7 +79,7 @@ export function createDepthFirstSearch({ automaton, operations }: SearchProblem)
     while (missing > 0) {
       if (steps >= until || isFull?.() === true) return null;
       steps++;
-      // A list with an operation missing ends with a return.
+      // While a completed operation remains, the list ends with a return, so `entry` cannot be null.
       const current = entry as Entry;
       if (!current.isReturn) {
         if (takesEffect(current)) {
@@ -162,8 +161,8 @@ function link(entry: Entry): void {
 const BITS_PER_CHARACTER = 16;
 
 /**
- * Which operations have taken effect, and which sets of them were tried with which state. Sets are kept as texts of the
- * bits between the first operation that is missing and the last that is not: in a long history that is little.
+ * Tracks the set of linearized operations, and caches the visited pairs of set and state. A set is encoded as the bits between
+ * the first unlinearized and the last linearized operation, which stays short even in a long history.
  */
 function createMemory(operations: readonly SearchedOperation[], kindCount: number) {
   const isDone = new Uint8Array(operations.length);
@@ -201,7 +200,7 @@ function createMemory(operations: readonly SearchedOperation[], kindCount: numbe
       if (operation < first) first = operation;
       while (last >= 0 && isDone[last] === 0) last--;
     },
-    /** What remembering takes beyond a step: the text is longer when an early operation stays open. */
+    /** The extra steps charged for caching a set, whose encoding grows while an early operation stays unlinearized. */
     cost: (): number => Math.max(0, last - first) >>> 8,
     isNew(state: number): boolean {
       let bits = "";

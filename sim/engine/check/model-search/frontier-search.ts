@@ -10,10 +10,10 @@ import {
   STATES_SHOWN_MAX,
 } from "./search.ts";
 
-/** What may have happened so far. */
+/** One way in which the history so far may have been linearized. */
 interface Configuration {
   readonly state: number;
-  /** One bit for each open operation that has taken effect, by slot. */
+  /** A bit for each slot, set if the open operation in that slot has taken effect. */
   readonly done: bigint;
   readonly uses: Uses;
 }
@@ -25,23 +25,23 @@ interface Event {
 }
 
 /**
- * Just-in-time linearization: goes through calls and returns in the order of time and keeps all configurations that may
- * be. An operation takes effect only when it must: at its own return, or before that of another which needs it. So what
- * is kept is only the frontier, however long the history. (Gavin Lowe, "Testing for linearizability", Concurrency and
- * Computation 29(4), 2017; the configurations are those of Wing and Gong, JPDC 17, 1993.)
+ * Just-in-time linearization: walks through the calls and returns in time order, and keeps all possible configurations. An
+ * operation takes effect only when it must: at its own return, or before the return of another that depends on it. So only the
+ * frontier is held in memory, however long the history. (Gavin Lowe, "Testing for linearizability", Concurrency and Computation
+ * 29(4), 2017; the configurations are those of Wing and Gong, JPDC 17, 1993.)
  *
- * Three things keep the frontier small, and leave the verdict as it is:
- * - an open query that is legal takes effect at once: it never changes anything, and later it could only be worse. (Not
- *   so a write of what is there already, which may be needed later: add 1 and remove 1, concurrent, then read nothing);
- * - operations without an end that are the same call are counted, not told apart;
- * - of configurations that differ only in which of those they have used, the least are kept.
+ * Three optimizations keep the frontier small without changing the verdict:
+ * - An open query takes effect as soon as it is legal, since it changes nothing. This does not extend to a write that happens to
+ * change nothing, which may be needed later (add 1 and remove 1 concurrently, then read nothing).
+ * - Indeterminate operations with the same call are counted instead of being tracked separately.
+ * - Among configurations that differ only in those counts, only the minimal ones are kept.
  */
 export function createFrontierSearch({ automaton, operations }: SearchProblem): Search {
   const events = eventsOf(operations);
   const { kinds, calls: optionalCalls } = optionalKinds(operations);
-  /** By kind: how many were called so far. */
+  /** The number of indeterminate operations of each kind that have been called so far. */
   const offered = optionalCalls.map(() => 0);
-  /** By slot: the operation that is open there, or -1. */
+  /** The open operation in each slot, or -1 for a free slot. */
   const slots: number[] = [];
   let frontier: Configuration[] = [{ state: automaton.initial, done: 0n, uses: optionalCalls.map(() => 0) }];
   let next = 0;
@@ -57,7 +57,7 @@ export function createFrontierSearch({ automaton, operations }: SearchProblem): 
     return (operations[operation] as SearchedOperation).call;
   }
 
-  /** Lets all queries take effect that are legal. */
+  /** Builds a configuration in which every legal open query has taken effect. */
   function settle(state: number, done: bigint, uses: Uses): Configuration {
     let settled = done;
     for (let slot = 0; slot < slots.length; slot++) {
@@ -87,7 +87,7 @@ export function createFrontierSearch({ automaton, operations }: SearchProblem): 
     );
   }
 
-  /** Everything that may take effect next, each added to the closing if nothing as good is there. */
+  /** Adds every successor of a configuration to the search for the current return. */
   function expand({ state, done, uses }: Configuration, into: Closing): void {
     for (let slot = 0; slot < slots.length; slot++) {
       const operation = slots[slot] as number;
@@ -100,7 +100,7 @@ export function createFrontierSearch({ automaton, operations }: SearchProblem): 
       const used = uses[kind] as number;
       if (used >= (offered[kind] as number)) continue;
       const after = step(state, optionalCalls[kind] as number);
-      // What changes nothing and need not have happened is never needed.
+      // An indeterminate operation that changes nothing is never needed.
       if (after === ILLEGAL || after === state) continue;
       into.add(settle(after, done, uses.with(kind, used + 1)));
     }
@@ -150,7 +150,7 @@ export function createFrontierSearch({ automaton, operations }: SearchProblem): 
   };
 }
 
-/** With the bits of what is done, and how often each kind was used. */
+/** The estimated size of a configuration, including its `done` bits and its array of counts. */
 const CONFIGURATION_BYTES = 3 * OBJECT_BYTES;
 
 function eventsOf(operations: readonly SearchedOperation[]): Event[] {
@@ -162,16 +162,16 @@ function eventsOf(operations: readonly SearchedOperation[]): Event[] {
   return events.sort((a, b) => a.at - b.at);
 }
 
-/** The work of one return: all configurations from which it may be reached. */
+/** The work list for one return event: it expands configurations until the returning operation has taken effect. */
 interface Closing {
   add(configuration: Configuration): void;
-  /** One that still needs something to take effect, those first that have used the fewest optional operations. */
+  /** Removes a configuration that still needs expanding, preferring those that used the fewest indeterminate operations. */
   take(): Configuration | undefined;
-  /** Those in which the operation that returns has taken effect. */
+  /** The configurations in which the returning operation has taken effect. */
   readonly finished: readonly Configuration[];
   waitingCount(): number;
   heldBytes(): number;
-  /** That were seen; see `SearchOutcome`. */
+  /** The states seen before the operation took effect, for reporting a violation. */
   states(): { readonly states: readonly number[]; readonly stateCount: number };
 }
 
@@ -211,7 +211,7 @@ function createClosing(bit: bigint): Closing {
   };
 }
 
-/** Frees the slot of what has returned; what is alike without it is kept once, and only the least of it. */
+/** Clears the slot of a returned operation in each configuration, and drops those that become redundant. */
 function withoutBit(configurations: readonly Configuration[], bit: bigint): Configuration[] {
   const byUse = [...configurations].sort((a, b) => total(a.uses) - total(b.uses));
   const kept = createMinimalUses();
@@ -225,15 +225,15 @@ function total(uses: Uses): number {
   return uses.reduce((sum, count) => sum + count, 0);
 }
 
-/** How many optional operations of each kind a configuration has used. */
+/** How many indeterminate operations of each kind a configuration has linearized. */
 export type Uses = readonly number[];
 
 /**
- * Configurations that differ only in the optional operations they have used: one that has used more of none and fewer
- * of some can do whatever the other can. So only the least are kept.
+ * Filters configurations that differ only in how many indeterminate operations they used. One that used no more of any kind can
+ * do everything that the other can, so only the minimal ones are kept.
  */
 export interface MinimalUses {
-  /** False when something at least as good is known for this name. */
+  /** Records the counts for a configuration's key. Returns false if counts at least as low are already known. */
   add(name: string, uses: Uses): boolean;
   heldBytes(): number;
 }
@@ -259,7 +259,7 @@ function createMinimalUses(): MinimalUses {
   };
 }
 
-/** Whether one has used at most what the other has. */
+/** Whether every count in `a` is at most the corresponding count in `b`. */
 function isWithin(a: Uses, b: Uses): boolean {
   for (let kind = 0; kind < a.length; kind++) {
     if ((a[kind] as number) > (b[kind] ?? 0)) return false;

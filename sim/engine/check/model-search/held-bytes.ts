@@ -1,26 +1,26 @@
 /**
- * What searches hold is estimated and not measured: the same history and bound give the same answer on every machine.
- * `npm run bench` compares it with what is there.
+ * The memory of a search is estimated instead of measured, so that the verdict is the same on every machine. `npm run bench`
+ * compares the estimate with the real usage.
  */
 
-/** About a quarter of what Node takes on a machine with four gigabytes or more. */
+/** The default memory budget: about a quarter of Node's heap limit on a machine with 4 GB or more. */
 export const SEARCH_BYTES_USUAL = 536_870_912;
 
-/** No Map or Set has more entries (2^24), and one that grows doubles what it has room for. */
+/** Just below V8's limit of 2^24 entries in a Map or Set. */
 const ENTRIES_MAX = 16_000_000;
 
-/** What a table takes with its entries: more than there is if it cannot grow. */
+/** The estimated size of a Map or Set, or `Infinity` if it cannot grow any further. */
 export function tableBytes(size: number, bytes: number): number {
   return size < ENTRIES_MAX ? bytes : Number.POSITIVE_INFINITY;
 }
 
-/** An entry of a Map or a Set, with the room that it keeps free. */
+/** The size of a Map or Set entry, including spare capacity. */
 export const ENTRY_BYTES = 80;
-/** An object or a list, without its parts. */
+/** The size of an object or array, without its contents. */
 export const OBJECT_BYTES = 64;
 const STRING_BYTES = 24;
 
-/** @param bytesEach 2 where characters beyond Latin-1 are likely */
+/** @param bytesEach bytes per character: 2 if characters beyond Latin-1 are likely */
 export function stringBytes(length: number, bytesEach = 1): number {
   return STRING_BYTES + length * bytesEach;
 }

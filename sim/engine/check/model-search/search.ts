@@ -1,17 +1,17 @@
 import type { Automaton } from "./automaton.ts";
 
-/** One object's history as a search needs it. */
+/** The history of one object, prepared for a search. */
 export interface SearchProblem {
   readonly automaton: Automaton;
-  /** In the order of their calls. */
+  /** The operations in call order. */
   readonly operations: readonly SearchedOperation[];
 }
 
 export interface SearchedOperation {
-  /** As the automaton numbers calls. */
+  /** The call's number in the automaton. */
   readonly call: number;
   readonly callAt: number;
-  /** `Infinity` for an operation of which nobody knows whether it happened: it may, at any time after its call. */
+  /** `Infinity` for an indeterminate operation, which may take effect at any time after its call, or never. */
   readonly returnAt: number;
 }
 
@@ -21,25 +21,25 @@ export type SearchOutcome =
       readonly kind: "violation";
       /** The operation that cannot be linearized: no order of those before its return makes it legal. */
       readonly operation: number;
-      /** States that the object may have been in until then, in the order in which they were found. */
+      /** Some of the states that the object may have been in before that operation, in the order in which they were found. */
       readonly states: readonly number[];
-      /** How many there were. */
+      /** The total number of such states. */
       readonly stateCount: number;
     };
 
-/** A search that can be interrupted. Equal problems take equal steps. */
+/** A deterministic search that can be paused and resumed. */
 export interface Search {
-  /** How many transitions were tried so far. */
+  /** The number of transitions tried so far. */
   readonly steps: number;
-  /** The operation at whose return the search is, and how many configurations it keeps. */
+  /** The operation whose return the search has reached, and the number of configurations that it holds. */
   readonly progress: { readonly operation: number; readonly size: number };
-  /** How much it remembers, without the automaton's part; see held-bytes.ts. */
+  /** The estimated memory of the search, without that of the automaton; see held-bytes.ts. */
   heldBytes(): number;
-  /** Goes on until it knows, or until about so many more steps are taken, or it may hold no more: then null. */
+  /** Continues until the outcome is known. Returns null if it takes about `stepsMax` more steps first, or `isFull` returns true. */
   advance(stepsMax: number, isFull?: () => boolean): SearchOutcome | null;
 }
 
-/** States to show in a certificate. */
+/** The maximum number of states shown in a counterexample. */
 export const STATES_SHOWN_MAX = 8;
 
 export function isOptional({ returnAt }: SearchedOperation): boolean {
@@ -47,14 +47,14 @@ export function isOptional({ returnAt }: SearchedOperation): boolean {
 }
 
 /**
- * Operations whose end nobody knows are interchangeable if they are the same call: of those that were called, any may
- * be the one that happened. So only how many happened matters, by kind.
+ * Groups the indeterminate operations into kinds, one for each distinct call. Those of one kind are interchangeable once they
+ * have been called, so a search only needs to count how many took effect.
  *
- * @returns for each operation the number of its kind; -1 for those with an end
+ * @returns the kind of each operation, or -1 for a completed one
  */
 export function optionalKinds(operations: readonly SearchedOperation[]): {
   readonly kinds: readonly number[];
-  /** By kind: the call. */
+  /** The call number of each kind. */
   readonly calls: readonly number[];
 } {
   const byCall = new Map<number, number>();

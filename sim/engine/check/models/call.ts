@@ -1,12 +1,12 @@
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 
-/** What one operation did, in the words of a model. Equal calls can stand in for each other. */
+/** An operation as a model sees it. Equal calls are interchangeable. */
 export interface Call {
   readonly f: string;
   readonly input: Data;
-  /** What it returned; null unless `isAnswered`. */
+  /** The returned value, which is null unless `isAnswered`. */
   readonly output: Data;
-  /** False when nobody knows whether it happened: then it is legal with any output. */
+  /** False for an indeterminate operation, which is legal with any output. */
   readonly isAnswered: boolean;
 }
 
@@ -14,7 +14,7 @@ export function callOf({ input, output, result }: RecordedOperation, f: string):
   return { f, input, output, isAnswered: result === "ok" };
 }
 
-/** The one text of a value: names of maps in order. Equal values have equal texts. */
+/** Serializes a value as JSON with sorted keys, so that equal values have equal text. */
 export function canonicalText(value: Data): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(canonicalText).join(",")}]`;

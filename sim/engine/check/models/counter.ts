@@ -13,7 +13,7 @@ import { defineModel, type Model } from "./model.ts";
 
 const SIGNS: Readonly<Record<string, number>> = { add: 1, increment: 1, decrement: -1 };
 
-/** 0.1 and 0.2 make 0.3 in a system that counts in decimals, and a little more in one that counts in floating point. */
+/** The sum is tracked both exactly and in floating point, because 0.1 + 0.2 differs between the two, and a system may use either. */
 interface State {
   readonly exact: Fraction;
   readonly float: number;

@@ -13,23 +13,20 @@ import { defineModel, type Model } from "./model.ts";
 
 interface Entry {
   readonly value: string;
-  /** When it was written last, and how often since it is there. */
+  /** The revision of the key's last write. `version` counts the writes since the key was created. */
   readonly revision: number;
   readonly version: number;
   readonly lease: string | undefined;
 }
 
 interface State {
-  /** Each request that changes something adds one. */
+  /** The store's revision, which each modifying request increments. */
   readonly revision: number;
   readonly entries: ReadonlyMap<string, Entry>;
   readonly leases: ReadonlySet<string>;
 }
 
-/**
- * All keys of etcd as one object: every answer names the revision of the whole store, and transactions read and write
- * several keys.
- */
+/** Models all keys of etcd as one object, because every response carries the store's revision, and transactions span keys. */
 export const etcd: Model = defineModel<State>({
   name: "etcd",
   summary: "The keys, revisions and leases of etcd.",
@@ -39,7 +36,7 @@ export const etcd: Model = defineModel<State>({
   prepare(operation, f) {
     const request = requestOf(operation);
     const call = callOf(operation, isEtcdRead(request) ? "get" : f);
-    // Others may have shown where an unanswered request took place.
+    // A request without a response may still have an output: a revision inferred from other operations.
     return { ...call, input: request as unknown as Data, isAnswered: operation.output !== null };
   },
   step(state, { input, output, isAnswered }) {
@@ -73,7 +70,7 @@ export const etcd: Model = defineModel<State>({
   },
 });
 
-/** How often a key was written matters only to who asks for it. */
+/** Erases the versions of keys, which merges states when no request has a condition on a version. */
 function withoutVersions(state: State): State {
   const entries = new Map([...state.entries].map(([key, entry]) => [key, { ...entry, version: 0 }]));
   return { ...state, entries };
@@ -116,7 +113,7 @@ function isMet({ entries }: State, { key, revision, version }: EtcdCondition): b
   return version === undefined ? (entry?.revision ?? 0) === revision : entry?.version === version;
 }
 
-/** One key, or all from one to before another. */
+/** Reads a single key, or the range [key, end). */
 function find(entries: State["entries"], { key, end, limit }: EtcdStep): EtcdResult {
   const keys =
     end === undefined

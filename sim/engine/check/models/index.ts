@@ -7,7 +7,7 @@ import { queue, unorderedQueue } from "./queue.ts";
 import { casRegister, register } from "./register.ts";
 import { set } from "./set.ts";
 
-/** Every model that `--model` can name. Adding one means writing its file and naming it here. */
+/** All models that `--model` can name. Register a new model here. */
 export const models: readonly Model[] = [
   register,
   casRegister,
@@ -19,20 +19,20 @@ export const models: readonly Model[] = [
   lock,
 ];
 
-/** Also finds what only one format has, and `--model` does not need to name. */
+/** Looks up a model, including `etcd`, which is implied by its format and not listed for `--model`. */
 export function modelByName(name: string): Model | undefined {
   return [...models, etcd].find((model) => model.name === name);
 }
 
-/** Operations of ../workloads that no model has. */
+/** Operations that the checkers in ../workloads support but no model does. */
 export const WORKLOAD_OPERATIONS: readonly string[] = ["generate", "echo", "drain", "transfer"];
 
-/** Whether a model or a workload knows an operation of this name. */
+/** Whether any model or workload supports an operation of this name. */
 export function isKnownOperation(f: string): boolean {
   return models.some(({ names }) => Object.hasOwn(names, f)) || WORKLOAD_OPERATIONS.includes(f);
 }
 
-/** Whether a model knows an operation as one that changes something and may answer no more than that it happened. */
+/** Whether some model defines an operation of this name that is not read-only. */
 export function isChange(f: string): boolean {
   return models.some(({ names, queries }) => {
     const own = Object.hasOwn(names, f) ? names[f] : undefined;

@@ -4,10 +4,10 @@ import { type Call, callOf } from "./call.ts";
 import { countBelow } from "../register/sorted-search.ts";
 import { defineModel, type Model } from "./model.ts";
 
-/** A text, or nothing yet: that reads as nothing or as the empty text. */
+/** The key's string, or null if it is unset. An unset key may be read as null or as the empty string. */
 type State = string | null;
 
-/** Stands for all texts that no read begins with: until the next put nobody can tell which one it is. */
+/** Represents every string that is not a prefix of any read. Such strings are indistinguishable until the next put. */
 const UNREAD = "\0unread";
 
 export const keyValue: Model = defineModel<State>({
@@ -45,7 +45,7 @@ export const keyValue: Model = defineModel<State>({
       f === "get" && typeof output === "string" ? [output] : [],
     );
     found.sort();
-    // In their order the texts that begin with another one follow it at once.
+    // In sorted order, the strings that start with `state` come directly after it, so one binary search is enough.
     return (state) =>
       state === null || found[countBelow(found, state)]?.startsWith(state) === true ? state : UNREAD;
   },
@@ -54,7 +54,7 @@ export const keyValue: Model = defineModel<State>({
   found: ({ f, output }) => (f === "get" ? output : undefined),
 });
 
-/** A text, or nothing. */
+/** Whether the value is a string or null. */
 function isText(value: Data): boolean {
   return value === null || typeof value === "string";
 }

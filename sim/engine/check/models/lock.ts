@@ -4,7 +4,7 @@ import { defineModel, type Model } from "./model.ts";
 /** The holder, as text, or null while the lock is free. */
 type State = string | null;
 
-/** A call without a name is anonymous. */
+/** A mutex. All calls without a holder name count as the same anonymous holder. */
 export const lock: Model = defineModel<State>({
   name: "lock",
   summary: "A mutex; acquire and release may name the holder, who alone can release.",

@@ -6,24 +6,24 @@ import { isKnownOperation, models, WORKLOAD_OPERATIONS } from "./index.ts";
 import type { Model } from "./model.ts";
 import { createOddOperations } from "./odd-operations.ts";
 
-/** Finds a model for operations that come one by one. */
+/** Guesses the model from a stream of operations. */
 export interface ModelGuess {
   note(operation: RecordedOperation): void;
   /**
-   * The model that the user names, or else the first that fits all operations.
+   * Returns the model that the user named, or else the first that fits all operations.
    *
-   * @throws HistoryProblem when there is none, or when what they are about is no single object
+   * @throws HistoryProblem if no model fits, or the operations span several objects
    */
   choose(given?: GivenModel): Model;
 }
 
 export interface GivenModel {
   readonly model?: Model | undefined;
-  /** What is there in the beginning. */
+  /** The initial value of each object. */
   readonly initial?: Data | undefined;
 }
 
-/** One by one would take longer than the check. */
+/** Operations are tested against the models in batches of this size. Testing them one by one would cost more than the check. */
 const NOTED_MAX = 1000;
 
 export function createModelGuess(): ModelGuess {
@@ -34,7 +34,7 @@ export function createModelGuess(): ModelGuess {
   const odd = createOddOperations();
   const reads = createStrangeReads();
 
-  /** Leaves the models that know all operations of which nobody has asked yet. */
+  /** Drops the candidate models that do not fit the buffered operations, and empties the buffer. */
   function sift(): void {
     const names = new Set(noted.map(({ f }) => f));
     candidates = candidates.filter(
@@ -104,24 +104,24 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
   );
 }
 
-/** Notices registers that are read as something that nobody writes, as a list or a map of several things at once. */
+/** Detects reads that return a list or map that nobody writes, which suggests that the object is not a register. */
 export interface StrangeReads {
   note(operation: RecordedOperation): void;
   /**
-   * @param initial what is there in the beginning
-   * @returns null when nothing is strange for such a model
+   * @param initial the initial value of the object
+   * @returns null if the reads are plausible for this model
    */
   problemFor(model: Model, initial: Data | undefined): HistoryProblem | null;
 }
 
-/** What a value is made of. Maps with other names are of another shape: who writes them apart changes parts of one. */
+/** The structure of a value. Maps with different keys have different shapes, which exposes writes that update only part of a map. */
 type Shape = "list" | "single" | `map ${string}`;
 
 const READS: ReadonlySet<string> = new Set(["read", "get"]);
 
 function createStrangeReads(): StrangeReads {
   const written = new Set<Shape>();
-  /** By shape: the line of the first read that returned it. */
+  /** The line of the first read that returned each shape. */
   const read = new Map<Shape, number>();
   return {
     note({ f, input, output, line }) {
@@ -144,7 +144,6 @@ function createStrangeReads(): StrangeReads {
   };
 }
 
-/** Null for nothing. */
 function shapeOf(value: Data): Shape | null {
   if (value === null) return null;
   if (Array.isArray(value)) return "list";

@@ -5,48 +5,45 @@ import { type Automaton, createAutomaton } from "../model-search/automaton.ts";
 import { type Call, callOf } from "./call.ts";
 
 /**
- * How one object behaves when one operation follows the other. Where operations have keys, each key is an object of its
- * own (linearizability is local; Herlihy and Wing 1990).
+ * The sequential specification of one object. If operations have keys, each key is a separate object, because linearizability is
+ * local (Herlihy and Wing 1990).
  */
 export interface ModelSpec<State> {
   readonly name: string;
-  /** One line for the help. */
+  /** A one-line description for `--help`. */
   readonly summary: string;
-  /** The names that histories give to operations, and the name that `step` knows them by. */
+  /** Maps each operation name that a history may use to the name that `step` receives. */
   readonly names: Readonly<Record<string, string>>;
-  /** True for registers, which zones can judge if their values are unique. */
+  /** True for a register, which the fast zone algorithm can check if its written values are unique. */
   readonly isRegister?: boolean;
-  /** What only asks and changes nothing in any state. Without an answer it says nothing and is left out. */
+  /** The read-only operations. One of these without a response carries no information and is dropped. */
   readonly queries: readonly string[];
-  /** @param given what the user says is there in the beginning; undefined for the usual */
+  /** @param given the initial value that the user supplied, or undefined for the default */
   initial(given: Data | undefined): State;
   /**
-   * What an operation says; null for nothing. Without it: an operation that failed says nothing, any other is what its
-   * line says.
+   * Converts an operation to a call, or returns null to drop it. By default, failed operations are dropped and all others are
+   * taken as recorded.
    */
   prepare?(operation: RecordedOperation, f: string, dialect: Dialect): Call | null;
-  /** The state after the call; undefined when the call cannot happen in that state, or not with that output. */
+  /** Returns the state after the call, or undefined if the call or its output is impossible in this state. */
   step(state: State, call: Call): State | undefined;
   /**
-   * Makes one state of many that no call of a history can tell apart, now or later: then a search has fewer to look at.
+   * Returns a function that merges states which no call of this history can ever distinguish, to shrink the search.
    *
-   * @param calls all that are in the history
+   * @param calls all calls in the history
    */
   condense?(calls: readonly Call[]): (state: State) => State;
-  /** Equal for equal states, different for different ones; short enough to read. */
+  /** A short, readable string that is equal for two states if and only if they are equal. */
   identify(state: State): string;
-  /** Whether a history whose names fit is likely to be of this model. */
+  /** When the model is guessed: whether the values in a history with matching operation names also fit this model. */
   fits?(operations: readonly RecordedOperation[]): boolean;
-  /** What a call found there, for those that say it: then that may be what was there in the beginning. */
+  /** The value that a call observed, if any. It is used to suggest an initial value after a violation. */
   found?(call: Call): Data | undefined;
-  /**
-   * An answer that is wrong at a glance, whatever the order: with something in it that nobody had put there. Where there
-   * is none a search decides.
-   */
+  /** Finds a response that is wrong in every order, such as a value that nobody wrote. If this returns null, a search decides. */
   findFlaw?(calls: readonly PlacedCall[], initial: State): Flaw | null;
 }
 
-/** A call and its places in the order of all calls and returns; see `RecordedOperation`. */
+/** A call with its positions in the sequence of all calls and returns; see `RecordedOperation`. */
 export interface PlacedCall {
   readonly call: Call;
   readonly callAt: number;
@@ -54,28 +51,28 @@ export interface PlacedCall {
 }
 
 export interface Flaw {
-  /** The index of the call. */
+  /** The index of the offending call. */
   readonly call: number;
-  /** How a sentence goes on that begins with the call: "lists 5 twice". */
+  /** The rest of a sentence whose subject is the call, such as "lists 5 twice". */
   readonly what: string;
 }
 
-/** A model without the type of its states, so that models can be kept in a list. */
+/** A model with its state type erased, so that different models can share a list. */
 export interface Model {
   readonly name: string;
   readonly summary: string;
   readonly names: Readonly<Record<string, string>>;
   readonly isRegister: boolean;
-  /** @throws HistoryProblem when the model knows no such operation, or not with such values */
+  /** @throws HistoryProblem if the model does not support the operation or its values */
   prepare(operation: RecordedOperation, dialect: Dialect): Call | null;
   /**
-   * A new automaton; its states and calls are numbered as they are met.
+   * Creates an automaton, which numbers states and calls as it encounters them.
    *
-   * @param calls all that it will be given, if they are known
+   * @param calls all calls that it will be given, if they are known in advance
    */
   start(initial: Data | undefined, calls?: readonly Call[]): Automaton;
   fits(operations: readonly RecordedOperation[]): boolean;
-  /** What only asks, by the names that `step` knows. */
+  /** The read-only operations, under the names that `step` receives. */
   readonly queries?: readonly string[];
   found?(call: Call): Data | undefined;
   findFlaw?(calls: readonly PlacedCall[], initial: Data | undefined): Flaw | null;

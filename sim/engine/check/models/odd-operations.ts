@@ -4,24 +4,24 @@ import { canonicalText } from "./call.ts";
 import type { Model } from "./model.ts";
 
 /**
- * Notices operations that say more than the models hear, as they come one by one. To judge them all the same would give a
- * verdict on something else than what was recorded.
+ * Detects operations with arguments or results that the guessed model would ignore. Checking them anyway would give a verdict on
+ * a different history than the recorded one.
  */
 export interface OddOperations {
   note(operation: RecordedOperation): void;
-  /** What is odd if the history is of this model; null for nothing. */
+  /** Returns the error to report if this model would ignore part of an operation, and null otherwise. */
   problemFor(model: Model): HistoryProblem | null;
 }
 
 type Oddity = "question" | "refusal" | "number" | "answers" | "rows";
 
-/** What only asks, and is called with nothing. */
+/** Operations that return a value and take no argument. */
 const ASKING: ReadonlySet<string> = new Set(["read", "get", "dequeue"]);
-/** What is the same whether it changed something or not, so that `false` is no refusal. */
+/** Operations for which a result of `false` means "not found" instead of "rejected". */
 const REPEATABLE: ReadonlySet<string> = new Set(["delete", "remove", "contains"]);
 
 export function createOddOperations(): OddOperations {
-  /** The first of each. */
+  /** The first operation that showed each oddity. */
   const found = new Map<Oddity, RecordedOperation>();
   const firstAnswers = new Map<string, string>();
   let hasRowsAdded = false;
@@ -72,7 +72,7 @@ export function createOddOperations(): OddOperations {
   };
 }
 
-/** What programs write where they have nothing to say. */
+/** Whether the value is a placeholder that programs write for a missing argument. */
 function isEmpty(value: Data): boolean {
   return value === null || value === "" || value === 0 || value === false || canonicalText(value) === "[]";
 }

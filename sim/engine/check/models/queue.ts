@@ -4,10 +4,10 @@ import { pushTo } from "../../kernel/collections.ts";
 import { callOf, canonicalText } from "./call.ts";
 import { defineModel, type Flaw, type Model, type ModelSpec, type PlacedCall } from "./model.ts";
 
-/** The texts of what waits in it, the oldest first. */
+/** The queue's entries as canonical text, oldest first. */
 type State = readonly string[];
 
-/** What both queues share. */
+/** The parts that the FIFO and the unordered queue models share. */
 const QUEUE = {
   names: { enqueue: "enqueue", dequeue: "dequeue" },
   queries: [],
@@ -34,15 +34,14 @@ export const queue: Model = defineModel<State>({
   },
 });
 
-/** The texts of the entries of a list. */
 function listOf(value: Data): State {
   if (Array.isArray(value)) return value.map(canonicalText);
   throw new HistoryProblem(0, `the initial value of a queue must be a list, got ${canonicalText(value)}`);
 }
 
-/** An entry that was taken out more often than anybody had begun to put it in. */
+/** Finds an entry that was dequeued more often than its enqueue had been called by then. */
 function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | null {
-  /** By entry: when each of its enqueues was called, the first first. */
+  /** For each entry, the call positions of its enqueues in ascending order. */
   const putAt = new Map<string, number[]>();
   for (const entry of initial) pushTo(putAt, entry, Number.NEGATIVE_INFINITY);
   for (const { call, callAt } of calls)
@@ -69,8 +68,8 @@ function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | nul
 }
 
 /**
- * The state of an unordered queue has a `TAKEN` for each dequeue of which nobody knows what it took: that may be any entry
- * before it. What stands between two of them is in the order of the texts.
+ * Marks an indeterminate dequeue in the state of an unordered queue. It may have removed any entry before the marker. The entries
+ * between two markers are kept sorted.
  */
 const TAKEN = "?";
 
@@ -81,10 +80,10 @@ export const unorderedQueue: Model = defineModel<State>({
   initial: (given) => [...listOf(given ?? [])].sort(),
   step(state, { f, input, output, isAnswered }) {
     if (f === "enqueue") return withEntry(state, canonicalText(input));
-    // Where all may have been taken already, one more says nothing.
+    // If every entry may already have been taken, another marker adds no information.
     if (!isAnswered) return mayBeEmpty(state) ? state : [...state, TAKEN];
     if (output === null) return mayBeEmpty(state) ? [] : undefined;
-    // Of equal entries the last is given, since more may have taken the first.
+    // Remove the last of several equal entries, since more markers could have taken the earlier ones.
     const at = state.lastIndexOf(canonicalText(output));
     return at === -1 ? undefined : state.toSpliced(at, 1);
   },
@@ -96,7 +95,7 @@ function withEntry(state: State, entry: string): State {
   return [...state.slice(0, at), entry, ...state.slice(at)];
 }
 
-/** Whether each entry may be what a later dequeue took. */
+/** Whether every entry can be matched with a later `TAKEN` marker. */
 function mayBeEmpty(state: State): boolean {
   let taken = 0;
   for (const entry of state.toReversed()) {

@@ -3,7 +3,7 @@ import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { type Call, callOf, canonicalText } from "./call.ts";
 import { defineModel, type Model, type ModelSpec } from "./model.ts";
 
-/** The text of what is there when nothing is. */
+/** The state of an empty register. */
 const NOTHING = "null";
 
 const spec = {
@@ -20,7 +20,7 @@ const spec = {
       return { f: "cas-mismatch", input: operation.input, output: null, isAnswered: true };
     }
     if (f === "read" && output === null && isAbsent !== true && nilRead === "unknown") return null;
-    // Writes answer nothing that could be wrong, so what they are said to return does not tell them apart.
+    // A write's output cannot be wrong, so drop it to make equal writes interchangeable.
     const call = callOf(operation, f);
     return f === "read" ? { ...call, input: null } : { ...call, output: null };
   },
@@ -34,7 +34,7 @@ const spec = {
     return isExpected ? canonicalText(to) : undefined;
   },
   identify: (state: string) => state,
-  // Texts that are put belong to the model kv, where nothing and the empty text are one.
+  // Puts of strings suggest the kv model, in which an unset key equals the empty string.
   fits: (operations) => operations.every(({ f, input }) => f !== "put" || typeof input !== "string"),
   found({ f, input, output, isAnswered }): Data | undefined {
     if (!isAnswered || f === "cas-mismatch") return undefined;
@@ -58,7 +58,7 @@ export const casRegister: Model = defineModel({
   names: { ...NAMES, cas: "cas", "compare-and-set": "cas" },
 });
 
-/** What a compare-and-set expects, and what it puts there. */
+/** Splits the input of a compare-and-set into the expected value and the new value. */
 export function pairOf(input: Data, line: number): readonly [Data, Data] {
   if (Array.isArray(input) && input.length === 2) return [input[0] ?? null, input[1] ?? null];
   throw new HistoryProblem(line, `cas needs two values, [expected new], got ${canonicalText(input)}`);

@@ -3,13 +3,13 @@ import type { Data } from "../formats/recorded-history.ts";
 import { callOf, canonicalText } from "./call.ts";
 import { defineModel, type Flaw, type Model, type PlacedCall } from "./model.ts";
 
-/** The texts of its members, in order. */
+/** The set's members as canonical text, sorted. */
 type State = readonly string[];
 
 export const set: Model = defineModel<State>({
   name: "set",
   summary: "Members that are added and removed; read lists them all, contains asks for one.",
-  // Rows that are written into a table are members as well, but only who says so means a set.
+  // `write` means `add` only if the user names this model: `fits` keeps it from being guessed for such histories.
   names: {
     add: "add",
     broadcast: "add",
@@ -33,7 +33,7 @@ export const set: Model = defineModel<State>({
     return f === "read" ? { ...callOf(operation, f), input: null } : callOf(operation, f);
   },
   step(state, { f, input, output }) {
-    // A member that is listed twice is in no state, so that such a read is never right.
+    // A read that lists a member twice matches no state, so it is always a violation.
     if (f === "read") return identify(membersOf(output, 0)) === identify(state) ? state : undefined;
     const member = canonicalText(input);
     const isThere = state.includes(member);
@@ -54,13 +54,13 @@ function identify(state: State): string {
   return `{${state.join(" ")}}`;
 }
 
-/** As they are listed, in order. */
+/** Converts a list to sorted canonical text, keeping duplicates. */
 function membersOf(value: Data, line: number): State {
   if (Array.isArray(value)) return value.map(canonicalText).sort();
   throw new HistoryProblem(line, `a set is read as a list of its members, got ${canonicalText(value)}`);
 }
 
-/** A member that is listed twice, or that nobody had begun to add when it was found. */
+/** Finds a read that lists a member twice, or returns a member before any add of it was called. */
 function findFlaw(calls: readonly PlacedCall[], initial: State): Flaw | null {
   const addedAt = new Map<string, number>(initial.map((member) => [member, Number.NEGATIVE_INFINITY]));
   for (const { call, callAt } of calls) {

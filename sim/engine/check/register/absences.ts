@@ -7,45 +7,45 @@ import { runningBest } from "./running-best.ts";
 import { countBelow } from "./sorted-search.ts";
 import type { Span } from "./window-cover.ts";
 
-/** When one key may be absent, as register-misses.ts explains. Built in O(n log n), asked in O(log n). */
+/** An index of when one key may be absent; see register-misses.ts. It takes O(n log n) to build and O(log n) to query. */
 export interface Absences {
-  /** What may make the key absent at one moment of its own choice, outside of all forward zones. */
+  /** The writes that can each make the key absent at any one instant of their span, outside of all forward zones. */
   readonly sources: readonly AbsenceSource[];
-  /** The span in which a miss needs a source; null when the beginning or an expiry explains it anyway. */
+  /** The interval in which some source must remove the value to explain a miss. Null if the initial state or an expiry explains it. */
   windowOf(miss: Operation): MissWindow | null;
-  /** What replaces a value, when that is put as late as it can be; null when nothing need replace it. */
+  /** The cluster that replaces a value when that is scheduled as late as possible, or null if nothing has to replace it. */
   replacementOf(cluster: Cluster): Cluster | null;
 }
 
-/** A delete, or a write that may take effect when its value has expired already. */
+/** A delete, or a write that may take effect when its value has already expired. */
 export interface AbsenceSource extends Span {
   readonly cluster: Cluster;
 }
 
 export interface MissWindow extends Span {
   readonly miss: Operation;
-  /** What was there before: the source must come after it. */
+  /** The cluster of the value before the miss. The source must come after it. */
   readonly follows: Cluster;
 }
 
 /**
- * @param clusters those of one key, without a zone conflict
- * @param allowanceUs how much earlier than its time to live a value may be missed; if above zero, it may also be
- *   found again after that, as register-misses.ts says, and so may one that was touched
+ * @param clusters the clusters of one key, which must have no zone conflict
+ * @param allowanceUs how much earlier than its TTL a value may be missed. If it is above zero, or the value was touched, the
+ * value may be found again after a miss; see register-misses.ts.
  */
 export function createAbsences(clusters: readonly Cluster[], allowanceUs: number): Absences {
   const zones = layForwardZones(clusters);
   const { sources, blips } = sortBackwardZones(clusters, zones, allowanceUs);
   const values = [...blips, ...zones.all];
 
-  // Whatever certainly began before a miss was called must be removed, or have expired, before that miss. Of
-  // all these the one whose last operation is called latest says when.
+  // Every value that was certainly stored before a miss was called must be removed or expire before that miss. The one with the
+  // latest call determines when that can happen.
   const lastToRemove = runningBest(
     values,
     ({ earliestEndUs }) => earliestEndUs,
     ({ latestCallUs }) => latestCallUs,
   );
-  // Times are negated to ask for what lies after a moment, and for the first instead of the last.
+  // Negating the times turns the query into "among those after a time, which ends first".
   const firstToEnd = runningBest(
     blips,
     ({ latestCallUs }) => -latestCallUs,
@@ -87,20 +87,20 @@ export function createAbsences(clusters: readonly Cluster[], allowanceUs: number
   };
 }
 
-/** The write whose value is there when nothing else follows. */
+/** The write whose value a cluster leaves in the register. */
 function lastOf({ write, last = write }: Cluster): RegisterOperation {
   return last;
 }
 
 interface ForwardZones {
   readonly all: readonly Cluster[];
-  /** The first zone that begins at the moment or later. */
+  /** The first forward zone that begins at `us` or later. */
   firstFrom(us: number): Cluster | null;
-  /** The moment itself or, strictly inside a zone, that zone's beginning. */
+  /** Returns the beginning of the zone that strictly contains `us`, or `us` if there is none. */
   beginOrSame(us: number): number;
-  /** The moment itself or, strictly inside a zone, that zone's end. */
+  /** Returns the end of the zone that strictly contains `us`, or `us` if there is none. */
   endOrSame(us: number): number;
-  /** The same, where the zone of one's own does not count. */
+  /** Like `endOrSame`, but ignores the zone `own`. */
   endOfOther(us: number, own: Cluster): number;
 }
 
@@ -124,7 +124,7 @@ function layForwardZones(clusters: readonly Cluster[]): ForwardZones {
   };
 }
 
-/** Parts the backward zones into those that can make the key absent and those that put a value there. */
+/** Splits the backward zones into `sources`, which can make the key absent, and `blips`, which store a value. */
 function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, allowanceUs: number) {
   const sources: AbsenceSource[] = [];
   const blips: Cluster[] = [];
@@ -134,12 +134,12 @@ function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, al
     const expiry = expiryOf(lastOf(cluster), allowanceUs);
     const isDelete = write.kind === "delete";
     const absentFromUs = isDelete ? write.callUs : expiry.fromUs;
-    // With an allowance the hits of a value may come after the first miss.
+    // If expiry is not final, hits of the value may come after its first miss.
     const fromUs = zones.endOrSame(
       isDelete || expiry.isFinal ? Math.max(latestCallUs, absentFromUs) : absentFromUs,
     );
     const untilUs = zones.beginOrSame(earliestEndUs);
-    // A write that may take effect when its value has expired already acts as a delete, and never undoes one.
+    // A write that can take effect after its value has expired acts as a delete.
     if (absentFromUs < Number.POSITIVE_INFINITY && fromUs <= untilUs) {
       sources.push({ cluster, fromUs, untilUs });
     } else {

@@ -20,7 +20,7 @@ export function breakTies(
   }));
 }
 
-/** Grows with the rank, and is too small to change a printed time. */
+/** An offset that grows with the rank, and is too small to change a printed time. */
 function fractionUs(rank = 0): number {
   return rank / (rank + 1) / 4;
 }

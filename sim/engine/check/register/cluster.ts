@@ -1,4 +1,4 @@
-/** The terms of `register-zones.ts`, which explains them. */
+/** The types of the zone algorithm, which `register-zones.ts` explains. */
 import type { RegisterOperation } from "./register-operation.ts";
 
 export type BrokenCondition =
@@ -6,31 +6,31 @@ export type BrokenCondition =
   | "read-before-write"
   | "two-values-at-once"
   | "value-came-back"
-  /** Of compare-and-set: see compare-and-set.ts. */
+  /** The remaining conditions apply to compare-and-set: see compare-and-set.ts. */
   | "replaced-twice"
   | "replaced-in-a-circle"
   | "replaced-too-early";
 
-/** The operations that deal with one write: the write itself and the reads that returned its value. */
+/** A write together with the reads that returned its value. */
 export interface Cluster {
-  /** Of a chain of compare-and-sets: the writes that hold it together. */
+  /** For a chain of compare-and-sets, the writes that link its parts. */
   readonly links?: readonly RegisterOperation[];
-  /** Of such a chain: the write of the value that is there at its end, and that alone may expire. */
+  /** For a chain of compare-and-sets, its final write. Only that write's value may expire. */
   readonly last?: RegisterOperation;
-  /** A set; a delete, which writes a tombstone of its own; or a miss that stands for an eviction. */
+  /** A set, a delete (which writes a unique tombstone), or a miss that represents an eviction. */
   readonly write: RegisterOperation;
-  /** The operation that ends first, and when (f): an indeterminate write has no end. */
+  /** The operation that ends first, and its end time (f in register-zones.ts). An indeterminate write has no end. */
   readonly earliestEnd: RegisterOperation;
   readonly earliestEndUs: number;
-  /** The operation that is called last, and when (s). */
+  /** The operation that is called last, and its call time (s in register-zones.ts). */
   readonly latestCall: RegisterOperation;
   readonly latestCallUs: number;
 }
 
 export interface RegisterConflict {
   readonly condition: BrokenCondition;
-  /** The clusters that cannot both be right; none when a value was never written. */
+  /** The conflicting clusters. Empty if the violation is a value that was never written. */
   readonly clusters: readonly Cluster[];
-  /** The certificate: at most six operations, which alone are already impossible. In time order. */
+  /** The counterexample: operations that are not linearizable even on their own, in time order. */
   readonly operations: readonly RegisterOperation[];
 }

@@ -3,17 +3,16 @@ import type { RegisterOperation } from "./register-operation.ts";
 import type { BrokenCondition, Cluster, RegisterConflict } from "./cluster.ts";
 
 /**
- * Compare-and-set in a register whose written values are unique. A set of b that replaced a comes directly after
- * everything that read a, so the cluster of b directly follows that of a: the two, and whatever replaced b, are one
- * uninterrupted block of the order. That is a cluster again, whose zone is that of all its operations.
+ * Supports compare-and-set in a register with unique written values. If a set of b replaced a, the cluster of b must directly
+ * follow that of a. A chain of such replacements is therefore one uninterrupted block of the linearization, and is merged into a
+ * single cluster.
  *
- * Within a chain the order is given, so three things can be wrong in it:
- * - two sets replaced one value (`replaced-twice`), for the first leaves nothing to replace;
- * - sets replaced each other's values (`replaced-in-a-circle`), so that none can have been the first;
- * - an operation ended before one was called that belongs to an earlier cluster (`replaced-too-early`): an f below the
- *   greatest s before it.
+ * The order within a chain is fixed, so a chain can be wrong in three ways:
+ * - `replaced-twice`: two sets replaced the same value;
+ * - `replaced-in-a-circle`: sets replaced each other's values, so that none can have been first;
+ * - `replaced-too-early`: an operation ended before an operation of an earlier cluster was called.
  *
- * Everything else is said by the zones. Sets whose outcome is not known belong here only if their value was seen.
+ * The zone algorithm finds all other violations. An indeterminate set is part of a chain only if its value was seen.
  */
 export function joinChains(
   clusters: readonly Cluster[],
@@ -83,7 +82,7 @@ function joinChain(chain: readonly Cluster[]): Cluster | RegisterConflict {
   };
 }
 
-/** What no root leads to: whatever comes after it comes before it as well. */
+/** Reports a cycle of replacements, starting from a cluster that no chain's root leads to. */
 function circle(start: Cluster, nextOf: ReadonlyMap<Cluster, Cluster>): RegisterConflict {
   const writes = [start.write];
   for (let at = nextOf.get(start); at !== undefined && at !== start; at = nextOf.get(at))

@@ -29,7 +29,7 @@ const SENTENCES: Readonly<Record<BrokenCondition, string>> = {
   "replaced-too-early": "a value was seen to be replaced before the value that it replaced was last seen",
 };
 
-/** How stale the reads of a register are, where that is what is wrong with it. */
+/** Returns notes on how stale the reads of a register are, if stale reads are the cause of its violation. */
 export function stalenessNotes(
   operations: readonly RegisterOperation[],
   recordedOf: ReadonlyMap<Operation, RecordedOperation>,
@@ -48,7 +48,7 @@ export function stalenessNotes(
   if ("condition" in measured || measured.mostBehind === null) return [];
   const { deltaUs, mostBehind } = measured;
   return [
-    // Without times only the order is known, and a Δ of so many events says little.
+    // Without timestamps the staleness would be a number of events, which means little to the reader.
     ...(hasTimes
       ? [`These operations would be linearizable if every read had been called ${time(deltaUs)} earlier.`]
       : []),
@@ -57,7 +57,7 @@ export function stalenessNotes(
   ];
 }
 
-/** What is wrong with a register, in terms of the lines of its history. */
+/** Describes a register conflict in terms of the recorded operations. */
 export function explainConflict(
   conflict: RegisterConflict | MissConflict,
   recordedOf: ReadonlyMap<Operation, RecordedOperation>,
@@ -81,8 +81,8 @@ export function explainConflict(
 }
 
 /**
- * Completes a certificate: a compare-and-set of which nobody heard is known to have happened only because its value was
- * read or replaced, so whoever did that belongs to the proof.
+ * Completes a counterexample. An indeterminate compare-and-set is known to have happened only because another operation read or
+ * replaced its value, so that operation is added too.
  */
 export function withEvidence(
   certificate: readonly RecordedOperation[],
@@ -99,7 +99,7 @@ export function withEvidence(
       if (call.f === "read") return canonicalText(call.output) === value;
       return call.f === "cas" && canonicalText(pairOf(call.input, recorded.line)[0]) === value;
     });
-    // Those that are certain themselves are better; the others need a witness in turn, and get it: the set grows.
+    // Prefer a successful witness. An indeterminate one needs its own witness, which this loop adds when it reaches it.
     const witness = witnesses.find(({ recorded }) => recorded.result === "ok") ?? witnesses[0];
     if (witness !== undefined) shown.add(witness.recorded);
   }

@@ -3,21 +3,20 @@ import { expiryOf, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
 /**
- * In which order the operations on one register may have happened, to be shown to a person: an order of all of them,
- * or else the longest that there is and the operations that nothing explains after it. The verdict itself comes from
- * `linearizable`, which needs no search; here the search is bounded and may end without an answer.
+ * A possible order of the operations on one register, for display: a full linearization, or else the longest prefix of one and
+ * the operations that cannot follow it. The verdict comes from `linearizable`, so this search is bounded and may be inconclusive.
  *
- * J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993, with the memory of states of
- * G. Lowe, "Testing for linearizability", 2017: an operation may come next if none that is left ended before it was
- * called. Operations take the earliest moment that is left to them.
+ * The algorithm is that of J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993, with the state cache
+ * of G. Lowe, "Testing for linearizability", 2017. An operation may come next if no remaining one ended before it was called, and
+ * takes effect at the earliest possible time.
  *
- * A miss finds nothing where nothing was written, after a delete, or from the time on at which the value may have
- * expired. Where clocks may differ (`allowanceUs` > 0) a value may be missed and found in turn from then on.
+ * A miss is legal before the first write, after a delete, or once the value may have expired. With clock skew (`allowanceUs` >
+ * 0), misses and hits of such a value may alternate.
  */
 export interface Linearization {
   readonly verdict: "order" | "stuck" | "unknown";
   readonly points: readonly Point[];
-  /** After the longest order: the operations that may come next in time, and do not fit what the key holds. */
+  /** The operations that could follow the longest prefix in time, but contradict the value of the key. */
   readonly blocked: readonly Operation[];
 }
 
@@ -26,11 +25,11 @@ export interface Point {
   readonly atUs: number;
 }
 
-/** A moment's work, and much more than histories of sound systems need. */
+/** The search budget. It takes only a moment, and is far more than a correct history needs. */
 const STEPS_MAX = 20_000;
 
 interface Held {
-  /** Null while the key is absent. */
+  /** The write whose value the key holds, or null while the key is absent. */
   readonly write: RegisterOperation | null;
 }
 
@@ -59,7 +58,7 @@ export function findLinearization(
   let longestRequired = -1;
   let steps = 0;
 
-  /** Depth first, the operation that must end first before the others. */
+  /** Searches depth first, trying the operation that ends first. Returns null when the budget runs out. */
   function search(node: Node, requiredDone: number): boolean | null {
     if (requiredDone === requiredCount) {
       longest = node;
@@ -89,7 +88,7 @@ export function findLinearization(
     return false;
   }
 
-  /** Those that were called before any that is left has ended, and by when the next one must have happened. */
+  /** The operations that may come next, and the time by which the next one must take effect. */
   function nextOnes(): { readonly candidates: readonly number[]; readonly limitUs: number } {
     let limitUs = Number.POSITIVE_INFINITY;
     const candidates: number[] = [];
@@ -109,7 +108,7 @@ export function findLinearization(
     };
   }
 
-  /** Whether the same was left to do with the same in the register, no later. */
+  /** Whether the search has already reached the same set of operations and the same value, at this time or earlier. */
   function isKnown(node: Node): boolean {
     const name = `${[...done].sort((a, b) => a - b).join(",")}/${node.held.write?.id ?? ""}`;
     const others = seen.get(name);
@@ -130,7 +129,7 @@ export function findLinearization(
   };
 }
 
-/** @param limitUs by when it must have happened: some operation that is left, or this one, ends then */
+/** @param limitUs the latest time at which the operation may take effect: the first end among the remaining operations */
 function perform(
   operation: RegisterOperation,
   node: Node,

@@ -4,20 +4,20 @@ import type { RegisterConflict } from "./cluster.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
 /**
- * What a miss says:
- * - `strict`: the key was absent, and only the beginning, a delete or an expiry can make it so;
- * - `evictable`: the key was absent, perhaps because it was evicted, and stays so until the next write;
- * - `uninformative`: nothing, as in a store whose tiers miss each on their own. A store that always misses
- *   passes, so demand a rate of hits too.
+ * How to interpret a miss:
+ * - `strict`: the key was absent, which only the initial state, a delete or an expiry can explain;
+ * - `evictable`: the key was absent, perhaps through eviction, and stays absent until the next write;
+ * - `uninformative`: a miss proves nothing, as in a store whose tiers miss independently. A store that always misses passes in
+ * this mode, so require a hit ratio too.
  */
 export type MissMode = "strict" | "evictable" | "uninformative";
 
 /**
- * The whole check of one register whose written values are unique: hits and compare-and-sets by their zones, misses as
- * the mode says. O(n log n).
+ * Checks one register with unique written values in O(n log n): hits and compare-and-sets by the zone algorithm, and misses
+ * according to `mode`.
  *
- * @param allowanceUs how much earlier than its time to live a value may be missed
- * @throws when two writes have the same value
+ * @param allowanceUs how much earlier than its TTL a value may be missed
+ * @throws if two writes have the same value
  */
 export function findRegisterConflict(
   operations: readonly RegisterOperation[],
@@ -27,7 +27,7 @@ export function findRegisterConflict(
   const register = gatherClusters(operations);
   if ("condition" in register) return register;
 
-  // An eviction that a get saw is the write of an absence that only this get returned.
+  // Model each miss as its own write of "absent", which represents the eviction.
   const evictions = mode === "evictable" ? register.misses.map(loneCluster) : [];
   const clusters = [...register.clusters, ...evictions];
   const zones = findZoneConflict(clusters);

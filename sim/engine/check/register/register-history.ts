@@ -5,13 +5,13 @@ import { pairOf } from "../models/register.ts";
 import { effectEndUs, expiresFromUs, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
-/** An operation of a recorded history with what it says to a model. */
+/** A recorded operation together with its model call. */
 export interface PreparedOperation {
   readonly recorded: RecordedOperation;
   readonly call: Call;
 }
 
-/** One register's history as its own check wants it, and where each operation came from. */
+/** The input of the zone algorithm for one register, with a map back to the recorded operations. */
 export interface RegisterHistory {
   readonly operations: readonly RegisterOperation[];
   readonly recordedOf: ReadonlyMap<Operation, RecordedOperation>;
@@ -20,14 +20,14 @@ export interface RegisterHistory {
 const NOTHING = canonicalText(null);
 
 /**
- * A recorded history as one of a register whose written values are unique; null when it is none, and only a search can
- * judge it: a value is written twice, or a compare-and-set failed.
+ * Converts a recorded history for the zone algorithm. Returns null if it needs a search instead, because a value is written twice
+ * or a compare-and-set failed.
  *
- * Nothing is a value like any other where a compare-and-set replaces it; then nothing else may write it. But where values
- * may be lost, such a compare-and-set is a plain write: whatever was there may have been evicted just before it.
+ * If a compare-and-set expects nil, nil is treated as an ordinary value, which nothing may write again. But if values may be
+ * lost, such a compare-and-set is a plain write, since any value may have been evicted just before it.
  *
- * @param initial what is there in the beginning
- * @param mayLose whether values may be gone at any time
+ * @param initial the initial value
+ * @param mayLose whether a value may disappear at any time
  */
 export function toRegisterHistory(
   prepared: readonly PreparedOperation[],
@@ -64,7 +64,7 @@ export function toRegisterHistory(
     } else if (call.f === "cas-mismatch") {
       return null;
     } else if (call.f === "cas") {
-      // Nobody saw that it happened, so it need not have.
+      // An indeterminate compare-and-set whose value was never seen can be assumed not to have happened.
       if (!call.isAnswered && !seen.has(call)) continue;
       const value = canonicalText(pairOf(call.input, recorded.line)[1]);
       if (!isWrittenOnce(value) || value === NOTHING) return null;
@@ -84,8 +84,8 @@ export function toRegisterHistory(
 }
 
 /**
- * Where nothing counts as a value, it is there only in the beginning. So a conflict proves nothing if one of its
- * operations found nothing when a value may have expired: this is the first such operation.
+ * Finds the first operation of a conflict that saw nil when a value may have expired. Such a conflict proves nothing if nil is
+ * treated as an ordinary value, because the algorithm then allows nil only as the initial value.
  */
 export function findPerhapsExpired(
   { operations, recordedOf }: RegisterHistory,
@@ -102,9 +102,9 @@ export function findPerhapsExpired(
   return late === undefined ? undefined : recordedOf.get(late);
 }
 
-/** Those whose value was read, or replaced in turn: these must have happened. */
+/** The indeterminate compare-and-sets that must have happened, because their value was read or replaced. */
 function seenCompareAndSets(prepared: readonly PreparedOperation[]): ReadonlySet<Call> {
-  /** By value; several where more than one would have written it, of which any may have. */
+  /** The indeterminate compare-and-sets by the value that they write. Several may write the same value. */
   const byValue = new Map<string, Call[]>();
   const values: string[] = [];
   for (const { call, recorded } of prepared) {
@@ -138,8 +138,8 @@ interface Times {
 }
 
 /**
- * The times of operations, of which those are put off that contradict the order of the calls and returns: that order
- * says what came first, and times only say what may have expired.
+ * Returns the timestamps of the operations, delaying those that contradict the order of the calls and returns. That order is
+ * authoritative, and timestamps are used only to decide what may have expired.
  */
 function timesInOrder(prepared: readonly PreparedOperation[]): ReadonlyMap<RecordedOperation, Times> {
   const times = new Map<RecordedOperation, Times>();
@@ -158,7 +158,7 @@ function timesInOrder(prepared: readonly PreparedOperation[]): ReadonlyMap<Recor
       own.returnUs = Math.max(own.returnUs, calledUs);
       returnedUs = Math.max(returnedUs, own.returnUs);
     } else {
-      // Operations that touch would be concurrent.
+      // Add a microsecond, because operations with equal times would count as concurrent.
       if (own.callUs <= returnedUs) own.callUs = returnedUs + 1;
       calledUs = Math.max(calledUs, own.callUs);
     }
@@ -172,8 +172,8 @@ function baseOf(
 ): Omit<Operation, "kind"> {
   const { process, key, line, result, ttlMs } = recorded;
   const own = times?.get(recorded);
-  // A value whose call was put off lives no longer for that. Without times nobody knows how long it took from one line
-  // to the next: a value may expire at once.
+  // If the call was delayed, shorten the TTL by as much. Without timestamps any amount of time may pass between two lines, so the
+  // value may expire at once.
   const lateMs =
     own === undefined ? Number.POSITIVE_INFINITY : Math.ceil(own.callUs - (recorded.callUs ?? 0)) / 1000;
   return {
@@ -183,7 +183,7 @@ function baseOf(
     key: key ?? "",
     value: null,
     ttlMs: ttlMs === undefined ? null : Math.max(0, ttlMs - lateMs),
-    // Only a time to live needs times; otherwise the order says all, and more exactly.
+    // Timestamps are needed only for TTLs. Otherwise use the positions, which are more exact.
     callUs: own?.callUs ?? recorded.callAt,
     returnUs: own?.returnUs ?? recorded.returnAt,
     deadlineUs: Number.POSITIVE_INFINITY,
@@ -192,7 +192,7 @@ function baseOf(
   };
 }
 
-/** What was there before anything was called. */
+/** A synthetic write of the initial value, which precedes all operations. */
 function beginning(prepared: readonly PreparedOperation[]): Operation {
   const us = Number.NEGATIVE_INFINITY;
   return {

@@ -6,59 +6,54 @@ import type { Cluster } from "./cluster.ts";
 import { findShortage, type Shortage } from "./window-cover.ts";
 
 /**
- * Can the misses of one register be right, when nothing is ever evicted? O(n log n).
+ * Checks the misses of one register in O(n log n), assuming that nothing is evicted.
  *
- * A miss is right at a moment at which the key is absent. Absence begins at one of three *sources* and lasts
- * until the next value:
+ * A miss is correct at an instant at which the key is absent. Absence begins at one of three sources, and lasts until the next
+ * value:
  * - the beginning of the history;
- * - a delete (acknowledged or indeterminate), at any one moment between its call and its end;
- * - an expiry: a value with a time to live may be gone from call + ttl on, if nothing replaced it before. Once
- *   gone it does not come back. (That it *must* be gone some time later is another check's business.)
+ * - a delete (acknowledged or indeterminate), at any one instant between its call and its end;
+ * - an expiry: a value with a TTL may be gone from call + ttl on, unless it was replaced before, and then does not come back.
+ * (`no-expired-hit` checks that it is eventually gone.)
  *
- * Many deletes write the same "absent", so the theory of unique values does not apply, and with repeated
- * values the general problem is NP-complete (Gibbons and Korach 1997). With absence as the only repeated value
- * it is a scheduling problem instead. Zones are those of register-zones.ts, which must have found no conflict.
+ * All deletes write the same value, "absent", so the theory of unique values does not apply, and with repeated values the general
+ * problem is NP-complete (Gibbons and Korach 1997). With absence as the only repeated value it is a scheduling problem. Zones are
+ * defined in register-zones.ts, which must have found no conflict.
  *
- * 1. A source at moment p keeps the key absent until e(p) = the first of: the beginning of the next forward
- *    zone; the earliest end of a backward zone that begins after p. Every backward zone that begins at p or
- *    earlier can be put just before the source, every one that ends later, after.
- * 2. So a miss [c, r] is served by a source at p exactly if p <= r and e(p) >= c. As e never decreases, that
- *    is a *window* lo(c) <= p <= r, where lo(c) is the latest beginning of a backward zone, or end of a forward
- *    zone, that the source must follow: backward zones with f < c, forward zones with f < c.
- * 3. What remains: every delete has an interval and takes one moment of it; every window needs a delete in it.
- *    Deletes with the earliest end first, each as late as possible, is optimal by the usual exchange: later
- *    serves all windows still open, and the delete that is kept can do whatever the spent one could.
+ * 1. A source at time p keeps the key absent until e(p), the earlier of the beginning of the next forward zone and the earliest
+ * end of a backward zone that begins after p. Backward zones that begin by p can be placed just before the source, and those that
+ * end later can be placed after it.
+ * 2. So a source at p explains a miss [c, r] if and only if p <= r and e(p) >= c. Since e never decreases, this is a window lo(c)
+ * <= p <= r, where lo(c) is the latest beginning of a backward zone, or end of a forward zone, among the zones with f < c.
+ * 3. Each delete takes one instant of its interval, and each window needs a delete in it. Using the deletes in the order of their
+ * ends, each as late as possible, is optimal by an exchange argument: a later instant serves all windows that are still open, and
+ * the delete that is kept can do whatever the used one could.
  *
- * Example: set a 0..1, delete 2..9, get miss 3..4, set b 5..6, get miss 7..8. Each miss alone is right: delete
- * before 4, or between 5 and 8. Together they are wrong: the second window is [5, 8], since b, which ended
- * before 7, can only be gone through a delete after 5; the first is [0, 4]; there is one delete.
+ * Example: set a 0..1, delete 2..9, miss 3..4, set b 5..6, miss 7..8. Either miss alone is correct, with the delete before 4 or
+ * between 5 and 8. Together they are a violation: the windows [0, 4] and [5, 8] are disjoint, and there is only one delete.
  *
- * Exact when no value has a time to live. With them, never a false alarm, and exact unless a value with a ttl,
- * whose operations all share some moment before it may expire, is concurrent with another source of absence.
- * Such a value either ends an absence there and begins one when it expires, or does neither; this check lets it
- * begin one without ending one. What then goes unnoticed: set a 5..7 ttl 4, set b 5..8 ttl 7, set c 8..10, get
- * miss 9..11, get miss 17..18. The second miss needs b last (c never expires), hence b at 8, but then b is
- * there from 8 to 12 and the first miss is wrong. Each miss alone is right.
+ * The check is exact if no value has a TTL. With TTLs it never gives a false alarm, but may overlook a violation if a value with
+ * a TTL, whose operations all share an instant before it may expire, is concurrent with another source. Such a value either ends
+ * an absence and begins one when it expires, or does neither, but this check lets it begin one without ending one. For example,
+ * it accepts set a 5..7 ttl 4, set b 5..8 ttl 7, set c 8..10, miss 9..11, miss 17..18. The second miss needs b to be last (c
+ * never expires), hence b at 8, but then b is present from 8 to 12 and the first miss is wrong.
  *
- * With clocks that differ, each machine has a moment of its own at which a value expires. So from call + ttl less
- * the allowance on, a value with a time to live may be missed and found in turn until it is replaced: a miss neither
- * needs it gone nor makes it so. (Until when it may be found is the business of `no-expired-hit`.) Three things
- * change. A miss is explained by any moment at which the value may be both the newest and that old, also amid its
- * hits. A value whose operations all share a moment becomes a source from that age on, though some of its hits come
- * later. And a value may be old at once, when the allowance is no shorter than its time to live.
+ * With clock skew, each machine expires a value at its own time. So from call + ttl - allowance until the value is replaced,
+ * misses and hits may alternate. Three things change. A miss is explained by any instant at which the value may be both the
+ * newest and that old, even between its hits. A value whose operations all share an instant becomes a source from that age on,
+ * even if some of its hits come later. And a value may expire at once if the allowance is at least its TTL.
  *
- * Still never a false alarm. What may go unnoticed is more of the same: two misses that are right each alone, but
- * only with two overlapping writes in opposite orders. Allowance 1: set a 8..11 ttl 6, set b 9..12 ttl 8, set c
- * 12..13, get miss 13..15, get miss 15..18. The first needs c at 13, after both; the second needs b after c, at 12.
+ * There are still no false alarms. The check may overlook two misses that need two overlapping writes in opposite orders. With
+ * allowance 1: set a 8..11 ttl 6, set b 9..12 ttl 8, set c 12..13, miss 13..15, miss 15..18. The first miss needs c at 13, after
+ * both others. The second needs b after c, at 12.
  */
 export interface MissConflict {
-  /** Misses whose windows do not overlap... */
+  /** Misses whose windows do not overlap, so that each needs its own delete or expiry. */
   readonly misses: readonly Operation[];
-  /** ...and one source less than misses: all the deletes and expired writes that reach into the windows. */
+  /** All deletes and expiring writes that overlap the windows of the misses. There is one fewer than there are misses. */
   readonly sources: readonly Operation[];
-  /** What had been there before each miss, in the order of the misses. */
+  /** The cluster of the value that preceded each miss, in the order of the misses. */
   readonly removed: readonly Cluster[];
-  /** The certificate: everything above, in time order. Alone it is already impossible. */
+  /** The counterexample: all operations of the misses, sources and removed values, in time order. */
   readonly operations: readonly Operation[];
 }
 
@@ -97,9 +92,8 @@ function findUnexplained(
 }
 
 /**
- * The clusters that make the misses impossible even when taken alone. A value among those removed may expire
- * once it stands alone, though in truth it had been replaced before: then what replaced it belongs to the
- * certificate, and what replaced that, and so on.
+ * Extends the removed values until the counterexample is a violation on its own. In isolation a value might simply expire,
+ * although in the full history it was replaced first. Its replacement is then added, and so on.
  */
 function withReplacements(
   clusters: readonly Cluster[],
@@ -116,7 +110,7 @@ function withReplacements(
       const replacement = absences.replacementOf(cluster);
       if (replacement !== null) shown.add(replacement);
     }
-    // Rarely it takes what bounds a value from below; then the whole key is shown.
+    // In rare cases the replacements are not enough, so fall back to showing all clusters of the key.
     if (shown.size === known.length) for (const cluster of clusters) shown.add(cluster);
   }
   return shown;

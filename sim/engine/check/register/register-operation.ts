@@ -1,20 +1,20 @@
 import type { Operation } from "../../contract/history.ts";
 
-/** What every operation is to a register: a get, a set or a delete. See `asRegister`. */
+/** An operation reduced to a get, a set or a delete. See `asRegister`. */
 export interface RegisterOperation extends Operation {
-  /** Of a set: the value that was there until then, when the set was conditional on that. */
+  /** For a conditional set, the value that it replaced. */
   readonly replaces?: string;
-  /** Of a set: who may have touched its value, in the order of their calls. */
+  /** For a set, the touches that may have applied to its value, in call order. */
   readonly touches?: readonly Touch[];
-  /** What the client had asked for, if it was not that. */
+  /** The client's original operation, if this one was derived from it. */
   readonly asked?: Operation;
 }
 
-/** A touch that may have let a value live longer. */
+/** A touch that may have extended the lifetime of a value. */
 export interface Touch {
   readonly operation: Operation;
-  /** The value lives until then at least, if this touched it... */
+  /** The earliest expiry time of the value, if the touch applied to it. */
   readonly endsFromUs: number;
-  /** ...and it certainly did, when it ended. */
+  /** Whether the touch had certainly applied to this value by the time it returned. */
   readonly isCertain: boolean;
 }

@@ -8,17 +8,16 @@ import type { RegisterOperation } from "./register-operation.ts";
 import { runningBest } from "./running-best.ts";
 import { countBelow } from "./sorted-search.ts";
 
-/** How far from linearizable the hits of one register are. Misses say nothing here. */
+/** How far the hits of one register are from being linearizable. Misses are ignored. */
 export interface Staleness {
   /**
-   * The smallest Δ, in whole microseconds, for which the history would be linearizable if every get had been called Δ
-   * earlier: what a client finds was right at some moment within the last Δ (Golab, Li and Shah, PODC 2011). 0 for a
-   * history that is linearizable.
+   * The smallest Δ, in whole microseconds, for which the history would be linearizable if every get had been called Δ earlier
+   * (Δ-atomicity; Golab, Li and Shah, PODC 2011). 0 for a linearizable history.
    */
   readonly deltaUs: number;
-  /** The get that finds what was replaced longest ago; null when there is none that certainly does. */
+  /** The get whose value had been replaced for the longest time, or null if no get is certainly stale. */
   readonly oldest: StaleRead | null;
-  /** The get that finds what was replaced most often. */
+  /** The get whose value was the most versions behind. */
   readonly mostBehind: StaleRead | null;
 }
 
@@ -26,19 +25,19 @@ export interface Staleness {
 export interface StaleRead {
   readonly read: Operation;
   readonly write: Operation;
-  /** Of the writes that were called after that one had ended, the one that ended first. */
+  /** The first write to end among those that were called after `write` had ended. */
   readonly replacedBy: Operation;
-  /** How long before the get was called that had ended. */
+  /** The time from the end of `replacedBy` to the call of the get. */
   readonly byUs: number;
-  /** How many such writes had ended by then: the get is (k + 1)-stale. */
+  /** The number of newer writes that had ended when the get was called. In k-staleness terms, k is this number plus 1. */
   readonly versions: number;
 }
 
 /**
- * Measures one register in O(n log n) for each of the about 40 values of Δ that are tried. Compare-and-sets count as
- * sets.
+ * Measures the staleness of one register, by a binary search over Δ with about 40 checks of O(n log n). Compare-and-sets count as
+ * plain sets.
  *
- * @returns the conflict when no Δ would help: a value that nobody wrote, or that was read before its write was called
+ * @returns a conflict if no Δ would help: a value that nobody wrote, or that was read before its write was called
  */
 export function measureStaleness(operations: readonly RegisterOperation[]): Staleness | RegisterConflict {
   const plain = withoutConditions(operations);
@@ -57,9 +56,9 @@ export function measureStaleness(operations: readonly RegisterOperation[]): Stal
   };
 }
 
-/** A conflict that one Δ removes stays away with every greater one, and the age of the oldest read removes all. */
+/** Finds Δ by binary search. A larger Δ never adds a conflict, and the age of the oldest read is large enough. */
 function smallestDelta(clusters: readonly Cluster[]): number {
-  // What was there in the beginning has no call; nothing need be earlier than the first moment of all.
+  // The initial value's write has no finite time, so clamp ages to the first time in the history.
   const moments = clusters.flatMap(({ write, earliestEndUs }) => [write.callUs, earliestEndUs]);
   const firstUs = moments.filter(Number.isFinite).reduce((first, us) => Math.min(first, us), Infinity);
   const ages = clusters.map(({ write, latestCallUs }) => latestCallUs - Math.max(write.callUs, firstUs));
@@ -78,12 +77,12 @@ function calledEarlier(cluster: Cluster, deltaUs: number): Cluster {
   return { ...cluster, latestCallUs: Math.max(cluster.write.callUs, cluster.latestCallUs - deltaUs) };
 }
 
-/** Every get of one register that certainly finds what was replaced, in time order. O(n log n). */
+/** Finds the gets of one register that certainly returned a replaced value, in time order. O(n log n). */
 export function staleReads(operations: readonly Operation[]): StaleRead[] {
   const writes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const writeOf = new Map<string | null, Operation>();
   for (const write of writes) if (write.kind === "set") writeOf.set(write.value, write);
-  // Times are negated to ask for what was called after a moment, and for what ended first.
+  // Negating the times turns the query into "among the writes called after a time, which ended first".
   const firstToEnd = runningBest(
     writes,
     ({ callUs }) => -callUs,
@@ -110,8 +109,8 @@ export interface Point {
 }
 
 /**
- * For each limit, how many of the points are strictly below it in both coordinates. O(n log n): goes through all by x
- * and keeps the counts by y in a binary indexed tree (Fenwick 1994).
+ * For each limit, counts the points that are strictly below it in both coordinates. Sweeps by x and keeps the counts by y in a
+ * binary indexed tree (Fenwick 1994), in O(n log n).
  */
 export function countDominated(points: readonly Point[], limits: readonly Point[]): number[] {
   const heights = points.map(({ y }) => y).sort((a, b) => a - b);

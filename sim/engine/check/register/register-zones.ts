@@ -9,18 +9,16 @@ import type { BrokenCondition, Cluster, RegisterConflict } from "./cluster.ts";
 import type { Mutable } from "../../kernel/collections.ts";
 
 /**
- * Is the history of one register linearizable, when every value is written at most once? Exact, O(n log n).
+ * The zone algorithm: decides exactly, in O(n log n), whether the history of a register with unique written values is
+ * linearizable.
  *
- * P. Gibbons and E. Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, section 4; in the words
- * of W. Golab, X. Li and M. Shah, "Analyzing consistency properties for fun and profit", PODC 2011.
+ * P. Gibbons and E. Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, section 4; with the terms of W. Golab, X.
+ * Li and M. Shah, "Analyzing consistency properties for fun and profit", PODC 2011.
  *
- * A value's *cluster* is its write and every read that returned it. In any linearization a cluster is one
- * uninterrupted block, so only two of its moments matter: the earliest end f (from there on some operation of
- * the cluster has happened) and the latest call s (until there some has not).
- *
- * - f < s, a *forward* zone: the value was in the register from f to s without a break.
- * - otherwise a *backward* zone: every operation of the cluster covers all of [s, f], so that they can all
- *   happen at one moment in it, whichever is convenient.
+ * A value's cluster is its write and every read that returned it. In any linearization a cluster is one uninterrupted block, so
+ * only two times matter: the earliest end f and the latest call s of its operations.
+ * - If f < s, [f, s] is a forward zone: the register held the value throughout.
+ * - Otherwise [s, f] is a backward zone: all operations of the cluster can take effect at any one instant in it.
  *
  * The history is linearizable if and only if
  * 1. every value read was written (`thin-air`),
@@ -28,15 +26,14 @@ import type { Mutable } from "../../kernel/collections.ts";
  * 3. no two forward zones overlap (`two-values-at-once`),
  * 4. no backward zone lies strictly inside a forward zone (`value-came-back`).
  *
- * Intervals are closed: operations that touch at one instant are concurrent, so every comparison is strict.
- * Example: `set a` 0..1, `get a` 3..4, `set b` 2..3. Cluster a has the zone [1, 3], b the backward zone [2, 3]:
- * b may happen at 3 after the get, which may happen at 3 too. Were b to end at 2.999, it would be strictly
- * inside, and a would have come back after b replaced it.
+ * Operations that touch at one instant are concurrent, so every comparison is strict. Example: `set a` 0..1, `get a` 3..4, `set
+ * b` 2..3. Cluster a has the forward zone [1, 3], and b the backward zone [2, 3]. Both the get and then b may take effect at 3.
+ * If b ended at 2.999, it would be strictly inside, and a would have come back after b replaced it.
  */
 
 export interface Register {
   readonly clusters: readonly Cluster[];
-  /** Gets that found nothing, for the caller to judge. */
+  /** The gets that found nothing, which the caller checks separately. */
   readonly misses: readonly RegisterOperation[];
 }
 
@@ -44,12 +41,12 @@ export function isForward(cluster: Cluster): boolean {
   return cluster.earliestEndUs < cluster.latestCallUs;
 }
 
-/** What identifies a cluster: the write, the operation that ends first, the one that is called last. */
+/** The operations that define a cluster's zone: its write, the first to end, the last to be called, and any chain links. */
 export function witnesses(cluster: Cluster): readonly RegisterOperation[] {
   return [cluster.write, cluster.earliestEnd, cluster.latestCall, ...(cluster.links ?? [])];
 }
 
-/** A cluster of one operation, whose value nobody read. */
+/** The cluster of a write whose value nobody read. */
 export function loneCluster(write: RegisterOperation): Cluster {
   return {
     write,
@@ -134,8 +131,7 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
     if (after.earliestEndUs < before.latestCallUs) return conflict("two-values-at-once", before, after);
   }
 
-  // Forward zones now follow one another, so that only the last one that begins before a backward zone can
-  // reach over it.
+  // The forward zones are now known to be disjoint, so only the last one that begins before a backward zone can contain it.
   const beginnings = forward.map((cluster) => cluster.earliestEndUs);
   let first: { around: Cluster; inside: Cluster } | null = null;
   for (const inside of clusters) {

@@ -1,15 +1,15 @@
 import type { Operation } from "../../contract/history.ts";
 import { countBelow, countUpTo } from "./sorted-search.ts";
 
-/** Answers, of the items placed before a limit, which one ranks highest. */
+/** A prefix-maximum index: finds the highest-ranked item among those whose position is below a limit. */
 export interface RunningBest<T> {
-  /** Of the items placed below the limit; null when there are none. */
+  /** The best item whose position is below the limit, or null if there is none. */
   below(limit: number): T | null;
-  /** Of the items placed at the limit or below; null when there are none. */
+  /** The best item whose position is at most the limit, or null if there is none. */
   upTo(limit: number): T | null;
 }
 
-/** O(n log n) to build, O(log n) to ask. */
+/** Builds the index in O(n log n). Each query takes O(log n). */
 export function runningBest<T>(
   items: readonly T[],
   placeOf: (item: T) => number,
@@ -31,7 +31,7 @@ export function runningBest<T>(
   };
 }
 
-/** Finds the operation that was called last among those that had returned by some time. */
+/** Builds an index for finding the last-called operation among those that had returned by a given time. */
 export function lastCalledOf<O extends Operation>(operations: readonly O[]): RunningBest<O> {
   return runningBest(
     operations,

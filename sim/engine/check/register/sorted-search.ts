@@ -1,6 +1,6 @@
-/** Binary searches in what is in ascending order. */
+/** Binary searches in sorted arrays. */
 
-/** How many are below `limit`. */
+/** The number of elements that are below `limit`. */
 export function countBelow<T extends number | string>(ascending: readonly T[], limit: T): number {
   let low = 0;
   let high = ascending.length;
@@ -12,7 +12,7 @@ export function countBelow<T extends number | string>(ascending: readonly T[], l
   return low;
 }
 
-/** How many of the numbers are at most `limit`. */
+/** The number of elements that are at most `limit`. */
 export function countUpTo(ascending: readonly number[], limit: number): number {
   let low = 0;
   let high = ascending.length;

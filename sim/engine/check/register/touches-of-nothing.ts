@@ -9,8 +9,8 @@ import { usedUntilUs } from "./touches.ts";
 import { lastCalledOf } from "./running-best.ts";
 
 /**
- * The touches that say they found a value when there can have been none: each that was written had certainly expired, or a delete
- * had removed it. Each touch is judged alone. The first of each key.
+ * Finds touches that report a value although every written value had certainly expired or been deleted. Each touch is checked
+ * separately, and the first violation of each key is returned.
  */
 export function touchesOfNothing(history: History): readonly Counterexample[] {
   const touches = history.filter(
@@ -30,13 +30,13 @@ export function touchesOfNothing(history: History): readonly Counterexample[] {
   return [...violations.values()];
 }
 
-/** Of the deletes that had ended before the touch, the one that was called last. */
+/** The last-called delete among those that were acknowledged before the touch was called. */
 function lastRemoval(touch: Operation, operations: readonly RegisterOperation[]): Operation | null {
   const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");
   return lastCalledOf(deletes).below(touch.callUs);
 }
 
-/** Whether the touch may have found what this wrote. */
+/** Whether the touch may have found the value of this write. */
 function isThere(write: RegisterOperation, touch: Operation, removal: Operation | null): boolean {
   if (write.kind !== "set" || write.result === "fail" || write.callUs > touch.returnUs) return false;
   if (usedUntilUs(write) < touch.callUs) return false;

@@ -3,13 +3,12 @@ import { effectEndUs, ttlUs } from "../operation-times.ts";
 import type { RegisterOperation, Touch } from "./register-operation.ts";
 
 /**
- * Which touches may have let which values live longer. A touch does not say what it touched, so it may have touched
- * every value that may have been there during it. It counts as *certain* of the one value that must have been: the
- * value's set had ended before, no other write can have taken effect since that set began, and no other touch can have
- * got in its way ("of several touches at the same time, one counts").
+ * Attaches to each set the touches that may have extended its value's lifetime. A touch does not report which value it touched,
+ * so it may apply to any value that may have been present during it. It is certain for a value if the value's set ended before
+ * it, no other write can have taken effect since that set began, and no other touch overlaps it.
  *
- * A value whose time ends while it is touched may be missed meanwhile, and found again. So only a certain touch that
- * had ended before the time was up keeps the value from being missed: see `expiryOf`.
+ * A value that expires during a touch may be missed and then found again. So only a certain touch that ended before the expiry
+ * rules out a miss: see `expiryOf`.
  */
 export function withTouches(
   operations: readonly RegisterOperation[],
@@ -19,7 +18,7 @@ export function withTouches(
   return operations.map((operation) => {
     if (operation.kind !== "set" || operation.ttlMs === null) return operation;
     const own: Touch[] = [];
-    // A touch called later than this came when the value had gone for good.
+    // After this time the value has certainly expired, so later touches cannot apply to it.
     let endsByUs = latestUseUs(operation);
     for (const touch of touches) {
       if (touch.callUs > endsByUs) break;
@@ -35,18 +34,18 @@ export function withTouches(
   });
 }
 
-/** Until when at the latest an honest system serves what this has written, or touched. */
+/** The latest time at which a correct system may serve the value that this operation wrote or touched. */
 export function latestUseUs(operation: Operation): number {
   return Math.max(operation.returnUs, operation.takenUs ?? 0) + ttlUs(operation);
 }
 
-/** Until when at the latest an honest system serves the value of a write, with all touches. */
+/** The latest time at which a correct system may serve the value of a write, counting all its touches. */
 export function usedUntilUs(write: RegisterOperation): number {
   const { touches = [] } = write;
   return touches.reduce((us, { operation }) => Math.max(us, latestUseUs(operation)), latestUseUs(write));
 }
 
-/** The set whose value a touch has certainly touched, and touched alone. */
+/** Maps each touch that overlaps no other touch or write to the set whose value it certainly touched. */
 function certainTouches(
   operations: readonly RegisterOperation[],
   touches: readonly Operation[],

@@ -6,7 +6,7 @@ export interface Span {
   readonly untilUs: number;
 }
 
-/** Windows that do not overlap, and all the sources that reach into any of them: one too few. */
+/** Disjoint windows, and all the sources that overlap any of them. There is one source fewer than there are windows. */
 export interface Shortage<Window, Source> {
   readonly windows: readonly Window[];
   readonly sources: readonly Source[];
@@ -17,15 +17,15 @@ interface Waiting<Source> extends QueueEntry {
 }
 
 /**
- * Each source takes one moment of its span. Can every window have a source in it? O(n log n).
+ * Decides in O(n log n) whether each source can be assigned one instant of its span so that every window contains a source.
  *
- * Goes through the windows by their ends. A window that has no source yet takes, at the last possible moment,
- * the waiting source that ends first; sources that end before that are taken at their end, where they cost
- * nothing. Taking a source later serves every window that is still open, and the source that is kept back can
- * stand in for the one that was taken, so this finds a way if there is one.
+ * The greedy algorithm visits the windows in the order of their ends. A window that has no source yet takes, at its last instant,
+ * the available source that ends first. Sources that end before that are placed at their own ends, which costs nothing. This is
+ * optimal: a later instant serves every window that is still open, and the source that is kept can replace the one that was
+ * taken.
  *
- * @param windows a window with its end before its beginning can have no source
- * @returns null when every window has one
+ * @param windows a window that ends before it begins cannot be served
+ * @returns null if every window can be served
  */
 export function findShortage<Window extends Span, Source extends Span>(
   windows: readonly Window[],
@@ -56,10 +56,10 @@ export function findShortage<Window extends Span, Source extends Span>(
 }
 
 /**
- * Goes back from the window that was left without a source to those that took the ones it could have had, and
- * on to those that took the ones that these could have had. The windows do not overlap: each was still without
- * a source after the one before had taken its own at its end. And whatever reaches into any of them was taken
- * by one of them: a source that the earlier windows passed over ends later than those they took.
+ * Builds the proof of a shortage. Starting from the unserved window, it walks back to the windows that took the sources it could
+ * have used, and so on. These windows are disjoint, because each was still unserved after the previous one took a source at its
+ * end. Every source that overlaps them was taken by one of them, because a source that was passed over ends later than those
+ * taken.
  */
 function shortage<Window extends Span, Source extends Span>(
   last: Window,

@@ -7,16 +7,16 @@ import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session-reads.ts";
 
 /**
- * What a client finds never gets older: once it has found the value of one set, no later get of its own returns a value
- * whose set had ended before that one was called. What a miss says is left to `linearizable`.
+ * Once a client has read the value of one set, none of its later gets returns a value whose set ended before that set was called.
+ * Misses are left to `linearizable`.
  *
- * At most one violation a key: the first of the first client.
+ * Reports at most one violation per key.
  */
 export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
   evidence: countingReads("afterOwnHit"),
   summary: "No client reads a value that is older than one it has already read from the same key.",
-  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),
 });
@@ -28,9 +28,9 @@ interface Seen {
 
 function findReversal({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
-    /** Of what was found so far, what was written last. */
+    /** The most recently written value that this client has read so far. */
     let newest: Seen | null = null;
-    /** Not yet certainly over: a client may call the next operation at the moment at which the last one ends. */
+    /** Reads that may still be concurrent with the next one, which a client can call at the instant when they return. */
     let pending: readonly Seen[] = [];
     for (const read of session) {
       if (!isHit(read)) continue;

@@ -13,16 +13,16 @@ import {
 } from "./session-reads.ts";
 
 /**
- * A client finds what it wrote itself, or something newer: no get returns a value whose set had ended before the
- * client's own acknowledged set or delete of the key was called. What a miss says is left to `linearizable`.
+ * A client reads its own write or a newer one: no get returns a value whose set ended before the client's own acknowledged set or
+ * delete of the key was called. Misses are left to `linearizable`.
  *
- * At most one violation a key: the first of the first client.
+ * Reports at most one violation per key.
  */
 export const readYourWrites = defineInvariant({
   name: "read-your-writes",
   evidence: countingReads("afterOwnWrite"),
   summary: "No client reads a value that is older than its own write to the key.",
-  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),
 });
@@ -30,7 +30,7 @@ export const readYourWrites = defineInvariant({
 function findStaleRead({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
     let own: Operation | null = null;
-    /** Not yet certainly over: a client may call the next operation at the moment at which the last one ends. */
+    /** Writes that may still be concurrent with the next operation, which a client can call at the instant when they return. */
     let pending: readonly Operation[] = [];
     for (const operation of session) {
       own = pending.findLast(({ returnUs }) => returnUs < operation.callUs) ?? own;

@@ -6,18 +6,18 @@ import { sharedView } from "../../contract/shared-views.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
- * What the session guarantees have in common (D. Terry et al., "Session guarantees for weakly consistent replicated
- * data", PDIS 1994): what one client did with one key, in its own order, and which writes certainly came before which.
+ * The operations on one key, grouped by client, for checking session guarantees (D. Terry et al., "Session guarantees for weakly
+ * consistent replicated data", PDIS 1994).
  *
- * Only definite reversals count. A write came before another if it had ended before the other was called, so writes
- * that overlap are in no order, and one whose end is not known comes before none. An operation of a client came before
- * its next one if it ended before that was called. So whatever is linearizable keeps every guarantee.
+ * Only definite reversals are reported. One operation precedes another only if it ended before the other was called, so
+ * overlapping writes are unordered, and an indeterminate write precedes nothing. Hence every linearizable history passes these
+ * checks.
  */
 export interface KeySessions {
   readonly key: string;
   /** Each client's operations on the key, in the order of their calls. */
   readonly sessions: readonly (readonly Operation[])[];
-  /** The set that wrote a value; undefined for what nobody wrote, or only a set that failed. */
+  /** Returns the set that wrote a value, or undefined if there is none or it failed. */
   readonly writeOf: (value: string) => Operation | undefined;
 }
 
@@ -41,7 +41,7 @@ function groupSessions(history: History): KeySessions[] {
   });
 }
 
-/** The operations of a run are in order already, and `sort` allocates a kilobyte even then. */
+/** Skips sorting if the operations are already in order, as is usual, because `sort` allocates a kilobyte even then. */
 function sortedByTime(session: Operation[]): readonly Operation[] {
   const isSorted = session.every(
     (next, place) => place === 0 || compareByTime(session[place - 1] as Operation, next) <= 0,
@@ -49,12 +49,10 @@ function sortedByTime(session: Operation[]): readonly Operation[] {
   return isSorted ? session : session.sort(compareByTime);
 }
 
-/** A get that found a value. */
 export function isHit({ kind, result, value }: Operation): boolean {
   return kind === "get" && result === "ok" && value !== null;
 }
 
-/** A set or a delete that was acknowledged. */
 export function isAcknowledgedWrite({ kind, result }: Operation): boolean {
   return kind !== "get" && result === "ok";
 }

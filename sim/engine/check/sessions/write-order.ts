@@ -8,14 +8,13 @@ import { type Counterexample, defineInvariant } from "../counterexample.ts";
 import { isAcknowledgedWrite, isHit, keySessions } from "./session-reads.ts";
 
 /**
- * The two session guarantees about writes. In what order replicas apply two writes shows only in what is left in the
- * end: a get that is called when the system must have settled, and when the later write was acknowledged long ago, must
- * not find what the same client had written, or found, before it made that write. Until then a replica may be behind,
- * which is no reversal.
+ * Checks the two session guarantees about write order. That order is visible only in the final state, because until then a
+ * replica may simply lag. So a get after the system must have settled must not return a value that some client wrote or read and
+ * then overwrote.
  *
- * @param isEarlier whether an operation of a client is one that its later writes must follow
- * @param describe the violation; the earlier operation, the client's later write, the get that shows the reversal
- * @returns at most one violation a key: the first such get
+ * @param isEarlier whether the client's later writes must be ordered after this operation
+ * @param describe formats a violation from the earlier operation, the later write, and the get that shows the reversal
+ * @returns the first violating get of each key
  */
 function findReversedWrites(
   { history, plan }: Pick<RunRecord, "history" | "plan">,
@@ -33,7 +32,7 @@ function findReversedWrites(
     for (const session of sessions)
       for (const each of followedValues(session, isEarlier)) {
         const known = laterOf.get(each.value);
-        // Of several the one that was acknowledged first: most gets come after it.
+        // Keep the overwrite that was acknowledged first, since it constrains the most gets.
         if (known === undefined || each.later.returnUs < known.later.returnUs) laterOf.set(each.value, each);
       }
     for (const read of finalReads.sort(compareByTime)) {
@@ -58,7 +57,7 @@ interface Followed {
   readonly later: Operation;
 }
 
-/** Each value that a client wrote or found, with the first write that it certainly made after that. */
+/** Pairs each value that a client wrote or read with the first write that the client certainly made afterwards. */
 function followedValues(
   session: readonly Operation[],
   isEarlier: (operation: Operation) => boolean,
@@ -69,7 +68,7 @@ function followedValues(
     if (isAcknowledgedWrite(operation)) {
       const open: Operation[] = [];
       for (const earlier of waiting) {
-        // To write again what one has found would be no reversal, but values are unique.
+        // Written values are unique, so the later write cannot have stored the same value again.
         if (earlier.returnUs < operation.callUs)
           followed.push({ value: earlier.value ?? "", earlier, later: operation });
         else open.push(earlier);
@@ -82,14 +81,14 @@ function followedValues(
 }
 
 /**
- * A client's writes take effect in its own order: once the system has settled, no get finds the value of an
- * acknowledged set that the same client replaced, by a set or a delete that was acknowledged as well.
+ * A client's writes take effect in the order in which it made them: once the system has settled, no get returns a value that its
+ * own writer replaced with an acknowledged set or delete.
  */
 export const monotonicWrites = defineInvariant({
   name: "monotonic-writes",
   evidence: countingReads("finalAfterRewrite"),
   summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
-  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: (run) =>
     findReversedWrites(
@@ -102,14 +101,14 @@ export const monotonicWrites = defineInvariant({
 });
 
 /**
- * A client's write comes after whatever the client had found: once the system has settled, no get finds a value that
- * some client had found before its own set or delete of the key was called, if that was acknowledged.
+ * A client's write is ordered after the values that it had read: once the system has settled, no get returns a value that some
+ * client read and then replaced with an acknowledged set or delete.
  */
 export const writesFollowReads = defineInvariant({
   name: "writes-follow-reads",
   evidence: countingReads("finalAfterReadAndWrite"),
   summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
-  // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
+  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: (run) =>
     findReversedWrites(

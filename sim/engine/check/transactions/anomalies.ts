@@ -1,4 +1,4 @@
-/** What can be wrong with transactions, by the names of Adya and of Elle. Numbers are places in the log. */
+/** Transaction anomalies, named as by Adya and Elle. Keys and transactions are identified by their indexes in the log. */
 export type DirectAnomaly =
   | "G1a"
   | "G1b"
@@ -11,23 +11,23 @@ export type DirectAnomaly =
   | "future-read"
   | "lost-update";
 
-/** An anomaly that shows without a graph. */
+/** An anomaly that can be detected without the dependency graph. */
 export interface DirectFinding {
   readonly anomaly: DirectAnomaly;
   readonly key: number;
-  /** The transactions that show it. */
+  /** The transactions involved. */
   readonly transactions: readonly number[];
   readonly summary: DirectSummary;
 }
 
-/** One sentence, given what the transactions of a finding are called. */
+/** Formats a finding as one sentence, given the names of its transactions. */
 export type DirectSummary = (...names: readonly string[]) => string;
 
 export interface DirectFindings {
   add(anomaly: DirectAnomaly, key: number, transactions: readonly number[], summary: DirectSummary): void;
-  /** How often each was found. */
+  /** The number of findings of each anomaly. */
   readonly counts: ReadonlyMap<DirectAnomaly, number>;
-  /** The first few of each kind. */
+  /** The first few findings of each anomaly. */
   readonly kept: readonly DirectFinding[];
 }
 

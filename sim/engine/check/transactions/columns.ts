@@ -1,4 +1,4 @@
-/** Whole numbers in one block of memory that grows: a history has millions of them. */
+/** A growable array of 32-bit integers, for storing the millions of values of a history compactly. */
 export interface Column {
   data: Int32Array;
   length: number;
@@ -8,7 +8,7 @@ export function createColumn(capacity = 64): Column {
   return { data: new Int32Array(capacity), length: 0 };
 }
 
-/** @returns the place of the number */
+/** @returns the index of the appended value */
 export function push(column: Column, value: number): number {
   if (column.length === column.data.length) {
     const larger = new Int32Array(2 * column.length);
@@ -19,7 +19,7 @@ export function push(column: Column, value: number): number {
   return column.length++;
 }
 
-/** The number at a place that exists. */
+/** Reads an element without checking bounds. */
 export function at(column: Column, place: number): number {
   return column.data[place] as number;
 }

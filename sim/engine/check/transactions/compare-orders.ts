@@ -5,7 +5,7 @@ import { judgeTransactions } from "./judge-transactions.ts";
 import type { TransactionLog } from "./transaction-log.ts";
 
 /**
- * Refuses transactions whose verdict depends on what came first: the order of their lines, or that of their times.
+ * Rejects a history of transactions whose verdict differs between line order and timestamp order.
  *
  * @throws HistoryProblem
  */

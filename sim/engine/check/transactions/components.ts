@@ -1,22 +1,22 @@
 import type { Adjacency, Edges } from "./adjacency.ts";
 import { at } from "./columns.ts";
 
-/** Components with a cycle in them. */
+/** The strongly connected components that contain a cycle. */
 export interface Components {
   readonly count: number;
   /** The component of each node, from 0; -1 for a node that is on no cycle. */
   readonly of: Int32Array;
-  /** A number for each node; where there is no cycle, every edge leads to a lower one. */
+  /** A reverse topological rank for each node: every edge that is not on a cycle leads to a lower height. */
   readonly height: Int32Array;
 }
 
 const UNSEEN = 0;
 
 /**
- * Strongly connected components, by the algorithm of Tarjan (1972) without recursion. No edge leads from a node to
- * itself, so that only components of several nodes have cycles.
+ * Finds strongly connected components with an iterative form of Tarjan's algorithm (1972). The graph has no self-loops, so only
+ * components with several nodes have cycles.
  *
- * @param kinds the kinds of edges to follow, a bit for each
+ * @param kinds a bit mask of the edge kinds to follow
  */
 export function findComponents(
   { to, kind }: Edges,

@@ -1,6 +1,6 @@
 import type { ShownCycle } from "./transaction-report.ts";
 
-/** Why each transaction of a cycle comes before the next one, a sentence each. The last one is the contradiction. */
+/** Explains each edge of a cycle in one sentence. The last sentence states the contradiction. */
 export function cycleSentences({ steps }: Pick<ShownCycle, "steps">): string[] {
   return steps.map(({ from, to, reason }, place) => {
     const isLast = place === steps.length - 1;

@@ -1,7 +1,7 @@
-/** Cycles of dependencies, by the names of Adya and of Elle; "item" since nothing is read by a predicate. */
+/** The kinds of dependency cycle, named as by Adya and Elle. They end in "item" because there are no predicate reads. */
 export type CycleAnomaly = "G0" | "G1c" | "G-single-item" | "G-nonadjacent-item" | "G2-item";
 
-/** From the one that breaks the most isolation levels to the one that breaks the fewest. */
+/** The cycle anomalies, from the most severe (forbidden by the most isolation levels) to the least. */
 export const CYCLE_ANOMALIES: readonly CycleAnomaly[] = [
   "G0",
   "G1c",
@@ -10,13 +10,13 @@ export const CYCLE_ANOMALIES: readonly CycleAnomaly[] = [
   "G2-item",
 ];
 
-/** The order that a cycle needs besides the dependencies: that of each client, or of time as well. */
+/** The ordering edges that a cycle uses besides data dependencies: none, each client's session order, or real time as well. */
 export type Order = "none" | "process" | "realtime";
 export const ORDERS: readonly Order[] = ["none", "process", "realtime"];
 
 export interface Cycle {
   readonly anomaly: CycleAnomaly;
   readonly order: Order;
-  /** Edges of the graph, each from where the one before it leads to. */
+  /** The graph edges of the cycle, in path order. */
   readonly edges: readonly number[];
 }

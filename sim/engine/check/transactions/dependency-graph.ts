@@ -1,16 +1,16 @@
 import { type Column, createColumn, push } from "./columns.ts";
 import type { Order } from "./cycle.ts";
 
-/** Why one transaction comes before another. */
+/** The kinds of dependency edge: write-write, write-read, read-write (anti-dependency), session order and real-time order. */
 export const WW = 0;
 export const WR = 1;
 export const RW = 2;
 export const PROCESS = 3;
 export const REALTIME = 4;
-/** Goes on from a junction, which stands for many edges of the kind that leads to it. */
+/** The kind of an edge that leaves a junction: an auxiliary node that represents many edges of the kind that enters it. */
 export const ON = 5;
 
-/** Several kinds together, a bit for each. */
+/** The bit of an edge kind in a mask of kinds. */
 export const bit = (kind: number): number => 1 << kind;
 export const ALL_KINDS = 0xff;
 export const ORDER_KINDS: Readonly<Record<Order, number>> = {
@@ -19,14 +19,14 @@ export const ORDER_KINDS: Readonly<Record<Order, number>> = {
   realtime: bit(PROCESS) | bit(REALTIME),
 };
 
-/** Edges between transactions, and junctions, whose numbers follow those of the transactions. */
+/** A graph whose nodes are the transactions, followed by auxiliary junction nodes. */
 export interface DependencyGraph {
   readonly transactionCount: number;
   nodeCount: number;
   readonly from: Column;
   readonly to: Column;
   readonly kind: Column;
-  /** The key that an edge is about. */
+  /** The key that caused each edge. */
   readonly key: Column;
 }
 
@@ -45,8 +45,8 @@ export function addEdge(graph: DependencyGraph, from: number, to: number, kind: 
 const DIRECT_MAX = 64;
 
 /**
- * An edge from each reader to each writer but itself. Of many it would be their product, so that junctions in two rows
- * stand between them: one leads to all writers up to a place, the other to all from it on.
+ * Adds an anti-dependency from each reader to each writer other than itself. To avoid a quadratic number of edges, large groups
+ * are connected through two chains of junctions: one reaches each prefix of the writers, and the other each suffix.
  */
 export function addAllBefore(
   graph: DependencyGraph,

@@ -9,7 +9,7 @@ import type { TransactionReport } from "./transaction-report.ts";
 
 const DRAWN_MAX = 150;
 
-/** The transactions that findings name, with those around the first of them; or else the first ones. */
+/** Draws the transactions of the findings and those around the first of them. Without findings, draws the first transactions. */
 export function drawTransactions(judged: JudgedTransactions, { findings }: TransactionReport): Drawing {
   const { log, isCommitted } = judged.evidence;
   const wrong = new Set(findings.flatMap(({ transactions }) => transactions.map(({ line }) => line)));
@@ -46,7 +46,7 @@ export function drawTransactions(judged: JudgedTransactions, { findings }: Trans
   };
 }
 
-/** One after the other, as the dependencies have it; null where these do not say all. */
+/** Numbers the transactions in a serial order that respects the dependencies. Null if the graph has cycles or may lack edges. */
 function placesOf({ graph, evidence }: JudgedTransactions): ReadonlyMap<number, number> | null {
   if (hasRegisters(evidence.log)) return null;
   const { count, height } = findComponents(graph, adjacencyOf(graph), ALL_KINDS);

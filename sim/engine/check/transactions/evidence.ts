@@ -2,39 +2,37 @@ import { at } from "./columns.ts";
 import { FOUND_VALUE, type TransactionLog } from "./transaction-log.ts";
 import { findWriters, isWrite, NOBODY, type Writers } from "./writers.ts";
 
-/** What a transaction did to a key before, and whether it wrote it again later. */
+/** Links between the reads and writes ("parts") that one transaction made on the same key. */
 export interface SameKey {
-  /** The part before it of the same transaction on the same key, or -1. */
+  /** For each part, the previous part of the same transaction on the same key, or -1. */
   readonly previous: Int32Array;
-  /** 1 for a write that its own transaction replaced or added to. */
+  /** 1 for a write that its own transaction later overwrote or appended to. */
   readonly isIntermediate: Uint8Array;
 }
 
-/**
- * The appends to a key, in their order: since no value is appended twice, one read gives the order of all that it saw.
- */
+/** The order of the appends to a key. Appended values are unique, so one read reveals the order of all appends that it saw. */
 export interface ListOrder {
-  /** The part that appended each element; `NOBODY`, `SEVERAL`, or `REPEATED` for one that was there before. */
+  /** For each element, the part that appended it, or `NOBODY`, `SEVERAL`, or `REPEATED` for a duplicate of an earlier element. */
   readonly writers: Int32Array;
-  /** The first element of an aborted transaction, of nobody, and the first that was there before; `Infinity` for none. */
+  /** The index of the first element that is aborted, that nobody wrote, and that is a duplicate. `Infinity` if there is none. */
   readonly abortedAt: number;
   readonly unwrittenAt: number;
   readonly repeatedAt: number;
 }
 
-/** No part, as those of `writers.ts`. */
+/** A marker in place of a part index, like `NOBODY` and `SEVERAL` in `writers.ts`. */
 const REPEATED = -3;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** What a log shows of who wrote what, before any judgement. */
+/** Indexes of who wrote what, derived from a transaction log before any anomalies are searched for. */
 export interface Evidence extends SameKey {
   readonly log: TransactionLog;
   readonly writers: Writers;
-  /** The order of the appends to each key that is a list. */
+  /** The order of the appends to each key that holds a list. */
   readonly listOrders: readonly (ListOrder | undefined)[];
   /**
-   * 1 for a transaction that took place: it says so, or somebody saw what it wrote. One whose end nobody knows may as
-   * well not have happened.
+   * 1 for a transaction that is known to have committed: it succeeded, or another one read its write. Any other indeterminate
+   * transaction can be assumed not to have happened.
    */
   readonly isCommitted: Uint8Array;
 }
@@ -59,7 +57,7 @@ export function gatherEvidence(log: TransactionLog): Evidence {
   return { log, writers, listOrders, isCommitted, ...linkSameKeys(log) };
 }
 
-/** Whether a part is a write that never took effect. */
+/** Whether a write belongs to an aborted transaction. */
 export function isAborted({ log }: Evidence, part: number): boolean {
   return part > NOBODY && log.results[at(log.owners, part)] === "fail";
 }

@@ -7,16 +7,16 @@ import { APPEND, FOUND_VALUE } from "./transaction-log.ts";
 import type { DependencyKind, ShownStep } from "./transaction-report.ts";
 import { isWrite } from "./writers.ts";
 
-/** What transactions are called, and which were mentioned. */
+/** Assigns display names to transactions, and records which ones were mentioned. */
 export interface TransactionNames {
   readonly nameOf: (transaction: number) => string;
   readonly mentioned: readonly number[];
 }
 
 /**
- * Names transactions in the order in which they are mentioned: T1, T2 and so on.
+ * Names transactions T1, T2 and so on, in the order in which they are mentioned.
  *
- * @param ownName gives them other names
+ * @param ownName overrides the generated names
  */
 export function createNames(ownName?: (transaction: number) => string): TransactionNames {
   const mentioned: number[] = [];
@@ -32,7 +32,7 @@ export function createNames(ownName?: (transaction: number) => string): Transact
 
 const KINDS: readonly DependencyKind[] = ["ww", "wr", "rw", "process", "realtime"];
 
-/** Why each transaction of a cycle comes before the next, without the junctions between them. */
+/** Explains why each transaction of a cycle precedes the next, skipping junction nodes. */
 export function explainCycle(
   graph: DependencyGraph,
   evidence: Evidence,
@@ -43,7 +43,7 @@ export function explainCycle(
   const first = edges.findIndex(isStart);
   const starts = [...edges.slice(first), ...edges.slice(0, first)].filter(isStart);
   const transactions = starts.map((edge) => at(graph.from, edge));
-  // The first one mentioned is the one that the cycle begins with.
+  // Assign the names now, so that they follow the order of the cycle.
   transactions.forEach(nameOf);
   return starts.map((edge, place) => {
     const from = at(graph.from, edge);
@@ -85,7 +85,7 @@ function reasonOf(evidence: Evidence, edge: Edge, nameOf: (transaction: number) 
   return replacedReason(evidence, edge, before, after);
 }
 
-/** The write of one transaction that another one found, and where it found it. */
+/** Finds the write and the read behind a write-read edge, or returns [-1, -1]. */
 function readOf(
   { log, writers }: Evidence,
   writer: number,

@@ -8,12 +8,12 @@ import type { Component } from "./split-components.ts";
 
 const SINGLE = 2;
 
-/** Edges that a search for the shortest cycle of one kind looks at, unless it has not found any yet. */
+/** The number of edge visits after which the search for a shorter cycle stops, provided that it has found one. */
 const STEPS_MAX = 20_000_000;
 
 /**
- * The most informative cycles of a component: of all kinds the worst, and with the order of clients or of time only
- * those that are worse than what there is without.
+ * Finds the most informative cycles of a component: the most severe one among data dependencies alone, and those with session or
+ * real-time edges only if they are more severe.
  */
 export function findCycles(component: Component): Cycle[] {
   const cycles: Cycle[] = [];
@@ -32,9 +32,9 @@ export function findCycles(component: Component): Cycle[] {
 }
 
 interface Found {
-  /** The place of the anomaly in `CYCLE_ANOMALIES`. */
+  /** The index of the anomaly in `CYCLE_ANOMALIES`. */
   readonly rank: number;
-  /** The edges of the component that are the cycle. */
+  /** The edges of the cycle, as indexes into the component. */
   readonly path: readonly number[];
 }
 
@@ -46,7 +46,7 @@ function cycleOf({ origins }: Component, { rank, path }: Found, order: Order): C
   };
 }
 
-/** @param below finds only anomalies with a lower rank */
+/** @param below only anomalies with a lower rank (more severe) are searched for */
 function worstCycle(component: Component, order: number, below: number): Found | null {
   const dependencies = bit(WW) | bit(WR) | bit(ON) | order;
   const searches: (() => readonly number[] | null)[] = [
@@ -79,7 +79,7 @@ function shortestCycle(edges: Edges, kinds: number): number[] | null {
   return shortest;
 }
 
-/** A cycle with exactly one anti-dependency. */
+/** Finds a short cycle with exactly one anti-dependency (G-single). */
 function singleCycle(component: Component, order: number): number[] | null {
   const kinds = bit(WW) | bit(WR) | bit(ON) | order;
   const adjacency = adjacencyOf(component);
@@ -91,7 +91,7 @@ function singleCycle(component: Component, order: number): number[] | null {
     if (shortest !== null && (shortest.length <= 2 || finder.steps > STEPS_MAX)) break;
     const reader = at(component.from, edge);
     const writer = at(component.to, edge);
-    // Without other cycles all paths lead down.
+    // Every path that is not on a cycle leads to lower heights, so nodes below the reader cannot reach it.
     const floor = height[reader] as number;
     if (of[reader] === -1 && (height[writer] as number) < floor) continue;
     const isAbove = (node: number): boolean => (height[node] as number) >= floor;
@@ -102,8 +102,8 @@ function singleCycle(component: Component, order: number): number[] | null {
 }
 
 /**
- * A cycle in which no two anti-dependencies follow each other: a cycle in a graph with two places for each node, of which
- * one can only be reached, and not be left, by an anti-dependency.
+ * Finds a cycle without two adjacent anti-dependencies. It searches a graph with two copies of each node, in which an
+ * anti-dependency leads to the second copy, and no anti-dependency leaves that copy.
  */
 function nonadjacentCycle({ nodeCount, from, to, kind }: Component, kinds: number): number[] | null {
   const doubled = {

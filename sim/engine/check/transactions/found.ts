@@ -2,7 +2,7 @@ import type { Data } from "../formats/recorded-history.ts";
 import { at } from "./columns.ts";
 import { FOUND_LIST, FOUND_NOTHING, FOUND_OTHER_LIST, type TransactionLog } from "./transaction-log.ts";
 
-/** A list that a part found: the first `length` numbers of `data`. */
+/** The list that a read returned: the first `length` elements of `data`. */
 export interface FoundList {
   readonly data: Int32Array;
   readonly length: number;
@@ -21,7 +21,7 @@ export function foundList(
   return other === undefined ? NOTHING : { data: other, length: other.length };
 }
 
-/** What a read found, or a write wrote. */
+/** The value that a part read or wrote. */
 export function valueOf(log: TransactionLog, part: number): Data {
   const kind = at(log.kinds, part);
   if (kind === FOUND_NOTHING) return log.initial;

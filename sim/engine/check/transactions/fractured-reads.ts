@@ -8,10 +8,10 @@ import { shownKey, shownPart } from "./shown.ts";
 import { FOUND_LIST, FOUND_NOTHING, FOUND_VALUE } from "./transaction-log.ts";
 import { isWrite, NOBODY } from "./writers.ts";
 
-/** The source of a read that found what was there in the beginning. */
+/** The source of a read that returned the initial value. */
 const BEGINNING = -1;
 
-/** A reader saw something of `seen`, and in `read` found a write of `source` to a key that `seen` wrote as well. */
+/** A constraint that `seen` precedes `source`: a transaction read from `seen`, but got another of its keys (`read`) from `source`. */
 interface Demand {
   readonly read: number;
   readonly seen: number;
@@ -19,11 +19,11 @@ interface Demand {
 }
 
 /**
- * Finds a transaction that saw one write of another and missed a second one, which read atomicity forbids. A transaction that reads
- * from a transaction must find its other writes, or later ones. That orders the writers, and the order must have no cycle
- * (Biswas and Enea, "On the Complexity of Checking Transactional Consistency", 2019).
+ * Finds a transaction that saw one write of another transaction and missed a second one, which read atomicity forbids. A reader
+ * of one write must see the writer's other writes, or later ones. That orders the writers, and the order must be acyclic (Biswas
+ * and Enea, "On the Complexity of Checking Transactional Consistency", 2019).
  *
- * @param graph without a cycle of ww and wr edges
+ * @param graph must have no cycle of ww and wr edges
  */
 export function findFracturedRead(
   graph: DependencyGraph,
@@ -71,7 +71,7 @@ function demandsOf(evidence: Evidence, reader: number): Demand[] {
   return demands;
 }
 
-/** Whose write a part found; null if it is not the first part on its key, no read, or one of an unknown writer. */
+/** The transaction whose write a read returned. Null unless the part is a read, is the first on its key, and has a known writer. */
 function sourceOf({ log, writers, listOrders, previous }: Evidence, part: number): number | null {
   const [kind, key, value] = [at(log.kinds, part), at(log.keys, part), at(log.values, part)];
   if (previous[part] !== -1) return null;

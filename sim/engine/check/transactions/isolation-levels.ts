@@ -2,18 +2,18 @@ import { didYouMean } from "../../text/suggest.ts";
 import type { DirectAnomaly } from "./anomalies.ts";
 import { type Cycle, CYCLE_ANOMALIES, type CycleAnomaly, type Order, ORDERS } from "./cycle.ts";
 
-/** An isolation level, by what it forbids. */
+/** An isolation level, defined by the anomalies that it forbids. */
 export interface IsolationLevel {
   readonly name: string;
-  /** The mildest cycles that it forbids; it forbids all that are worse, too. */
+  /** The least severe cycle that the level forbids. It also forbids all more severe ones. */
   readonly cycle: CycleAnomaly;
-  /** The order that it keeps besides that of the dependencies. */
+  /** The ordering that the level guarantees besides data dependencies. */
   readonly order: Order;
   readonly forbids: readonly DirectAnomaly[];
 }
 
 interface Family extends Omit<IsolationLevel, "order"> {
-  /** What else people call it, in small letters and without spaces and dashes. */
+  /** Other names for the level, in lower case and without spaces or dashes. */
   readonly aliases: readonly string[];
 }
 
@@ -32,8 +32,8 @@ const ATOMIC: readonly DirectAnomaly[] = [...COMMITTED, "internal", "fractured-r
 const ALL: readonly DirectAnomaly[] = [...STABLE, "internal", "fractured-read"];
 
 /**
- * After Adya (1999), with read atomicity as Cerone, Bernardi and Gotsman (2015) have it. Nothing here is read by a
- * predicate, so that repeatable read and serializability forbid the same.
+ * The levels follow Adya (1999), and read atomicity follows Cerone, Bernardi and Gotsman (2015). Without predicate reads,
+ * repeatable read and serializability forbid the same anomalies.
  */
 const FAMILIES: readonly Family[] = [
   { name: "read-uncommitted", cycle: "G0", forbids: UNCOMMITTED, aliases: ["pl1", "ru"] },
@@ -71,7 +71,7 @@ const PREFIXES: Readonly<Record<Order, string>> = {
   realtime: "strong-",
 };
 
-/** From the weakest to the strongest. */
+/** All isolation levels, from the weakest to the strongest. */
 export const isolationLevels: readonly IsolationLevel[] = ORDERS.flatMap((order) =>
   FAMILIES.map(({ name, cycle, forbids }) => ({ name: levelName(name, order), cycle, order, forbids })),
 );
@@ -87,10 +87,10 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   externalconsistency: "strict-serializable",
 };
 
-/** What is expected unless somebody says otherwise: for transactions it is what linearizability is for one object. */
+/** The default expected level, which is to transactions what linearizability is to single objects. */
 export const strictSerializable = isolationLevels.at(-1) as IsolationLevel;
 
-/** The level that somebody means: `SERIALIZABLE`, `Read Committed`, `strong session SI`, `PL-3`. */
+/** Looks up a level by any common spelling, such as `SERIALIZABLE`, `Read Committed`, `strong session SI` or `PL-3`. */
 export function levelNamed(text: string): IsolationLevel | undefined {
   const plain = text.toLowerCase().replaceAll(/[\s_-]/g, "");
   const [, prefix = "", rest = ""] = /^(strongsession|session|strong|strict)?(.*)$/.exec(plain) ?? [];
@@ -102,7 +102,7 @@ export function levelNamed(text: string): IsolationLevel | undefined {
   return isolationLevels.find((level) => level.name === name);
 }
 
-/** What to say of a name that no level has. */
+/** The error message for an unknown isolation level. */
 export function whyNoLevel(name: string): string {
   const names = FAMILIES.map((family) => family.name);
   const known = [...names, levelName("serializable", "realtime")];
@@ -112,7 +112,6 @@ export function whyNoLevel(name: string): string {
   );
 }
 
-/** Whether a level forbids a cycle. */
 export function forbidsCycle(
   { cycle, order }: IsolationLevel,
   found: Pick<Cycle, "anomaly" | "order">,
@@ -123,7 +122,7 @@ export function forbidsCycle(
   );
 }
 
-/** Whether one level forbids all that another does. */
+/** Whether `level` forbids every anomaly that `other` forbids. */
 function isAsStrong(level: IsolationLevel, other: IsolationLevel): boolean {
   return (
     forbidsCycle(level, { anomaly: other.cycle, order: other.order }) &&
@@ -131,17 +130,17 @@ function isAsStrong(level: IsolationLevel, other: IsolationLevel): boolean {
   );
 }
 
-/** The names of the levels that no other one of them implies. */
+/** Filters level names down to those that no other level in the list implies. */
 export function strongest(names: readonly string[]): string[] {
   return outermost(names, (level, other) => isAsStrong(other, level));
 }
 
-/** The names of the levels that imply no other one of them. */
+/** Filters level names down to those that imply no other level in the list. */
 export function weakest(names: readonly string[]): string[] {
   return outermost(names, isAsStrong);
 }
 
-/** Where two levels forbid the same, the later one of them stands for both. */
+/** Keeps the extreme levels under a partial order. Of two equivalent levels, the later one is kept. */
 function outermost(
   names: readonly string[],
   isBeyond: (level: IsolationLevel, other: IsolationLevel) => boolean,

@@ -25,21 +25,21 @@ import { pairAppends, pairWrites } from "./write-pairs.ts";
 
 export interface JudgedTransactions extends LinkedTransactions, WriteOrderFlaws {
   readonly direct: DirectFindings;
-  /** Those that say something that no finding before them says. */
+  /** The cycles worth reporting; see `informativeCycles`. */
   readonly cycles: readonly Cycle[];
   readonly levels: readonly LevelVerdict[];
 }
 
-/** Beyond so many transactions or pairs of writes not every order of the writes is tried. */
+/** Size limits for the exhaustive search over write orders. */
 const ORDERED_TRANSACTIONS_MAX = 6000;
 const ORDERED_NODES_MAX = 3 * ORDERED_TRANSACTIONS_MAX;
 const PAIRS_MAX = 500_000;
 
 /**
- * Finds what is wrong with transactions: the anomalies of Adya (1999), found as Kingsbury and Alvaro describe it (Elle,
- * 2020). Lists show the order of their writes. Of registers it is mostly unknown: there it looks for an order that fits.
+ * Finds the anomalies of Adya (1999) with the method of Kingsbury and Alvaro (Elle, 2020). Lists reveal the order of their
+ * writes. For registers that order is mostly unknown, so a valid one is searched for.
  *
- * @param orderedMax beyond so many transactions not every order of the writes is tried
+ * @param orderedMax with more transactions than this, write orders are not searched exhaustively
  */
 export function judgeTransactions(
   log: TransactionLog,
@@ -61,7 +61,7 @@ export function judgeTransactions(
       (each) =>
         each.cycle === level.anomaly && each.order === level.order && isRuledOut(each, direct.counts, cycles),
     );
-  // The search adds the edges that it tries to the graph.
+  // Snapshot the edge count, because the search adds the edges that it tries to the graph.
   const known = { ...graph, from: { ...graph.from } };
   const { flaws, undecided } = orderUnknown();
   const mayBeFractured =
@@ -109,13 +109,13 @@ export function judgeTransactions(
   }
 }
 
-/** Whether anything is written whole: then dependencies do not show the order of all writes. */
+/** Whether any key is overwritten instead of appended to. If so, the dependencies do not reveal the order of all writes. */
 export function hasRegisters({ kinds }: TransactionLog): boolean {
   for (let part = 0; part < kinds.length; part++) if (at(kinds, part) === WRITE) return true;
   return false;
 }
 
-/** What depends on the order of writes. */
+/** The checks whose verdict depends on the order of writes. */
 const ALL_ORDERED = isolationLevels
   .filter(({ cycle }) => cycle === "G2-item" || cycle === "G-nonadjacent-item")
   .map(({ cycle: anomaly, order }) => ({ anomaly, order }));
@@ -137,7 +137,7 @@ function isRuledOut(
 
 const CYCLES_KEPT_MAX = 20;
 
-/** The first few cycles that need no order, and each other one that rules out a level which those before it leave. */
+/** Keeps the first few cycles of data dependencies, and any other cycle that rules out a level that the kept ones still allow. */
 function informativeCycles(cycles: readonly Cycle[], direct: Counts): Cycle[] {
   const kept: Cycle[] = [];
   for (const order of ORDERS) {

@@ -7,9 +7,9 @@ import { shownData, shownPart, shownKey, shownNumber } from "./shown.ts";
 import { NOBODY } from "./writers.ts";
 
 /**
- * What single reads of lists show to be wrong.
+ * Reports the anomalies that a single list read reveals.
  *
- * @returns 1 for each read that contradicts what its own transaction wrote, so that it says nothing of others
+ * @returns 1 for each read that contradicts its own transaction's writes, and so must not be used to infer dependencies
  */
 export function findListAnomalies(evidence: Evidence, findings: DirectFindings): Uint8Array {
   const { log, listOrders, previous, isIntermediate, writers } = evidence;
@@ -117,7 +117,7 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     );
   }
 
-  /** An append that its own transaction had read before it. */
+  /** Reports an append whose value its own transaction had already read. */
   function findFutureRead(append: number): void {
     for (let part = previous[append] as number; part !== -1; part = previous[part] as number) {
       if (at(kinds, part) === APPEND || at(kinds, part) === FOUND_NOTHING) continue;
@@ -135,7 +135,7 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     }
   }
 
-  /** What a read must find: what the transaction found before, with what it has appended since. */
+  /** Checks that a read returns the transaction's previous read of the key, followed by its appends since then. */
   function checkOwnView(part: number): void {
     const own: number[] = [];
     let before = previous[part] as number;

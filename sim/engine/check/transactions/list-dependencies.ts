@@ -7,15 +7,15 @@ import { shownKey, shownPart } from "./shown.ts";
 
 const NONE = -1;
 
-/** For each key the transactions whose appends nobody saw. */
+/** For each key, the transactions whose appends no read returned. */
 export type UnseenAppends = ReadonlyMap<number, readonly number[]>;
 
 /**
- * The dependencies that lists show. Each append comes before the next one (ww), before whoever found it last in the list
- * (wr), and after whoever did not find it yet (rw). Appends that nobody saw come after all that were seen.
+ * Adds the dependencies that list operations reveal. Each append precedes the next one (ww) and the reads that end with it (wr),
+ * and follows the reads that end just before it (rw). Appends that no read returned follow all the others.
  *
- * @param isSpoilt 1 for each read that says nothing of other transactions
- * @returns the appends of which nobody knows the order
+ * @param isSpoilt 1 for each read that must not be used to infer dependencies
+ * @returns the appends whose relative order is unknown
  */
 export function linkLists(
   graph: DependencyGraph,
@@ -25,9 +25,9 @@ export function linkLists(
 ): UnseenAppends {
   const { log, listOrders, isCommitted, isIntermediate } = evidence;
   const { kinds, keys, owners } = log;
-  /** For each place of a list, the transaction whose append is there or follows next. */
+  /** For each key and list index, the committed transaction that appended that element, or else the next such element. */
   const nextOwners = listOrders.map((order, key) => linkAppends(key, order?.writers ?? new Int32Array()));
-  /** The transactions that read the whole list of a key, and those whose appends no read returned. */
+  /** For each key, the transactions that read its whole list. */
   const lastReaders: (Column | undefined)[] = listOrders.map(() => undefined);
   const isSeen = new Uint8Array(kinds.length);
   for (const order of listOrders) for (const part of order?.writers ?? []) if (part >= 0) isSeen[part] = 1;
@@ -98,7 +98,7 @@ export function linkLists(
     const writer = length === 0 ? NONE : ownerOf(listOrders[key]?.writers[length - 1] ?? NONE);
     if (writer !== NONE && writer !== reader) addEdge(graph, writer, reader, WR, key);
     const next = nextOwners[key]?.[length] ?? NONE;
-    // After its own append the order of appends says all there is to say.
+    // A read that ends with the reader's own append adds nothing to the ww edges.
     if (writer === reader) return;
     if (next === NONE) push((lastReaders[key] ??= createColumn(4)), reader);
     else if (next !== reader) {

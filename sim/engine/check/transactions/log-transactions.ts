@@ -16,10 +16,10 @@ import { isWrite } from "./writers.ts";
 const NOTHING: TransactionValue = { group: null, parts: [] };
 
 /**
- * Puts transactions into a log, one by one as they come.
+ * Builds a transaction log from a stream of operations.
  *
- * @param initial what each register is in the beginning
- * @throws HistoryProblem for an operation that is no transaction
+ * @param initial the initial value of each register
+ * @throws HistoryProblem if an operation is not a transaction
  */
 export async function logTransactions(
   items: AsyncIterable<HistoryItem>,
@@ -32,15 +32,15 @@ export async function logTransactions(
 }
 
 /**
- * What an operation did.
+ * Extracts the reads and writes of an operation.
  *
- * @throws HistoryProblem for an operation that is no transaction
+ * @throws HistoryProblem if the operation is not a transaction
  */
 export function transactionIn({ f, line, input, output, result }: RecordedOperation): TransactionValue {
-  // A client that lost its connection may return nothing.
+  // A client that lost its connection may return no value, so fall back to the input.
   const value = result === "ok" ? (output ?? input) : input;
   const transaction = value === null ? NOTHING : transactionOf(value);
-  // The reads of a call have no answers yet: their nil was not found.
+  // In the input, a read of nil is only a placeholder for the result, so drop it.
   if (transaction !== null && result === "ok" && output === null)
     return {
       ...transaction,
@@ -59,7 +59,7 @@ function hasWrites({ kinds }: TransactionLog): boolean {
   return false;
 }
 
-/** Of some tests only the reads are published. Each value that was found has a writer all the same. */
+/** Adds an indeterminate writer for each value that was read, for histories that were published without their writes. */
 function addUnseenWriters(log: TransactionLog, add: TransactionLogWriter["add"]): void {
   const { kinds, keys, keyNames, lists } = log;
   const found = new Map<string, Part>();

@@ -1,13 +1,13 @@
 import type { Data } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 
-/** Gives small whole numbers to values, equal ones to equal values. */
+/** Interns values as 32-bit integers: equal values get the same number. */
 export interface ValueNumbers {
   numberOf(value: Data): number;
   valueOf(number: number): Data;
 }
 
-/** Whole numbers below it, which is what most histories have, stand for themselves. */
+/** Non-negative integers below this limit, the most common values, are their own numbers. All other values are numbered from here. */
 const OTHERS_FROM = 1 << 30;
 
 export function createValueNumbers(): ValueNumbers {

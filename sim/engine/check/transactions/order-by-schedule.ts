@@ -16,20 +16,20 @@ import {
 import { at } from "./columns.ts";
 import { valueOf } from "./found.ts";
 
-/** How far from the order of time transactions may take effect where it does not matter, in places of the history. */
+/** The tolerances to try, in history positions, for departing from real-time order when the level does not require it. */
 const SLACKS = [0, 256];
 
-/** Whether transactions may have taken effect one after the other, each between its beginning and its end. */
+/** Whether the scheduler finds a serial order in which each transaction takes effect between its call and its return. */
 export function isStrict(evidence: Evidence, reads: RegisterReads): boolean {
   const scheduling = { moments: "one", order: "realtime", slack: 0 } as const;
   return schedule(evidence, gatherVersions(evidence, reads), scheduling).kind === "found";
 }
 
 /**
- * Decides levels of transactions on registers in time nearly linear: an order in which all take effect proves one. Where
- * none is found, those around the place where nothing went on are looked at closely: they may show why there is none.
+ * Decides isolation levels for register transactions in nearly linear time. A complete schedule proves a level. If the scheduler
+ * gets stuck, the transactions around that point are checked exhaustively, which may prove a violation.
  *
- * @param judge judges a few transactions
+ * @param judge runs the exhaustive check on a small log
  */
 export function orderBySchedule(
   evidence: Evidence,
@@ -77,13 +77,13 @@ export function orderBySchedule(
   }
 }
 
-/** How many transactions to look at before and behind a place. */
+/** The number of transactions to include before and after the point where the scheduler got stuck. */
 const BEFORE = 300;
 const AFTER = 60;
 
 /**
- * The transactions on registers around some of them, with whoever wrote what they read. An order of all transactions
- * without contradiction is one of these, too: what is wrong here is wrong in the whole.
+ * Extracts a log of the transactions around the given ones, plus the writes that they read. Any valid order of the whole log is
+ * also valid for this one, so an anomaly found here is an anomaly of the whole.
  */
 function logAround({ log, isCommitted, writers }: Evidence, some: readonly number[]): TransactionLog {
   const { begins, count, kinds, keys, values, owners, partsFrom, results } = log;
@@ -94,7 +94,7 @@ function logAround({ log, isCommitted, writers }: Evidence, some: readonly numbe
   const places = some.map((each) => inOrder.indexOf(each));
   const from = Math.max(0, Math.min(...places) - BEFORE);
   const within = new Set(inOrder.slice(from, Math.max(...places) + AFTER));
-  /** Of those before it only what was read. */
+  /** For each transaction outside the window, its writes that were read inside the window. */
   const earlier = new Map<number, Set<number>>();
   for (const each of within) {
     for (let part = at(partsFrom, each); part < at(partsFrom, each + 1); part++) {

@@ -2,27 +2,27 @@ import type { PlaceGraph } from "./place-graph.ts";
 import type { Reachability } from "./reachability.ts";
 import type { WritePair } from "./write-pairs.ts";
 
-/** Which write of a pair comes first. */
+/** A decision on which write of a pair comes first. */
 export interface Choice {
   readonly pair: WritePair;
   readonly isOneFirst: boolean;
 }
 
-/** An order of two moments that a choice brings with it. */
+/** An ordering edge that a choice implies, between two nodes of the `PlaceGraph`. */
 export interface ChoiceEdge {
   readonly from: number;
   readonly to: number;
-  /** The reader that must come before the later write; null for the writes themselves. */
+  /** The reader that must precede the later write, or null for the edge between the two writes. */
   readonly reader: number | null;
 }
 
 export type WriteOrder =
   | { readonly kind: "possible" }
-  /** `conflict` is wrong both ways, once the choices before it are made, each of which is forced. */
+  /** After the `forced` choices, both orders of the `conflict` pair create a cycle. */
   | { readonly kind: "impossible"; readonly forced: readonly Choice[]; readonly conflict: WritePair | null }
   | { readonly kind: "unknown" };
 
-/** The earlier write comes before the later one, and whoever read the earlier value before the later write. */
+/** The edges that a choice implies: the earlier write and all its readers precede the later write. */
 export function edgesOf({ readPlace, writePlace }: PlaceGraph, { pair, isOneFirst }: Choice): ChoiceEdge[] {
   const [earlier, later] = isOneFirst ? [pair.one, pair.other] : [pair.other, pair.one];
   return [
@@ -34,10 +34,10 @@ export function edgesOf({ readPlace, writePlace }: PlaceGraph, { pair, isOneFirs
 }
 
 /**
- * Looks for an order of all writes that makes no cycle. Most pairs can only be in one order, once that of others is
- * known; for the rest it tries one and then the other (Biswas and Enea 2019; Huang and others, PolySI, 2023).
+ * Searches for an order of all writes that creates no cycle. Constraint propagation fixes most pairs, and backtracking decides
+ * the rest (Biswas and Enea 2019; Huang et al., PolySI, 2023).
  *
- * @param branchesMax how many guesses it may make
+ * @param branchesMax the maximum number of backtracking branches
  */
 export function orderWrites(
   places: PlaceGraph,
@@ -52,7 +52,7 @@ export function orderWrites(
     for (const { from, to } of edgesOf(places, choice)) reach.add(from, to);
   };
 
-  /** Makes all choices that are forced. */
+  /** Applies all forced choices. Returns the pairs that remain open, or a pair for which neither order is possible. */
   function propagate(
     reach: Reachability,
     open: readonly WritePair[],
@@ -77,7 +77,7 @@ export function orderWrites(
     }
   }
 
-  /** Decides each pair once, the likely way if it can be: soon done, and enough where few reads forbid anything. */
+  /** A fast greedy pass that decides each pair once, preferring its likely order. It succeeds if reads impose few constraints. */
   function sweep(reach: Reachability, open: readonly WritePair[]): boolean {
     return open.every((pair) => {
       const likely = { pair, isOneFirst: pair.isOneLikelyFirst };
@@ -88,12 +88,12 @@ export function orderWrites(
     });
   }
 
-  /** Decides pair by pair without going back, and after each all that follows from it. */
+  /** A slower greedy pass that propagates the consequences after each decision, without backtracking. */
   function guess(reach: Reachability, open: readonly WritePair[]): boolean {
     let left = open;
     while (left.length > 0) {
       const [pair, ...others] = left as [WritePair, ...WritePair[]];
-      // Both are possible, or it would be decided.
+      // Both orders are possible here, or propagation would have decided this pair.
       choose(reach, { pair, isOneFirst: pair.isOneLikelyFirst });
       const next = propagate(reach, others, []);
       if (!Array.isArray(next)) return false;

@@ -4,17 +4,17 @@ import { ON } from "./dependency-graph.ts";
 
 export interface PathFinder {
   /**
-   * The fewest edges from one node to another, or around to the same one; null when there is no way. Edges that go on
-   * from a junction do not count.
+   * Finds a shortest path between two nodes, or a shortest cycle if they are the same. Returns null if there is none. Edges that
+   * leave a junction have length 0.
    *
    * @param isOpen which nodes the path may use
    */
   find(from: number, to: number, kinds: number, isOpen?: (node: number) => boolean): number[] | null;
-  /** Edges looked at so far. */
+  /** The number of edges visited so far. */
   readonly steps: number;
 }
 
-/** Searches breadth first, again and again in the same memory. */
+/** Creates a breadth-first search that reuses its arrays between calls. */
 export function createPathFinder(
   { from: sources, to: targets, kind }: Edges,
   { nodeCount, first, edges }: Adjacency,
@@ -38,7 +38,7 @@ export function createPathFinder(
     let last = -1;
     for (let length = 0; layer.length > 0 && last === -1; length++) {
       const next: number[] = [];
-      // The layer grows by what junctions lead to.
+      // Edges that leave a junction have length 0, so the current layer grows during this loop.
       for (let place = 0; place < layer.length; place++) {
         const node = layer[place] as number;
         if (distance[node] !== length) continue;

@@ -7,24 +7,24 @@ import { createReachability, type Reachability } from "./reachability.ts";
 import type { Component } from "./split-components.ts";
 
 /**
- * What the moments of a transaction are. Serializable ones take effect at one moment. Those under snapshot isolation
- * read at one and write at a later one, and no other transaction writes the same keys between them: so dependencies lead
- * from the later moment of one to the earlier of the next, and anti-dependencies from the earlier to the later. A cycle
- * among these moments is one in which no two anti-dependencies follow each other (Cerone and Gotsman 2018).
+ * At how many instants a transaction takes effect. A serializable one takes effect at one instant. Under snapshot isolation it
+ * reads at one instant and writes at a later one, and no other transaction writes the same keys in between. Dependencies then
+ * lead from a write instant to a read instant, and anti-dependencies from a read instant to a write instant. So a cycle among
+ * instants is one without two adjacent anti-dependencies (Cerone and Gotsman 2018).
  */
 export type Moments = "one" | "two";
 
-/** The dependencies of transactions as an order of their moments, each of which has a place. */
+/** The dependency graph with one node ("place") for each instant at which a transaction reads or writes. */
 export interface PlaceGraph extends Edges {
   readonly moments: Moments;
   readonly readPlace: (transaction: number) => number;
   readonly writePlace: (transaction: number) => number;
-  /** The edge of the whole graph; -1 for one from the reads of a transaction to its writes. */
+  /** For each edge, its index in the dependency graph, or -1 for the edge from a transaction's reads to its writes. */
   readonly origins: Column;
   readonly reachability: Reachability;
 }
 
-/** @returns null when the dependencies have a cycle already */
+/** @returns null if the dependencies already have a cycle */
 export function createPlaceGraph(component: Component, moments: Moments, order: Order): PlaceGraph | null {
   const { transactions, nodeCount, origins } = component;
   const count = transactions.length;
@@ -52,7 +52,7 @@ export function createPlaceGraph(component: Component, moments: Moments, order: 
   for (let edge = 0; edge < component.from.length; edge++) {
     const kind = at(component.kind, edge);
     if ((bit(kind) & kinds) === 0) continue;
-    // Junctions of anti-dependencies are about a key, those of time are not.
+    // The junction edges of anti-dependencies have a key, while those of real-time order have none.
     const isAnti = kind === RW || (kind === ON && at(component.key, edge) !== -1);
     add(
       placeOf(at(component.from, edge), !isAnti),
@@ -83,7 +83,7 @@ function reachabilityOf(edges: Edges): Reachability | null {
   const rows = new Int32Array(nodeCount * width);
   const byHeight = new Int32Array(nodeCount);
   for (let node = 0; node < nodeCount; node++) byHeight[height[node] as number] = node;
-  // Every edge leads to a lower node, whose row is complete by then.
+  // Visit nodes in reverse topological order, so that the rows of their successors are already complete.
   for (const node of byHeight) {
     const row = node * width;
     for (let index = first[node] as number; index < (first[node + 1] as number); index++) {

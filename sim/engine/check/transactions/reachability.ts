@@ -1,7 +1,7 @@
-/** Which places lead to which, in a graph without cycles that grows; a bit for each pair. */
+/** The transitive closure of a growing acyclic graph, stored as a bit matrix. */
 export interface Reachability {
   has(from: number, to: number): boolean;
-  /** Adds an edge, and all that follows from it. It must not close a cycle. */
+  /** Adds an edge and updates the closure. The edge must not create a cycle. */
   add(from: number, to: number): void;
   copy(): Reachability;
 }

@@ -7,9 +7,9 @@ import { shownPart } from "./shown.ts";
 import { WRITE } from "./transaction-log.ts";
 
 /**
- * The dependencies that registers show. Values are unique, so that each read names its writer (wr). Which write followed
- * which is known only where something was there in the beginning, and where a transaction read a value before it
- * replaced it: then it comes after all other readers of that value (rw).
+ * Adds the dependencies that register operations reveal. Values are unique, so each read identifies its writer (wr). The
+ * successor of a version is known in two cases: all writes follow the initial value, and a transaction that reads a value and
+ * then overwrites it follows all other readers of that value (rw).
  */
 export function linkRegisters(
   graph: DependencyGraph,
@@ -19,7 +19,10 @@ export function linkRegisters(
 ): void {
   const { log, isCommitted, isIntermediate } = evidence;
   const { kinds, keys, owners, keyNames } = log;
-  /** The reads of each version, and after those of all parts the reads of what each key was in the beginning. */
+  /**
+   * The head of a linked list of reads for each version. Versions are indexed by their write, followed by each key's initial
+   * value.
+   */
   const firstRead = new Int32Array(kinds.length + keyNames.length).fill(-1);
   const nextRead = new Int32Array(parts.length);
   for (let read = parts.length - 1; read >= 0; read--) {
@@ -53,7 +56,7 @@ export function linkRegisters(
     }
   }
 
-  /** The transactions that wrote each key whose beginning somebody saw. */
+  /** The committed writers of each key whose initial value was read. */
   function finalWriters(): Map<number, number[]> {
     const found = new Map<number, number[]>();
     for (let key = 0; key < keyNames.length; key++)

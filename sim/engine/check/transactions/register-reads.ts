@@ -5,16 +5,16 @@ import { shownKey, shownNumber, shownPart } from "./shown.ts";
 import { APPEND, FOUND_NOTHING, FOUND_VALUE, WRITE } from "./transaction-log.ts";
 import { NOBODY } from "./writers.ts";
 
-/** Reads of registers that say something of other transactions. */
+/** The register reads that observed another transaction's write or the initial value. */
 export interface RegisterReads {
   readonly parts: Column;
-  /** The part that wrote what was found; `INITIAL` for what was there in the beginning. */
+  /** For each read, the part that wrote its value, or `INITIAL`. */
   readonly versions: Column;
 }
 
 export const INITIAL = -1;
 
-/** Finds what each read of a register saw, and what is wrong with it by itself. */
+/** Resolves each register read to its write, and reports the anomalies that a single read reveals. */
 export function readRegisters(evidence: Evidence, findings: DirectFindings): RegisterReads {
   const { log, writers, previous, isIntermediate, listOrders } = evidence;
   const { kinds, keys, values, owners, numbers } = log;
@@ -30,7 +30,10 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
   }
   return reads;
 
-  /** Whether a read says something that the same transaction did not know. */
+  /**
+   * Whether a read observed another transaction, instead of repeating what its own had read or written. Reports internal
+   * anomalies.
+   */
   function isNews(part: number): boolean {
     const before = previous[part] as number;
     if (before === -1) return true;
@@ -44,7 +47,7 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
       (t1) =>
         `${t1} ${isWritten ? "wrote" : "read"} ${shownPart(log, before)} and then read ${shownNumber(log, part)}`,
     );
-    // After its own write a transaction sees nothing of others.
+    // A read that follows its own transaction's write cannot be used to infer dependencies.
     for (let earlier = before; earlier !== -1; earlier = previous[earlier] as number) {
       if (at(kinds, earlier) === WRITE) return false;
     }

@@ -6,38 +6,37 @@ const WAITING = 0;
 const HAS_READ = 1;
 const DONE = 2;
 
-/** Registers on which transactions take effect one after the other, and which can go back. */
+/** Simulates registers on which transactions take effect one after another, with undo. */
 export interface RegisterStore {
-  /** How many transactions are not done. */
+  /** The number of transactions that are not done. */
   readonly left: number;
-  /** How much there is to take back. */
+  /** The length of the undo log. */
   readonly doneCount: number;
-  /** The transactions that are not done, in the order in which they began: the first, and that after another; -1 at the end. */
+  /** `first` and `after` iterate over the unfinished transactions in the order in which they began, and return -1 at the end. */
   readonly first: () => number;
   readonly after: (each: number) => number;
   readonly isWaiting: (each: number) => boolean;
   readonly isDone: (each: number) => boolean;
-  /** Whether what a transaction read is there now; and where that is one moment, whether it can write, too. */
+  /** Whether all versions that a transaction read are current, and nothing blocks it from starting. */
   readonly canRead: (each: number) => boolean;
-  /** Whether everybody else has read what it replaces. */
+  /** Whether all other readers have read the versions that a transaction would overwrite. */
   readonly canWrite: (each: number) => boolean;
-  /** Whether it writes something that it has not read: only then may others write it before. */
+  /** Whether a transaction writes a key that it has not read. Only then could another writer go first. */
   readonly writesBlindly: (each: number) => boolean;
   readonly hasRead: (each: number, version: number) => boolean;
-  /** A version that it has read, but that is not there; -1 for none. */
+  /** A version that the transaction read but that is not current, or -1. */
   readonly absentVersion: (each: number) => number;
-  /** Another transaction that has read and will write a key that this one writes, or -1. */
+  /** Another transaction that is between its reads and its writes, and writes one of the same keys. -1 if there is none. */
   readonly holderFor: (each: number) => number;
-  /** A version that it replaces and somebody else has to read first, and who; null for none. */
+  /** A version that the transaction would overwrite, and a transaction that must still read it. Null if there is none. */
   readonly missedVersion: (each: number) => { readonly version: number; readonly reader: number } | null;
   readonly advance: (each: number) => void;
   readonly takeBack: () => void;
 }
 
 /**
- * @param moments whether a transaction reads and writes at one moment, or reads first and writes later, while nobody else
- *   writes the same
- * @param inOrder all that take effect, in the order in which they began
+ * @param moments whether a transaction reads and writes at one instant, or reads first and locks its keys until it writes
+ * @param inOrder the committed transactions, in the order in which they began
  */
 export function createRegisterStore(
   { log: { count, keyNames } }: Evidence,
@@ -47,13 +46,13 @@ export function createRegisterStore(
 ): RegisterStore {
   const phase = new Uint8Array(count);
   const current = Int32Array.from(keyNames, (_, key) => initialOf(key));
-  /** By version: how many have to read it yet. */
+  /** For each version, the number of transactions that still have to read it. */
   const missing = Int32Array.from({ length: readers.from.length - 1 }, (_, version) =>
     sizeOf(readers, version),
   );
-  /** By key: who has read and will write it. */
+  /** For each key, the transaction that has done its reads and will write the key, or -1. */
   const holder = new Int32Array(keyNames.length).fill(-1);
-  /** A list in a circle, whose head is behind all transactions. */
+  /** The sentinel of a circular doubly linked list of the unfinished transactions. */
   const head = count;
   const next = new Int32Array(count + 1).fill(head);
   const previous = new Int32Array(count + 1).fill(head);
@@ -63,7 +62,7 @@ export function createRegisterStore(
   });
   next[head] = inOrder[0] ?? head;
   previous[head] = inOrder.at(-1) ?? head;
-  /** What was done: a transaction, after the versions that it replaced. */
+  /** The undo log. Each step pushes the versions that it replaced, and then its transaction. */
   const undo: number[] = [];
   let left = inOrder.length;
   const known = (each: number): number => (each === head ? -1 : each);
@@ -82,7 +81,7 @@ export function createRegisterStore(
     return missing[version] !== Number(isOwn);
   }
 
-  /** The first key that a transaction writes and that passes a test; -1 for none. */
+  /** The first key that a transaction writes and that passes the test, or -1. */
   function findKey(each: number, test: (key: number) => boolean): number {
     for (let place = written.from[each] as number; place < (written.from[each + 1] as number); place++) {
       const key = keyOf(written.items[place] as number);

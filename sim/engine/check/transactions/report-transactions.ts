@@ -10,9 +10,9 @@ import type { ShownCycle, TransactionFinding, TransactionReport } from "./transa
 import type { FlawCase, WriteOrderFlaw } from "./write-order-flaws.ts";
 
 /**
- * Which isolation levels transactions keep, and what rules out the others.
+ * Builds the report: which isolation levels hold, and the anomalies that rule out the others.
  *
- * @param ownName what the transaction of a line is called, instead of T1, T2 and so on
+ * @param ownName names a transaction by its line, instead of T1, T2 and so on
  */
 export function reportTransactions(
   judged: JudgedTransactions,
@@ -48,7 +48,7 @@ export function reportTransactions(
       describeFlaw(flaw.within ?? judged, flaw, expected, namesIn((flaw.within ?? judged).evidence.log)),
     ),
   ];
-  // A fractured read makes a cycle too, which explains more.
+  // List fractured reads last, because each also causes a cycle, which explains more.
   const rank = ({ anomaly, breaks }: TransactionFinding): number =>
     anomaly === "fractured-read"
       ? isolationLevels.length
@@ -57,7 +57,7 @@ export function reportTransactions(
   return { expected: expected.name, levels, anomalies: Object.fromEntries(anomalies), findings };
 }
 
-/** "G-single-item-realtime". */
+/** The display name of a cycle, such as "G-single-item-realtime". */
 function nameOf({ anomaly, order }: Pick<Cycle, "anomaly" | "order">): string {
   return order === "none" ? anomaly : `${anomaly}-${order}`;
 }
@@ -105,7 +105,10 @@ function describeCycle(
 
 const INFERENCES_SHOWN_MAX = 10;
 
-/** Both orders of two writes, each with the cycle that it makes, and first why other writes are in the order that they are. */
+/**
+ * Explains a write-order flaw: first why the other writes must be in their order, then the cycle that each order of the pair
+ * creates.
+ */
 function describeFlaw(
   { graph, evidence }: Pick<JudgedTransactions, "graph" | "evidence">,
   flaw: WriteOrderFlaw,

@@ -8,41 +8,40 @@ import type { Versions } from "./versions.ts";
 export interface Scheduling {
   readonly moments: Moments;
   readonly order: Order;
-  /** How far from the order of time transactions may take effect, in places of the history; 0 where that counts. */
+  /** How far transactions may depart from real-time order, in history positions. Must be 0 if the level requires that order. */
   readonly slack: number;
 }
 
 export type Scheduled =
   | { readonly kind: "found" }
-  /** Each of these transactions waits for the next one. */
+  /** A deadlock: each transaction in `circle` waits for the next one. */
   | { readonly kind: "stuck"; readonly circle: readonly number[] };
 
-/** Moves that a search may make without progress. */
+/** The maximum number of moves without progress. */
 const MOVES_MAX = 300_000;
 
-/** As many places of the history as an order that was tried is less likely. */
+/** The cost added to an ordering each time it is tried, in history positions. */
 const TRIED_COST = 20;
 
-/** Circles without progress before a search begins anew, and how many entries it goes back then. */
+/** The number of deadlocks without progress before a restart. Each further restart undoes `BACK` more entries of the undo log. */
 const ATTEMPTS_MAX = 30;
 const BACK = 40;
 const CHANCE_COST = 20;
 
-/** How many more transactions are looked at once there is one that may go on. */
+/** How many more transactions are examined after a candidate has been found. */
 const LOOKED_MAX = 64;
 
-/** Why a transaction cannot go on. */
+/** Why a transaction cannot proceed. */
 interface Wait {
   readonly for: number;
-  /** What would end the wait, where that is possible: the first comes before the second. */
+  /** An ordering that would resolve the wait, or null if the wait is unavoidable. */
   readonly option: readonly [first: number, later: number] | null;
 }
 
 /**
- * Lets transactions take effect one after the other, as a database would that is right: each when all that it read is
- * there, and before that is replaced. Where several might write a key next it takes the first. If that ends in a circle of
- * transactions that wait for each other it goes back, and remembers who has to come first. A whole order proves the level,
- * in time nearly linear. Without one it is not known to be broken.
+ * Replays the transactions as a correct database would: each runs when the versions that it read are current, and before they are
+ * overwritten. Among several possible next writers it picks the earliest. On a deadlock it backtracks, and records which
+ * transaction must come first. A complete schedule proves the level, in nearly linear time. Getting stuck proves nothing.
  */
 export function schedule(
   evidence: Evidence,
@@ -55,13 +54,13 @@ export function schedule(
     .sort((a, b) => (begins[a] as number) - (begins[b] as number) || a - b);
   const store = createRegisterStore(evidence, versions, moments, inOrder);
   const before = clientOrder();
-  /** What was learned: by transaction, those that must come before it, and whether there was no other way. */
+  /** For each transaction, the transactions that were found to precede it, and whether that was the only option. */
   const learned = new Map<number, Map<number, boolean>>();
   const triedCounts = new Map<string, number>();
-  /** Of what was learned since there was progress, what may be wrong. */
+  /** The orderings that were guessed since the last progress, and may be wrong. */
   let uncertain: (readonly [first: number, later: number])[] = [];
   let least = store.left;
-  /** Since there was progress. */
+  /** Counters since the last progress. */
   let moves = 0;
   let attempts = 0;
   let restarts = 0;
@@ -92,14 +91,14 @@ export function schedule(
     uncertain = [];
   }
 
-  /** How unlikely an order is by the times, and by how often it was tried. */
+  /** How implausible an ordering is, judging by start times and by how often it has been tried. */
   function costOf([first, later]: readonly [number, number]): number {
     const tried = triedCounts.get(`${first} ${later}`) ?? 0;
     const chance = restarts === 0 ? 0 : hashOf(first, later, restarts) % (CHANCE_COST * restarts);
     return (begins[first] as number) - (begins[later] as number) + TRIED_COST * tried + chance;
   }
 
-  /** Forgets what was only tried, goes back further each time, and leaves more to chance. */
+  /** Forgets the guessed orderings and backtracks. Each further restart goes back further, and adds more noise to the costs. */
   function restart(number: number): void {
     attempts = 0;
     const until = Math.max(0, store.doneCount - BACK * number);
@@ -109,7 +108,7 @@ export function schedule(
     uncertain = [];
   }
 
-  /** Goes back to before the later one took effect. */
+  /** Records that `first` precedes `later`, and backtracks until `later` has not started. */
   function learn(first: number, later: number, isCertain: boolean): void {
     const name = `${first} ${later}`;
     triedCounts.set(name, (triedCounts.get(name) ?? 0) + 1);
@@ -122,7 +121,7 @@ export function schedule(
   /** The next transaction to schedule. It prefers one that rules out no order by proceeding at once. */
   function choose(): number | undefined {
     let whole: number | undefined;
-    /** One that could read already, but not write. */
+    /** A transaction that could do its reads now, but not yet its writes. */
     let half: number | undefined;
     let seen = 0;
     let firstEnd = Number.POSITIVE_INFINITY;
@@ -140,7 +139,7 @@ export function schedule(
     return whole ?? half;
   }
 
-  /** Whether what must come before it is done, as far as clients and what was learned have a say. */
+  /** Whether all predecessors of a transaction are done, both in session order and in the learned orderings. */
   function isFree(each: number): boolean {
     const earlier = before[each] as number;
     if (order !== "none" && earlier !== -1 && !store.isDone(earlier)) return false;
@@ -148,7 +147,7 @@ export function schedule(
     return true;
   }
 
-  /** Follows who waits for whom until that comes back. */
+  /** Follows the wait-for edges until they form a cycle. */
   function findCircle(): Wait[] {
     const waits: Wait[] = [];
     const places = new Map<number, number>();
@@ -172,7 +171,7 @@ export function schedule(
       }
       const first = firstToEnd(begins[each] as number);
       if (first !== -1) return { for: first, option: null };
-      // A version is not replaced before all have read it.
+      // No version is overwritten before all its readers have run, so an absent version has not been written yet.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
       const holder = moments === "two" ? store.holderFor(each) : -1;
@@ -186,7 +185,7 @@ export function schedule(
     return { for: reader, option: isFirst ? null : [each, at(owners, version)] };
   }
 
-  /** One that is not done and had ended long enough before a moment; -1 for none. */
+  /** An unfinished transaction that ended more than `slack` before `begin`, or -1. */
   function firstToEnd(begin: number): number {
     for (let each = store.first(); each !== -1; each = store.after(each)) {
       if ((begins[each] as number) >= begin) return -1;
@@ -201,7 +200,7 @@ export function schedule(
     );
   }
 
-  /** What each client had ended before; -1 for its first. */
+  /** For each transaction, the previous completed transaction of its client, or -1. */
   function clientOrder(): Int32Array {
     const latest = new Int32Array(clientNames.length).fill(-1);
     const found = new Int32Array(count).fill(-1);
@@ -214,7 +213,7 @@ export function schedule(
   }
 }
 
-/** The same for the same numbers, and else as good as random. */
+/** A deterministic hash of three integers, used as pseudo-random noise. */
 function hashOf(one: number, other: number, more: number): number {
   let hash = Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca6b) ^ Math.imul(more, 0xc2b2ae35);
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);

@@ -4,20 +4,20 @@ import { at } from "./columns.ts";
 import { foundList } from "./found.ts";
 import { APPEND, FOUND_NOTHING, FOUND_VALUE, type TransactionLog, WRITE } from "./transaction-log.ts";
 
-/** By key: the numbers of its values, joined by commas. Empty for what was there in the beginning. */
+/** For each key, its value numbers joined by commas. The empty string is the initial value. */
 type Store = readonly string[];
 
-/** Each step copies the store. */
+/** Each search step copies the store, so the number of keys is limited. */
 const KEYS_MAX = 500;
 
 export type SerialOrder =
   | { readonly kind: "found" | "unknown" }
-  /** @param transaction the first whose end no order reaches */
+  /** No serial order exists. `transaction` is the first one whose end no order gets past. */
   | { readonly kind: "none"; readonly transaction: number };
 
 /**
- * Searches for a strictly serial order by running the transactions, with the whole store as one object. Unlike the graph
- * of dependencies it needs no unique values, but it only decides histories with few keys and little concurrency.
+ * Searches for a strictly serial order by executing the transactions, with the whole store as one object. Unlike the dependency
+ * graph, this needs no unique values, but it can only decide histories with few keys and little concurrency.
  */
 export function searchSerialOrder(log: TransactionLog, budget: SearchBudget): SerialOrder {
   if (log.keyNames.length > KEYS_MAX) return { kind: "unknown" };
@@ -32,7 +32,7 @@ export function searchSerialOrder(log: TransactionLog, budget: SearchBudget): Se
   const transactions = [...log.results.keys()]
     .filter((each) => log.results[each] !== "fail")
     .sort((a, b) => (log.begins[a] as number) - (log.begins[b] as number));
-  // Times may be equal: then calls come before returns.
+  // At equal times, calls come before returns.
   const events = transactions
     .flatMap((each, index) => [
       { index, at: log.begins[each] as number, isEnd: false },
@@ -54,7 +54,7 @@ export function searchSerialOrder(log: TransactionLog, budget: SearchBudget): Se
   return { kind: "none", transaction: transactions[decision.operation] as number };
 }
 
-/** Undefined if a read of the transaction would find something else. */
+/** Executes a transaction on the store. Returns undefined if one of its reads does not match. */
 function run(log: TransactionLog, transaction: number, before: Store): Store | undefined {
   const store = [...before];
   const initial = log.numbers.numberOf(log.initial);

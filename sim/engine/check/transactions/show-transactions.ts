@@ -9,9 +9,9 @@ const ELEMENTS_SHOWN_MAX = 3;
 const VERBS: Readonly<Record<number, string>> = { [APPEND]: "append", [WRITE]: "write" };
 
 /**
- * The transactions that a finding mentions, each with what it did.
+ * Describes the transactions that a finding mentions.
  *
- * @param keys what the finding is about; of a long transaction only this is shown
+ * @param keys the keys of the finding; a long transaction is reduced to its operations on them
  */
 export function showTransactions(
   log: TransactionLog,

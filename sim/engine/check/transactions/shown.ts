@@ -3,7 +3,7 @@ import { at } from "./columns.ts";
 import { valueOf } from "./found.ts";
 import type { TransactionLog } from "./transaction-log.ts";
 
-/** How sentences name keys and values. Of long lists they show the end, which is what matters. */
+/** Long lists are shown by their last elements, which are the ones that matter. */
 
 const ELEMENTS_SHOWN_MAX = 8;
 
@@ -20,12 +20,12 @@ export function shownData(value: Data, elementsMax = ELEMENTS_SHOWN_MAX): string
   return `[${value.length > shown.length ? "... " : ""}${shown.join(" ")}]`;
 }
 
-/** The value of a part alone. */
+/** Formats the value of a read or write, without its key. */
 export function shownNumber(log: TransactionLog, part: number): string {
   return shownData(valueOf(log, part));
 }
 
-/** "x = [1 2]". */
+/** Formats the key and value of a read or write, as in "x = [1 2]". */
 export function shownPart(log: TransactionLog, part: number, elementsMax?: number): string {
   return `${shownKey(log, at(log.keys, part))} = ${shownData(valueOf(log, part), elementsMax)}`;
 }

@@ -3,21 +3,21 @@ import { at, type Column, createColumn, push } from "./columns.ts";
 import { findComponents } from "./components.ts";
 import { ALL_KINDS, type DependencyGraph } from "./dependency-graph.ts";
 
-/** A part of a graph, whose nodes have numbers of their own: first the transactions, then the junctions. */
+/** A subgraph with its own node numbers: first the transactions, then the junctions. */
 export interface Component extends Edges {
   readonly key: Column;
-  /** The transactions, as the whole graph numbers them. */
+  /** For each transaction node, its number in the whole graph. */
   readonly transactions: readonly number[];
-  /** The edge of the whole graph that each edge is. */
+  /** For each edge, its index in the whole graph. */
   readonly origins: readonly number[];
 }
 
-/** The whole graph as one part. */
+/** Wraps the whole graph as a single component. */
 export function wholeGraph({ transactionCount, nodeCount, from, to, kind, key }: DependencyGraph): Component {
   const { length } = from;
   return {
     nodeCount,
-    // What is added to the graph later is no part of it.
+    // Fix the lengths, so that edges added to the graph later are not included.
     from: { data: from.data, length },
     to: { data: to.data, length },
     kind: { data: kind.data, length },
@@ -28,7 +28,7 @@ export function wholeGraph({ transactionCount, nodeCount, from, to, kind, key }:
 }
 
 export interface SplitGraph {
-  /** The parts in which each node is on a cycle with each other one: most graphs have none. */
+  /** The strongly connected components that contain a cycle. Most graphs have none. */
   readonly components: readonly Component[];
   /** The component of each node; -1 for a node on no cycle. */
   readonly of: Int32Array;

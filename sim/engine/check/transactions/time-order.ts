@@ -3,7 +3,7 @@ import type { TransactionLog } from "./transaction-log.ts";
 
 const NO_KEY = -1;
 
-/** What each client did one after the other. */
+/** Adds session-order edges between the consecutive transactions of each client. */
 export function linkClients(
   graph: DependencyGraph,
   { clients, begins, ends, clientNames }: TransactionLog,
@@ -15,14 +15,14 @@ export function linkClients(
     const client = clients[transaction] as number;
     const before = latest[client] as number;
     if (before !== -1) addEdge(graph, before, transaction, PROCESS, NO_KEY);
-    // What has no end may take effect after whatever its client did next.
+    // An indeterminate transaction may take effect after its client's later ones, so it gets no outgoing edge.
     if (ends[transaction] !== Number.POSITIVE_INFINITY) latest[client] = transaction;
   }
 }
 
 /**
- * What had ended before another began. A row of junctions, one for each end, stands between them: edges from each to
- * each would be too many.
+ * Adds real-time edges from each transaction to those that began after it ended. They pass through a chain of junctions, one for
+ * each end, because direct edges would be quadratic in number.
  */
 export function linkTimes(
   graph: DependencyGraph,
@@ -43,7 +43,7 @@ export function linkTimes(
   }
   beginUntil(Number.POSITIVE_INFINITY);
 
-  /** What began up to a moment comes after all that had ended until then. */
+  /** Links the current junction to all transactions that began by `end` and are not linked yet. */
   function beginUntil(end: number): void {
     for (; next < beginning.length; next++) {
       const transaction = beginning[next] as number;

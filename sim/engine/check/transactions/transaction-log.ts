@@ -5,35 +5,36 @@ import { type Column, createColumn, at, push } from "./columns.ts";
 import { createValueNumbers, type ValueNumbers } from "./numbers-of.ts";
 import type { TransactionValue } from "../formats/transaction-parts.ts";
 
-/** What a part of a transaction did. */
+/** The kinds of "part", which is a single read or write in a transaction. */
 export const APPEND = 0;
 export const WRITE = 1;
-/** Found what was there in the beginning: no value, an empty list, or the initial value of a register. */
+/** A read of the initial state: no value, an empty list, or the initial value of a register. */
 export const FOUND_NOTHING = 2;
-/** Found a single value. */
+/** A read of a single value. */
 export const FOUND_VALUE = 3;
-/** Found the beginning of the longest list of its key; the value is how long it was. */
+/** A read of a prefix of the key's longest list. The part's value is the length of the prefix. */
 export const FOUND_LIST = 4;
-/** Found another list; the value is its place in `otherLists`. */
+/** A read of a list that is not such a prefix. The part's value is an index into `otherLists`. */
 export const FOUND_OTHER_LIST = 5;
 
 /**
- * Transactions in columns, a million of them in some hundred megabytes. Transactions, their parts, keys and values are
- * numbers. Nearly every list that is read begins the longest list of its key, so that only its length is kept.
+ * Stores transactions in columns, so that a million take only a few hundred megabytes. Transactions, their parts (reads and
+ * writes), keys and values are all numbered. Nearly every list read is a prefix of its key's longest list, so only its length is
+ * stored.
  */
 export interface TransactionLog {
   readonly count: number;
   readonly results: readonly ResultKind[];
   readonly clients: readonly number[];
-  /** One transaction came before another if it ended before the other began. */
+  /** The start and end position of each transaction. One precedes another if it ends before the other begins. */
   readonly begins: readonly number[];
   readonly ends: readonly number[];
-  /** The same in time, where every transaction has it; else empty. */
+  /** The start and end times in microseconds. They are complete only if every transaction has timestamps. */
   readonly beginsUs: readonly number[];
   readonly endsUs: readonly number[];
   readonly lines: readonly number[];
   readonly clientNames: readonly string[];
-  /** The parts of transaction t are those from `partsFrom[t]` to before `partsFrom[t + 1]`. */
+  /** The parts of transaction t have the indexes `partsFrom[t]` to `partsFrom[t + 1] - 1`. */
   readonly partsFrom: Column;
   readonly kinds: Column;
   readonly keys: Column;
@@ -41,12 +42,12 @@ export interface TransactionLog {
   /** The transaction of each part. */
   readonly owners: Column;
   readonly keyNames: readonly Data[];
-  /** The longest list of each key, as far as all reads agree. */
+  /** The longest list read from each key, not counting reads that contradict earlier ones. */
   readonly lists: readonly (Column | undefined)[];
   readonly otherLists: readonly Int32Array[];
   readonly otherListKeys: readonly number[];
   readonly numbers: ValueNumbers;
-  /** What each register is in the beginning. */
+  /** The initial value of each register. */
   readonly initial: Data;
 }
 
@@ -133,7 +134,7 @@ export function createTransactionLog(initial: Data = null): TransactionLogWriter
           ? (returnUs ?? Number.POSITIVE_INFINITY)
           : returnAt,
     );
-    // One without a time makes those of the others useless.
+    // Stop recording times once a transaction has none, since incomplete times are useless.
     if (callUs !== undefined && beginsUs.length === results.length - 1) {
       beginsUs.push(callUs);
       endsUs.push(
@@ -149,7 +150,7 @@ export function createTransactionLog(initial: Data = null): TransactionLogWriter
         if (f === "append" && initial !== null) throw new HistoryProblem(line, INITIAL_LIST);
         addPart(f === "append" ? APPEND : WRITE, key, numbers.numberOf(value));
       } else if (result === "ok" && value !== undefined) {
-        // Only a transaction that committed says what was there.
+        // Reads are recorded only for successful transactions.
         if (Array.isArray(value)) addList(key, value);
         else addValue(key, numbers.numberOf(value));
       }

@@ -1,19 +1,19 @@
-/** What is known of the isolation of transactions; data, which texts and pages only render. */
+/** The result of checking transactions for isolation, as plain data that the text and HTML reports render. */
 export interface TransactionReport {
   /** The isolation level or the guarantee that decides the verdict. */
   readonly expected: string;
-  /** What the verdict stands for, where the name of a level does not say it. */
+  /** A description of what was checked, if the name of a level does not say it. */
   readonly checks?: string;
-  /** Why the verdict is `unknown`, if nothing breaks what is expected. */
+  /** Why the verdict is `unknown`, if no anomaly violates the expected level. */
   readonly undecided?: string;
-  /** Empty for a workload that has one guarantee. */
+  /** The verdict for each isolation level. Empty for a workload that has only one guarantee. */
   readonly levels: readonly LevelVerdict[];
-  /** How often each anomaly was found, by the names of Adya and of Elle. Of cycles only the worst are looked for. */
+  /** The number of findings of each anomaly, named as by Adya and Elle. Only the most severe cycles are searched for. */
   readonly anomalies: Readonly<Record<string, number>>;
   readonly findings: readonly TransactionFinding[];
 }
 
-/** `unknown`: nothing was found against it, but that does not show it. */
+/** The verdict on one level. `unknown` means that no violation was found, but the level was not proven either. */
 export interface LevelVerdict {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";
@@ -21,37 +21,37 @@ export interface LevelVerdict {
 
 /** One anomaly, with the transactions that show it. */
 export interface TransactionFinding {
-  /** "G-single-item-realtime". */
+  /** The anomaly's name, such as "G-single-item-realtime". */
   readonly anomaly: string;
-  /** The weakest isolation level that forbids it. */
+  /** The weakest isolation level that forbids the anomaly. */
   readonly breaks: string;
-  /** Whether the expected level forbids it. */
+  /** Whether the expected level forbids the anomaly. */
   readonly isForbidden: boolean;
   readonly summary: string;
   readonly transactions: readonly ShownTransaction[];
-  /** Why each comes before the next; the last one leads back to the first. More than one when there are several cases. */
+  /** The dependency cycles that prove the anomaly. There are several if the proof distinguishes cases. */
   readonly cycles: readonly ShownCycle[];
   readonly notes: readonly string[];
 }
 
 export interface ShownTransaction {
-  /** "T1". */
+  /** The display name, such as "T1". */
   readonly name: string;
-  /** The line of the file on which it was called. */
+  /** The line of the file that has the transaction's call. */
   readonly line: number;
   readonly process: string;
   readonly result: "ok" | "fail" | "indeterminate";
-  /** What it did, as far as it matters: "append x 1, read y = [2]". */
+  /** The transaction's relevant operations, such as "append 1 to x, read y = [2]". */
   readonly did: string;
 }
 
 export interface ShownCycle {
-  /** What must be so for it; null for a cycle that there is in any case. */
+  /** The assumption under which the cycle exists, or null if it is unconditional. */
   readonly condition: string | null;
   readonly steps: readonly ShownStep[];
 }
 
-/** Written before, read from, replaced after it was read; the order of one client, and of time. */
+/** Write-write, write-read and read-write (anti-) dependencies, session order and real-time order. */
 export type DependencyKind = "ww" | "wr" | "rw" | "process" | "realtime";
 
 export interface ShownStep {
@@ -59,6 +59,6 @@ export interface ShownStep {
   readonly to: string;
   readonly kind: DependencyKind;
   readonly key: string | null;
-  /** What follows "because". */
+  /** Why `from` precedes `to`, as a clause that follows "because". */
   readonly reason: string;
 }

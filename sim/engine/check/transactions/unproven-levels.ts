@@ -19,7 +19,7 @@ import { showTransactions } from "./show-transactions.ts";
 import type { LevelVerdict, TransactionFinding, TransactionReport } from "./transaction-report.ts";
 import { NOBODY, SEVERAL } from "./writers.ts";
 
-/** Makes those levels of a report `unknown` against which nothing was found, but not everything was looked for. */
+/** Downgrades a level from `valid` to `unknown` if the search for its anomalies was incomplete. */
 export function withProvenLevels(
   report: TransactionReport,
   judged: JudgedTransactions,
@@ -50,7 +50,7 @@ function without(
   return { ...report, levels };
 }
 
-/** The dependencies leave out reads whose writer is ambiguous. Only a serial order shows that those are right, too. */
+/** The dependency graph omits reads whose writer is ambiguous, so only a serial order can prove those reads correct. */
 function withSerialOrder(
   report: TransactionReport,
   log: TransactionLog,
@@ -87,7 +87,7 @@ function withKnownOrders(
   report: TransactionReport,
   { evidence, levels, flaws, undecided }: JudgedTransactions,
 ): TransactionReport {
-  // The search for an order of the writes serves snapshot isolation and what is stronger.
+  // The write-order search covers only snapshot isolation and stronger levels, so weaker ones may remain unproven.
   const hasOpenOrder = flaws.length + undecided.length > 0 || hasRivalWrites(evidence);
   const snapshots = isolationLevels.filter(
     ({ cycle }, index) => cycle === "G-nonadjacent-item" && levels[index]?.verdict === "valid",

@@ -3,22 +3,22 @@ import type { Evidence } from "./evidence.ts";
 import { INITIAL, type RegisterReads } from "./register-reads.ts";
 import { WRITE } from "./transaction-log.ts";
 
-/** Lists of numbers one behind the other: that of `n` is `items[from[n]]` to before `items[from[n + 1]]`. */
+/** Lists of numbers in one flat array: list n is `items[from[n]]` to `items[from[n + 1] - 1]`. */
 export interface Rows {
   readonly from: Int32Array;
   readonly items: Int32Array;
 }
 
 /**
- * What transactions found and left of registers. A version is the part that wrote it; that of the beginning is a number
- * behind those of all parts.
+ * The register versions that transactions read and wrote. A version is the index of the part that wrote it. Initial versions are
+ * numbered after all parts.
  */
 export interface Versions {
-  /** By transaction: the versions of others that it read, each once. */
+  /** For each transaction, the distinct versions that it read from other transactions. */
   readonly read: Rows;
-  /** By transaction: the versions that it left. */
+  /** For each transaction, the final versions that it wrote. */
   readonly written: Rows;
-  /** By version: who read it, besides its writer. */
+  /** For each version, the other transactions that read it. */
   readonly readers: Rows;
   readonly keyOf: (version: number) => number;
   readonly initialOf: (key: number) => number;
@@ -63,7 +63,11 @@ export function gatherVersions(
   };
 }
 
-/** @param rows for each item the list that it belongs to */
+/**
+ * Groups items into `count` lists by counting sort.
+ *
+ * @param rows the list that each item belongs to
+ */
 function rowsOf(count: number, rows: Column, items: Column): Rows {
   const from = new Int32Array(count + 1);
   for (let place = 0; place < rows.length; place++) {

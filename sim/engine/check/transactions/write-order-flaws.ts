@@ -9,23 +9,23 @@ import type { Component } from "./split-components.ts";
 import type { WritePair } from "./write-pairs.ts";
 import type { Evidence } from "./evidence.ts";
 
-/** What transactions have seen, and the dependencies that follow from it. */
+/** The indexed reads and writes of some transactions, and their dependency graph. */
 export interface LinkedTransactions {
   readonly evidence: Evidence;
   readonly graph: DependencyGraph;
 }
 
-/** A cycle that shows only when writes are put in order: there is one whatever their order is. */
+/** An anomaly in which every possible order of the writes creates a cycle. */
 export interface WriteOrderFlaw extends Pick<Cycle, "anomaly" | "order"> {
-  /** What is wrong with each order of two writes; empty when no single pair shows it. */
+  /** The cycle for each order of one conflicting pair of writes. Empty if no single pair shows the anomaly. */
   readonly cases: readonly FlawCase[];
-  /** Why the other orders that a case needs are the only ones, each with the cycle that it would make otherwise. */
+  /** The forced write orders that the cases rely on, each with the cycle that the opposite order would create. */
   readonly inferences: readonly FlawCase[];
-  /** The transactions that it was found in, if not all. */
+  /** The subset of transactions in which the flaw was found, if it was not the whole log. */
   readonly within?: LinkedTransactions;
 }
 
-/** An order of two writes, and the cycle that it makes, as edges of the graph. */
+/** An order of two writes, and the graph edges of the cycle that it creates. */
 export interface FlawCase {
   readonly choice: Choice;
   readonly edges: readonly number[];
@@ -33,22 +33,22 @@ export interface FlawCase {
 
 export interface WriteOrderFlaws {
   readonly flaws: readonly WriteOrderFlaw[];
-  /** The orders of whose levels nobody knows whether they hold: the search was too large. */
+  /** The levels for which the search was too large to finish. */
   readonly undecided: readonly Level[];
 }
 
 export const MILDEST: Readonly<Record<Moments, CycleAnomaly>> = { one: "G2-item", two: "G-nonadjacent-item" };
-/** How many guesses a search may make: each takes time in proportion to the pairs. */
+/** The branch budget of a search. It shrinks with the number of pairs, since each branch takes time in proportion to them. */
 const branchesMax = (pairCount: number): number =>
   Math.max(10, Math.min(1000, Math.floor(40_000 / (pairCount + 1))));
 
 export type Level = Pick<Cycle, "anomaly" | "order">;
 
 /**
- * Looks for isolation levels that no order of the writes fits.
+ * Finds the isolation levels that no order of the writes satisfies.
  *
- * @param component the part of the graph that the writes are in
- * @param isBroken whether it is known already that there are cycles of a kind
+ * @param component the subgraph that contains the writes
+ * @param isBroken whether a level is already known to be violated
  */
 export function findWriteOrderFlaws(
   graph: DependencyGraph,
@@ -59,7 +59,7 @@ export function findWriteOrderFlaws(
   const flaws: WriteOrderFlaw[] = [];
   const undecided: Level[] = [];
   const strictest = createPlaceGraph(component, "one", "realtime");
-  // Whatever fits the strictest level fits all.
+  // An order that satisfies the strictest level satisfies all others.
   if (strictest !== null && orderWrites(strictest, pairs, branchesMax(pairs.length)).kind === "possible")
     return { flaws, undecided };
   for (const order of ORDERS) {
@@ -78,10 +78,10 @@ export function findWriteOrderFlaws(
 }
 
 /**
- * The same for appends that nobody saw. Their order matters only to snapshot isolation, and only where there are cycles:
- * in any other graph they can be in the order that the rest of it has.
+ * Like `findWriteOrderFlaws`, for appends that no read returned. Their order matters only to snapshot isolation, and only if the
+ * graph has cycles, since otherwise they can follow a topological order.
  *
- * @param pairsOf finds them, if they matter; null when there are too many
+ * @param pairsOf computes the pairs of such appends on demand, or returns null if there are too many
  */
 export function findAppendOrderFlaws(
   graph: DependencyGraph,
@@ -100,13 +100,13 @@ export function findAppendOrderFlaws(
   return findWriteOrderFlaws(graph, component, pairs, isSettled);
 }
 
-/** Whether a level is broken with another one. */
+/** Whether a flaw of the first kind also violates `level`. */
 export function isImplied(flaw: Level, level: Level): boolean {
   const isWorse = flaw.anomaly !== "G2-item" || level.anomaly === "G2-item";
   return isWorse && ORDERS.indexOf(flaw.order) <= ORDERS.indexOf(level.order);
 }
 
-/** Finds the cycles that each order of the conflict makes, and those by which other orders were ruled out. */
+/** Finds the cycle for each order of the conflicting pair, and the cycles that forced the choices those depend on. */
 function explainFlaw(
   graph: DependencyGraph,
   places: PlaceGraph,
@@ -116,7 +116,7 @@ function explainFlaw(
 ): WriteOrderFlaw {
   const { moments } = places;
   if (conflict === null) return { anomaly: MILDEST[moments], order, cases: [], inferences: [] };
-  /** How many edges there were before each forced choice, and which choice made each edge after those of the graph. */
+  /** The number of edges before each forced choice. `choices` maps each added edge to the choice that added it. */
   const lengths: number[] = [];
   const choices = new Map<number, number>();
   for (const [place, choice] of forced.entries()) {
@@ -168,7 +168,7 @@ function addChoiceEdge(graph: DependencyGraph, { pair, isOneFirst }: Choice, { r
   return graph.from.length - 1;
 }
 
-/** The first edges of a graph. */
+/** A view of a graph with only its first `length` edges. */
 function cut({ nodeCount, from, to, kind }: PlaceGraph, length: number) {
   return { nodeCount, from: { ...from, length }, to: { ...to, length }, kind: { ...kind, length } };
 }

@@ -4,28 +4,28 @@ import type { UnseenAppends } from "./list-dependencies.ts";
 import type { RegisterReads } from "./register-reads.ts";
 import { WRITE } from "./transaction-log.ts";
 
-/** A write that took effect, with whoever read it. */
+/** A committed write and the transactions that read it. */
 export interface Version {
   readonly writer: number;
   readonly readers: readonly number[];
 }
 
-/** Two writes of one key, of which nothing says directly which came first. */
+/** Two writes of one key whose order the history does not show directly. */
 export interface WritePair {
   readonly key: number;
   readonly one: Version;
   readonly other: Version;
-  /** By their times, where nothing else says it. */
+  /** The order that the transactions' times suggest, which the search tries first. */
   readonly isOneLikelyFirst: boolean;
 }
 
 /**
- * Pairs of appends that nobody saw. It matters only where both transactions are on one cycle: others can always be in the
- * order that the rest of the graph has.
+ * Lists the pairs of appends that no read returned. Only pairs within one strongly connected component matter, because others can
+ * follow the order of the rest of the graph.
  *
- * @param components the component of each transaction, -1 for none
- * @param component the only one to look at; all without it
- * @returns null when there are more than `pairsMax`
+ * @param components the component of each transaction, or -1
+ * @param component the only component to consider; all by default
+ * @returns null if there are more than `pairsMax` pairs
  */
 export function pairAppends(
   unseen: UnseenAppends,
@@ -56,9 +56,9 @@ export function pairAppends(
 }
 
 /**
- * All pairs of writes to the same register.
+ * Lists all pairs of writes to the same register.
  *
- * @returns null when there are more than `pairsMax`
+ * @returns null if there are more than `pairsMax` pairs
  */
 export function pairWrites(
   { log, isCommitted, isIntermediate }: Evidence,
@@ -92,7 +92,7 @@ export function pairWrites(
   };
   const isLikelyFirst = (one: Version, other: Version): boolean =>
     middleOf(one.writer) <= middleOf(other.writer);
-  // From the last one back, so that most orders follow from those that are decided before.
+  // List the pairs of later writes first, so that most orders follow by transitivity from earlier decisions.
   return Array.from(versions, ([key, own]) =>
     own
       .map((one, place) =>

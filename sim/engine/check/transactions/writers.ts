@@ -2,14 +2,14 @@ import { at } from "./columns.ts";
 import { APPEND, type TransactionLog, WRITE } from "./transaction-log.ts";
 
 export const NOBODY = -1;
-/** More than one transaction may have written it, so that who reads it says nothing. */
+/** Marks a value that several transactions may have written, so that a read of it implies no dependency. */
 export const SEVERAL = -2;
 
-/** Finds the write of a value. */
+/** An index from a key and a value to the write that stored it. */
 export interface Writers {
-  /** The part that wrote a value to a key; `NOBODY` or `SEVERAL`. */
+  /** The part that wrote a value to a key, or `NOBODY` or `SEVERAL`. */
   find(key: number, value: number): number;
-  /** Values that were written more than once. */
+  /** The number of values that were written to their key more than once. */
   readonly repeatedCount: number;
 }
 
@@ -17,7 +17,7 @@ export function isWrite(kind: number): boolean {
   return kind === APPEND || kind === WRITE;
 }
 
-/** A table of all that was written, in open addressing: maps of JavaScript take ten times the memory. */
+/** Indexes all writes in an open-addressing hash table, because a Map would take ten times the memory. */
 export function findWriters({ kinds, keys, values, owners, results }: TransactionLog): Writers {
   let writeCount = 0;
   for (let part = 0; part < kinds.length; part++) if (isWrite(at(kinds, part))) writeCount++;

@@ -1,16 +1,16 @@
 import { approximate, fraction, fractionData, fractionOf, greatestDivisor } from "../formats/exact-number.ts";
 import type { Data } from "../formats/recorded-history.ts";
 
-/** Counts amounts in a unit that makes all of them whole, such as cents, so that sums are exact. */
+/** Converts amounts to integers in a common unit, such as cents, so that sums are exact. */
 export interface Scale {
-  /** Null for what is no number, or no whole number of units. */
+  /** Converts an amount to units. Returns null if it is not a number, or not a whole number of units. */
   unitsOf(value: Data): bigint | null;
   textOf(units: bigint): string;
 }
 
 /** A double with more significant digits may have a rounding error, as 0.1 + 0.2 has. */
 const DIGITS_EXACT = 14;
-/** The part of a unit that counts as such an error. */
+/** The largest fraction of a unit that is treated as a floating-point rounding error. */
 const ROUNDING = 1e-4;
 
 /** @param values all amounts and sums of a history */
@@ -37,19 +37,22 @@ function isRounded(value: Data): boolean {
   return typeof value === "number" && Number(value.toPrecision(DIGITS_EXACT)) !== value;
 }
 
-/** Whole numbers from the first to the second. */
+/** An inclusive range of integers. */
 type Range = readonly [bigint, bigint];
 
 const RANGES_MAX = 20_000;
 
-/** Tells whether some of the amounts add up to a sum; null where there are too many different sums to tell. */
+/**
+ * Returns a test for whether some subset of the amounts has a given sum. The test returns null if there are too many distinct
+ * sums.
+ */
 export function subsetSums(amounts: readonly bigint[]): (sum: bigint) => boolean | null {
   const counts = new Map<bigint, number>();
   let [least, most, divisor] = [0n, 0n, 0n];
   for (const amount of amounts) {
     const size = amount < 0n ? -amount : amount;
     if (size === 0n) continue;
-    // To leave out a negative amount is to add its size to the least sum.
+    // Start from the lowest possible sum. Leaving out a negative amount then equals adding its absolute value.
     if (amount < 0n) least += amount;
     else most += amount;
     counts.set(size, (counts.get(size) ?? 0) + 1);
@@ -57,7 +60,7 @@ export function subsetSums(amounts: readonly bigint[]): (sum: bigint) => boolean
   }
   let ranges: readonly Range[] | null = [[0n, 0n]];
   for (const [size, count] of [...counts].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    // Bundles of 1, 2, 4 and the rest make every count.
+    // Add equal amounts in bundles of 1, 2, 4, ... and a remainder, which can combine to any count.
     for (let left = count, bundle = 1; left > 0 && ranges !== null; left -= bundle, bundle *= 2) {
       ranges = withShifted(ranges, (size / divisor) * BigInt(Math.min(bundle, left)));
     }

@@ -20,11 +20,11 @@ export interface BankFlaw {
   readonly breaks: (level: IsolationLevel) => boolean;
 }
 
-/** A total is wrong after a lost update, or to a read that saw half of a transfer. These levels forbid both. */
+/** A wrong total results from a lost update or a fractured read, so it violates the levels that forbid both. */
 const isConsistent: BankFlaw["breaks"] = ({ forbids }) =>
   forbids.includes("lost-update") && forbids.includes("fractured-read");
 
-/** What Jepsen's checker finds in one read. */
+/** Checks one read as Jepsen's bank checker does: for the right accounts, the right total, and no negative balance. */
 export function findReadFlaw(
   { operation, balances }: BankRead,
   bank: Bank,
@@ -79,7 +79,7 @@ function sumOf(amounts: readonly Data[]): Fraction {
   );
 }
 
-/** How far floating-point numbers may have put a sum off: 0.1 + 0.2 is not 0.3. Whole numbers are exact. */
+/** The largest floating-point rounding error of a sum of these amounts. It is 0 for integers. */
 function roundingOf(amounts: readonly Data[]): number {
   const doubles = amounts.filter((amount) => typeof amount === "number");
   const size = doubles.reduce((sum, amount) => sum + Math.abs(amount), 0);
@@ -87,8 +87,8 @@ function roundingOf(amounts: readonly Data[]): number {
 }
 
 /**
- * Balances that no committed transfers lead to, in any order and even if updates are lost. Where transfers are many, some
- * of them make any balance, and only the order of time shows more.
+ * Finds balances that no subset of the committed transfers can produce, even with lost updates. With many transfers almost any
+ * balance is possible, and only the search for an order finds more.
  */
 export function findUncommittedBalances({ accounts, initial, reads, transfers, scale }: Bank): BankFlaw[] {
   const [first] = reads;

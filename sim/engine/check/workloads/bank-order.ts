@@ -11,12 +11,12 @@ import {
 } from "./order-transfers.ts";
 import type { Balances, Bank } from "./read-bank.ts";
 
-/** What is known of the order of a bank's operations. */
+/** The result of searching for a valid order of a bank's operations. */
 export interface BankOrder {
-  /** Whether an order was found that shows a level. */
+  /** Whether an order was found that proves the level. */
   readonly keeps: (level: IsolationLevel) => boolean;
   readonly flaws: readonly BankFlaw[];
-  /** Why a level may be neither kept nor broken. */
+  /** The explanation to give if a level is neither proven nor refuted. */
   readonly undecided: string;
 }
 
@@ -28,13 +28,13 @@ interface RecordedLedger extends Ledger {
   readonly failed: readonly Recorded<Transfer>[];
 }
 
-/** A long history gets so many steps more for each operation. */
+/** The default step budget grows by this much for each operation. */
 const STEPS_AN_OPERATION = 200;
-/** How many reads before and after a suspect one are tried alone. */
+/** The window radii to try, in reads before and after the read at which the search got stuck. */
 const WINDOWS = [1, 2, 4, 8, 16, 32];
-/** How many calls and returns a read may lag behind, in the attempts to find an order without time. */
+/** The read staleness to try, in history positions, when searching for a serial order that ignores real time. */
 const LAGS = [16, 64, 256];
-/** Up to so many operations, every order without time is tried. */
+/** Up to this many operations, the search that ignores real time is exhaustive. */
 const TIMELESS_MAX = 60;
 const SHOWN_MAX = 12;
 
@@ -45,7 +45,7 @@ const SHOWN_MAX = 12;
 const needsOrder = ({ cycle }: IsolationLevel): boolean =>
   cycle === "G2-item" || cycle === "G-nonadjacent-item";
 
-/** @param bank whose reads all have the right accounts and total */
+/** @param bank a bank whose reads all have the right accounts and total */
 export function orderBank(
   bank: Bank,
   expected: IsolationLevel,
@@ -94,10 +94,10 @@ export function orderBank(
   return { keeps: ({ order }) => isSerial && order === "none", flaws, undecided };
 }
 
-/** Null if the amounts are not whole numbers of a unit that a double counts exactly. */
+/** Converts a bank to integer form for the search. Returns null if the amounts cannot be represented as safe integers. */
 function ledgerOf({ accounts, initial, reads, transfers, scale }: Bank): RecordedLedger | null {
   const indices = new Map(accounts.map((account, index) => [account, index]));
-  // Balances count from the first ones, so that only their changes must be small.
+  // Store balances relative to the first ones, so that only their changes have to be safe integers.
   const origins = accounts.map((account) =>
     scale.unitsOf((initial ?? reads[0]?.balances)?.[account] ?? null),
   );
@@ -107,7 +107,7 @@ function ledgerOf({ accounts, initial, reads, transfers, scale }: Bank): Recorde
     isExact &&= Math.abs(number) * (transfers.length + 1) <= Number.MAX_SAFE_INTEGER;
     return number;
   };
-  // The last account stands for all that no read has. Its balance never changes.
+  // An extra last account represents all accounts that no read includes. Its balance must stay 0.
   const listOf = (balances: Balances): number[] => [
     ...accounts.map((account, index) => exact(scale.unitsOf(balances[account] ?? null), origins[index])),
     0,
@@ -138,7 +138,7 @@ function ledgerOf({ accounts, initial, reads, transfers, scale }: Bank): Recorde
   return isExact ? ledger : null;
 }
 
-/** A few reads that have no order by themselves. Then the whole history has none. */
+/** Finds a small window of reads that has no valid order on its own, which proves that the whole history has none. */
 function refutedWindow(ledger: RecordedLedger, stuck: number, budget: OrderBudget): RecordedLedger | null {
   for (const radius of WINDOWS) {
     const reads = ledger.reads.slice(Math.max(0, stuck - radius), stuck + radius);
@@ -191,7 +191,7 @@ function shownOf({ reads, transfers }: RecordedLedger, stuck: Recorded<Read>): R
   return [stuck, ...nearest].map(({ operation }) => operation);
 }
 
-/** Without time, a transfer may come after all reads, which is as if it had not happened. */
+/** Removes all real-time constraints. A transfer may then come after all reads, which is as if it had not happened. */
 function withoutTime({ initial, reads, transfers }: Ledger): Ledger {
   const always = { callAt: 0, returnAt: Infinity };
   return {

@@ -13,7 +13,7 @@ import { type Bank, readBank } from "./read-bank.ts";
 import { createFindings, FINDINGS_MAX, showOperations } from "./workload.ts";
 
 export interface BankOptions extends SearchBudget {
-  /** The balances in the beginning, or their total; the total of the first read without it. */
+  /** The initial balances, or their total. Defaults to the total of the first read. */
   readonly initial?: Data | undefined;
   /** Whether transfers may overdraw an account. */
   readonly allowsOverdraft?: boolean | undefined;
@@ -30,10 +30,10 @@ const TOTAL_NOTE =
 const ACCOUNTS_SHOWN_MAX = 12;
 
 /**
- * Judges Jepsen's bank: transfers between accounts, and reads of all balances. A level is kept only if an order of the
- * operations was found that shows it. Each key is a bank of its own.
+ * Checks Jepsen's bank workload: transfers between accounts, and reads of all balances. A level is valid only if an order of the
+ * operations was found that proves it. Each key is a separate bank.
  *
- * @param expected `totals` for no more than Jepsen's checker looks at
+ * @param expected `totals` to check only what Jepsen's checker does
  * @throws HistoryProblem
  */
 export function checkAccounts(
@@ -104,7 +104,7 @@ function judgeBank(
     undecided,
   });
   if (bank.reads.length === 0) return unordered([], NO_READ);
-  // Of some tests only the reads are published.
+  // Some published histories have only the reads, or move money with other operations.
   const mayBeIncomplete = bank.otherNames.length > 0 || bank.transfers.length === 0;
   const flaws = [...(mayBeIncomplete ? [] : findUncommittedBalances(bank)), ...readFlaws];
   if (flaws.length > 0)

@@ -14,11 +14,10 @@ const ONE_LOG: Guarantee = {
 };
 
 /**
- * Whether logs such as those of Kafka hold what was sent to them, after the definitions of Jepsen's test: each key has one
- * log, in which each offset has one message, and each message one offset. A value that was sent several times is as
- * many messages.
+ * Checks Kafka-style logs by the definitions of Jepsen's Kafka test: each key has one log, in which offsets and messages match
+ * one to one. A value that was sent several times counts as that many messages.
  *
- * @param initial the messages that are there in the beginning, as a poll returns them: `{1 [[0 "a"]]}`
+ * @param initial the initial messages, in the form that a poll returns: `{1 [[0 "a"]]}`
  */
 export function checkLogs(
   operations: readonly RecordedOperation[],
@@ -54,7 +53,7 @@ export function checkLogs(
   const offsetsOf = new Map(
     Array.from(logs, ([key, { atOffset }]) => [key, [...atOffset.keys()].sort((a, b) => a - b)]),
   );
-  /** By client, then by key. */
+  /** The last offset that each client sent and polled, by client and then by key. */
   const positions = {
     send: new Map<string, Map<string, Position>>(),
     poll: new Map<string, Map<string, Position>>(),
@@ -115,7 +114,7 @@ export function checkLogs(
     }
   }
 
-  /** The messages of a client come in the order of the log, and its polls leave none out. */
+  /** Checks that a client's sends or polls advance through the log, and that its polls skip no message. */
   function checkOrder(operation: RecordedOperation, parts: readonly LogPart[], f: "send" | "poll"): void {
     const latest = positions[f].get(operation.process) ?? new Map<string, Position>();
     positions[f].set(operation.process, latest);
@@ -137,7 +136,7 @@ export function checkLogs(
     }
   }
 
-  /** What was sent below the highest offset that anybody polled, and polled by nobody. */
+  /** Reports acknowledged messages that nobody polled, although a higher offset was polled. */
   function checkLost(key: string, { placesOf, polledSomewhere }: Log): void {
     const placed = [...placesOf].flatMap(([text, places]) =>
       Array.from(places.values(), (each) => ({
@@ -162,7 +161,7 @@ export function checkLogs(
   }
 }
 
-/** Nobody has to poll what was there before. */
+/** Turns the initial messages into an indeterminate send, so that they may be polled but need not be. */
 function sentBefore(initial: Data): RecordedOperation {
   if (typeof initial !== "object" || initial === null || Array.isArray(initial)) {
     throw new HistoryProblem(
@@ -186,11 +185,11 @@ function sentBefore(initial: Data): RecordedOperation {
 }
 
 interface Log {
-  /** By value: one for each send that did not fail. */
+  /** For each value, the sends of it that did not fail. */
   readonly senders: Map<string, RecordedOperation[]>;
   readonly failedSenders: Map<string, RecordedOperation>;
   readonly atOffset: Map<number, { readonly text: string; readonly operation: RecordedOperation }>;
-  /** By value, then by offset: no more of them than it had senders, or else one. */
+  /** The offsets of each value. A value has at most one offset per send, or one if it was never sent. */
   readonly placesOf: Map<string, Map<number, Place>>;
   /** Values that a poll returned without an offset. */
   readonly polledSomewhere: Set<string>;
@@ -198,7 +197,7 @@ interface Log {
 
 interface Place {
   readonly offset: number;
-  /** The first that had the value there. */
+  /** The first operation that showed the value at this offset. */
   readonly operation: RecordedOperation;
   /** The operation whose send of the value to this offset was acknowledged. */
   sender?: RecordedOperation;

@@ -15,11 +15,11 @@ interface Add extends Pick<RecordedOperation, "callAt" | "returnAt"> {
 interface Counter {
   readonly scale: Scale;
   readonly initial: bigint;
-  /** Those that did not fail, in the order of their calls. */
+  /** The adds that did not fail, in call order. */
   readonly adds: readonly Add[];
 }
 
-/** Maelstrom's `g-counter` and `pn-counter`: reads may be stale until the end. */
+/** Checks Maelstrom's `g-counter` and `pn-counter` workloads, in which only the final reads must be up to date. */
 export const eventualCounter: Workload = {
   ...EVENTUAL,
   name: "a counter that must be right in the end",
@@ -96,7 +96,7 @@ function checkFinal(read: RecordedOperation, { scale, initial, adds }: Counter, 
   }
 }
 
-/** A read may miss any add, but it cannot see one that has not begun. */
+/** Checks that each read is within the range of the adds that had begun, since a stale read may miss any of them. */
 function checkBounds(
   reads: readonly RecordedOperation[],
   { scale, initial, adds }: Counter,

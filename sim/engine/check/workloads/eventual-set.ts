@@ -14,19 +14,19 @@ import { memoized } from "../../kernel/collections.ts";
 
 interface Element {
   readonly value: Data;
-  /** When the first add began that did not fail. */
+  /** The call position of the element's first add that did not fail. */
   addedAt: number;
   failedAdd?: RecordedOperation;
-  /** The first operation to end that shows it is in the set: its add, or a read. */
+  /** The earliest-ending operation that proves the element is in the set: its add, or a read. */
   known?: RecordedOperation;
-  /** The read that is being checked, if that lists it. */
+  /** The last checked read that listed the element, for detecting duplicates. */
   listedBy?: RecordedOperation;
 }
 
 /**
- * Jepsen's `set` and `set-full`, and Maelstrom's `g-set` and `broadcast`. An element is lost if the last read lacks it,
- * though it was acknowledged or read before. Beyond `set-full`, each read marked `:final?` must be complete as well, so
- * that one node cannot hide behind another.
+ * Checks Jepsen's `set` and `set-full`, and Maelstrom's `g-set` and `broadcast`. An element is lost if the last read lacks it,
+ * although it was acknowledged or read before. Unlike in `set-full`, every read marked `:final?` must be complete too, so that
+ * one node's read cannot mask another node's loss.
  */
 export const eventualSet: Workload = {
   ...EVENTUAL,
@@ -54,7 +54,7 @@ export const eventualSet: Workload = {
 
     const reads = operations.filter(({ f, result }) => f === "read" && result === "ok");
     const reported = new Set<Element>();
-    /** By read: how many of its elements were known when it began. */
+    /** For each read, how many of its elements were known to be in the set when it began. */
     const knownCounts = reads.map((read) => {
       let knownCount = 0;
       for (const value of listAnswerOf(read)) {

@@ -10,10 +10,10 @@ import { totalQueue } from "./total-queue.ts";
 import type { Workload } from "./workload.ts";
 
 /**
- * The workload that a history is of; undefined if a model must judge it. A set, a counter and a queue must be
- * linearizable, unless the user or the history asks for less: with `broadcast`, `drain`, or a counter's `:final?`.
+ * Identifies the workload of a history, or returns undefined if a model must check it. Sets, counters and queues are checked for
+ * linearizability, unless the user asks for less, or the history has `broadcast`, `drain` or a counter read marked `:final?`.
  *
- * @param isEventual whether the user asks for eventual consistency
+ * @param isEventual whether the user asked for eventual consistency
  */
 export function findWorkload(
   operations: readonly RecordedOperation[],
@@ -33,7 +33,7 @@ export function findWorkload(
   return isEventual && hasOnly("add", "insert", "read") ? eventualSet : undefined;
 }
 
-/** Sets have `add` and `read` too. A final read of nil does not tell which it is, but must not pass unchecked. */
+/** Distinguishes a counter from a set, which also has `add` and `read`. Numeric adds with only nil final reads count as a counter. */
 function readsCounter(operations: readonly RecordedOperation[]): boolean {
   const reads = operations.filter(({ f, result }) => f === "read" && result === "ok");
   if (reads.some(({ output }) => isNumeric(output))) return true;
@@ -44,7 +44,7 @@ function readsCounter(operations: readonly RecordedOperation[]): boolean {
   );
 }
 
-/** Whether a model knows all operations, so that they can be checked for linearizability. */
+/** Whether some model supports all operations, so that they can be checked for linearizability. */
 export function fitsSomeModel(operations: readonly RecordedOperation[]): boolean {
   return models.some(({ names }) =>
     operations.every(({ f, input }) => Object.hasOwn(names, f) && !isGuardedInsert(f, input)),

@@ -7,19 +7,18 @@ import { canonicalText } from "../models/call.ts";
 import { createTransactionLog, type TransactionLog } from "../transactions/transaction-log.ts";
 import { IN_THE_BEGINNING, initialList } from "./workload.ts";
 
-/** Reads times values: what is not in a read counts as much as what is. */
+/** The limit on reads times values, since each read has one part for every value, present or not. */
 const PARTS_MAX = 50_000_000;
 
 /**
- * Values that are written one by one and read all together, as transactions on registers: each value has one of its own,
- * which is written once. So a read that has a later value and lacks an earlier one shows (Jepsen calls it a causal
- * reverse), and so does a value that was lost.
+ * Converts a history of values that are written one by one and read together into transactions, with one write-once register per
+ * value. This exposes lost values, and reads that have a later value but lack an earlier one (Jepsen's "causal reverse").
  *
- * Values that nobody wrote were there before; only a set that things are added to has nothing in the beginning, or what
- * the user says. Where all operations have keys, each key has values of its own.
+ * Values that nobody wrote are assumed to have been there initially, except in a set, which starts empty or with `initial`. If
+ * all operations have keys, each key has its own values.
  *
- * @param initial a list of what is there in the beginning
- * @throws HistoryProblem when there are too many of them
+ * @param initial a list of the initial values
+ * @throws HistoryProblem if there are too many reads and values
  */
 export function logWrittenValues(
   operations: readonly RecordedOperation[],

@@ -2,22 +2,21 @@ import { SEARCH_BYTES_USUAL } from "../model-search/held-bytes.ts";
 import { pushTo } from "../../kernel/collections.ts";
 
 /**
- * Searches for an order of a bank's operations in which every read is right, and which keeps the order of time.
+ * Searches for an order of a bank's operations that respects real time and explains every read.
  *
- * Transfers commute, so it only orders the reads. Before each read it applies the transfers that had ended, and then
- * picks open ones until the balances match. It picks only transfers that move one wrong balance the right way, since
- * every solution has such a transfer. It stops at the first match, since what else a solution has there adds up to
- * nothing and can follow the read. The general search (../model-search) would try all subsets of the indeterminate
- * transfers, which stay open for ever.
+ * Transfers commute, so only the reads are ordered. Before each read, the search applies the transfers that had ended, and then
+ * picks open ones until the balances match. It picks only transfers that move one wrong balance in the right direction, since
+ * every solution has one. It stops at the first match, since any further transfers of a solution cancel out and can follow the
+ * read. The general search (../model-search) would try all subsets of the indeterminate transfers, which stay open forever.
  */
 
 export interface Interval {
   readonly callAt: number;
-  /** `Infinity` for a transfer that may never have happened. */
+  /** `Infinity` for an indeterminate transfer. */
   readonly returnAt: number;
 }
 
-/** Accounts are indices, and amounts are positive whole numbers. */
+/** A transfer whose accounts are indexes, and whose amount is a positive integer. */
 export interface Transfer extends Interval {
   readonly from: number;
   readonly to: number;
@@ -29,11 +28,11 @@ export interface Read extends Interval {
 }
 
 export interface Ledger {
-  /** Null if any balances may have been there in the beginning. */
+  /** The initial balances, or null if they are unknown. */
   readonly initial: readonly number[] | null;
-  /** In the order of their calls. */
+  /** The transfers in call order. */
   readonly transfers: readonly Transfer[];
-  /** In the order of their returns. */
+  /** The reads in return order. */
   readonly reads: readonly Read[];
 }
 
@@ -51,7 +50,7 @@ export interface Ordering {
 }
 
 interface State {
-  /** Reads before this index have their places, and so have those in `placed`. */
+  /** The reads before this index are already ordered, and so are those in `placed`. */
   readonly first: number;
   readonly placed: readonly number[];
   /** The read whose balances are being matched; -1 between reads. */
@@ -62,16 +61,19 @@ interface State {
   /** A bit for each indeterminate transfer that is applied. */
   readonly used: bigint;
   readonly usedCount: number;
-  /** How many transfers were picked for this read. */
+  /** The number of transfers picked for the current read. */
   readonly pickCount: number;
   readonly balances: readonly number[] | null;
-  /** Set if only the indeterminate transfers of this account are left to try. */
+  /** The account whose indeterminate transfers are to be tried next, or -1. */
   readonly deferred: number;
 }
 
-/** The search takes the cheapest state first. It uses an indeterminate transfer only after it has gone back some reads. */
+/**
+ * The search expands the cheapest state first. Indeterminate transfers are costly, so it backtracks several reads before using
+ * one.
+ */
 const COST = { read: -4, pick: 1, wrongBalance: 1, indeterminate: 24 } as const;
-/** When so many states are held, those that cost much more than the best are dropped. */
+/** Above this many states, those that cost over `COST_KEPT` more than the best one are dropped. */
 const STATES_KEPT = 100_000;
 const COST_KEPT = 400;
 const STATE_BYTES = 400;
@@ -115,7 +117,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     const isMatched = offered.read !== -1 && offered.balances !== null && wrongCount === 0;
     const state = isMatched ? withReadPlaced(offered) : offered;
     const { first, placed, read, ended, early, used, usedCount, pickCount, balances, deferred } = state;
-    // Only the choice of the first read lets equal sets of transfers lead to different balances.
+    // With unknown initial balances, the same transfers can lead to different balances, so the key must include them.
     const origin = initial === null ? balances?.join() : "";
     const key = `${first} ${placed.join()} ${read} ${ended} ${early.join()} ${used.toString(32)} ${deferred} ${origin}`;
     if (seen.has(key)) return;
@@ -140,7 +142,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     }
   }
 
-  /** Nothing that began later can come before the reads that are left. */
+  /** The return of the first unordered read. No operation called after it can be ordered next. */
   function horizon({ first }: State): number {
     return (reads[first] as Read).returnAt;
   }
@@ -159,7 +161,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     const choices = openReads(state.first, horizon(state))
       .filter((read) => !state.placed.includes(read))
       .map((read) => advanced({ ...state, read }, (reads[read] as Read).callAt));
-    // A read that is right as things are loses nothing by coming first.
+    // A read that matches the current balances can always go first, so the other choices need not be tried.
     const free = choices.find(
       (each) =>
         each.balances !== null && each.balances === state.balances && wrongAccounts(each).length === 0,
@@ -192,7 +194,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
       if (transfer.callAt >= horizon(state)) break;
       if (!helps(transfer, state, state.deferred)) continue;
       const bit = 1n << BigInt(index);
-      // Of equal transfers the earliest can do all that a later one can.
+      // Among equal transfers only the earliest is tried, since it can replace any later one.
       const kind = `${transfer.from} ${transfer.to} ${transfer.amount}`;
       if ((state.used & bit) !== 0n || tried.has(kind)) continue;
       tried.add(kind);
@@ -215,7 +217,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     return advanced({ ...state, balances, pickCount: state.pickCount + 1 }, transfer.callAt);
   }
 
-  /** Applies the transfers that had ended by a time. */
+  /** Applies the acknowledged transfers that had ended before `at`. */
   function advanced(state: State, at: number): State {
     let { ended, balances } = state;
     for (; (certain[ended]?.returnAt ?? Infinity) < at; ended++) {
@@ -250,10 +252,10 @@ function apply(balances: number[], { from, to, amount }: Transfer): number[] {
   return balances;
 }
 
-/** Finds the intervals from an index on that begin before a time, without a look at each of the others. */
+/** Creates a function that lists the intervals from an index on that begin before a time, without scanning all the others. */
 function createOpenFinder(intervals: readonly Interval[]): (from: number, before: number) => number[] {
   const callAt = (index: number): number => (intervals[index] as Interval).callAt;
-  /** The next interval that begins earlier. */
+  /** For each interval, the index of the next one that begins earlier. */
   const earlier = new Int32Array(intervals.length);
   for (let index = intervals.length - 1; index >= 0; index--) {
     let next = index + 1;

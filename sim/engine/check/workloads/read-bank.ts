@@ -20,16 +20,16 @@ export interface BankTransfer {
   readonly amount: Data;
 }
 
-/** The operations of one bank, in the order of their calls. */
+/** The operations of one bank, in call order. */
 export interface Bank {
   readonly accounts: readonly string[];
-  /** The balances in the beginning, if the user gave them. */
+  /** The initial balances, if the user gave them. */
   readonly initial: Balances | null;
-  /** Amounts that add up to what every read must add up to. */
+  /** Amounts whose sum is the total that every read must have. */
   readonly total: readonly Data[];
-  /** Only those with an answer. */
+  /** The reads that returned balances. */
   readonly reads: readonly BankRead[];
-  /** Also those that failed. */
+  /** All transfers, including failed ones. */
   readonly transfers: readonly BankTransfer[];
   /** The names of other operations that may have taken effect. */
   readonly otherNames: readonly string[];
@@ -37,7 +37,7 @@ export interface Bank {
 }
 
 /**
- * @param given the balances in the beginning, or their total; the total of the first read without it
+ * @param given the initial balances, or their total; defaults to the total of the first read
  * @throws HistoryProblem
  */
 export function readBank(operations: readonly RecordedOperation[], given: Data | undefined): Bank {
@@ -75,7 +75,7 @@ export function readBank(operations: readonly RecordedOperation[], given: Data |
   };
 }
 
-/** Early tests of Jepsen read a list, whose indices are the accounts. */
+/** Parses balances from a map, or from a list indexed by account, as early Jepsen tests wrote them. */
 function balancesOf(value: Data): Balances | null {
   if (typeof value !== "object" || value === null) return null;
   if (!Array.isArray(value)) return value as Balances;
@@ -90,7 +90,7 @@ function transferOf(operation: RecordedOperation): BankTransfer {
       "the transfer returned false: if it did not happen, its type is :fail, not :ok",
     );
   }
-  // A client may choose the amount when it has seen the balance.
+  // Prefer the output, because a client may choose the amount only after it has seen the balance.
   for (const value of [output, input]) {
     const { from = null, to = null, amount = null } = balancesOf(value) ?? {};
     if (from !== null && to !== null && isNumeric(amount)) {

@@ -1,21 +1,21 @@
 import { excerpt, HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 
-/** A message at its place in the log of a key. */
+/** A message in the log of a key. */
 export interface Message {
   readonly key: string;
-  /** Null if the send was not acknowledged with one. */
+  /** The message's offset, or null if none was reported. */
   readonly offset: number | null;
   readonly value: Data;
 }
 
-/** A part of an operation on logs: what it sent, or all that one poll returned. */
+/** One step of a log operation: a send, or a poll with all messages that it returned. */
 export interface LogPart {
   readonly isSend: boolean;
   readonly messages: readonly Message[];
 }
 
-/** Whether a value has parts such as `[:send 1 5]` and `[:poll {1 [[0 5]]}]`, as Jepsen's test of Kafka has them. */
+/** Whether a value is a list of steps such as `[:send 1 5]` and `[:poll {1 [[0 5]]}]`, as in Jepsen's Kafka test. */
 export function isLogValue(value: Data): boolean {
   return (
     Array.isArray(value) &&
@@ -27,7 +27,7 @@ export function isLogValue(value: Data): boolean {
 }
 
 /**
- * What an operation sent and polled. What nobody heard of was sent without an offset, and polled nothing.
+ * Parses the sends and polls of an operation. Without a response, its sends have no offset and its polls are empty.
  *
  * @throws HistoryProblem
  */

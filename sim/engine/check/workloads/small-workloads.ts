@@ -1,4 +1,4 @@
-/** Workloads of Jepsen whose check looks at each operation once. */
+/** Jepsen and Maelstrom workloads that can be checked in a single pass. */
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 import { isPair } from "../formats/keyed-values.ts";
@@ -28,7 +28,7 @@ function echoIn(reply: Data): Data {
   return typeof reply === "object" && reply !== null && "echo" in reply ? (reply["echo"] ?? null) : reply;
 }
 
-/** `unique-ids` of Jepsen and Maelstrom. */
+/** Checks the `unique-ids` workload of Jepsen and Maelstrom. */
 export const uniqueIds: Workload = {
   name: "a generator of ids",
   verdict: "unique",

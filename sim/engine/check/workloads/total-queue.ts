@@ -11,17 +11,17 @@ import {
 } from "./workload.ts";
 import { memoized } from "../../kernel/collections.ts";
 
-/** All that happened to one value. */
+/** All operations on one queue value. */
 interface Entry {
-  /** In the order of their calls. */
+  /** The enqueues of the value, in call order. */
   readonly enqueues: RecordedOperation[];
-  /** One for each time that it came out. */
+  /** The dequeues and drains that returned the value, once for each time. */
   readonly takers: RecordedOperation[];
 }
 
 /**
- * Jepsen's `total-queue`. Jepsen calls every acknowledged entry lost that did not come out. Here the verdict is `unknown`
- * if the entry may still be in the queue, or if a dequeue without an answer may have taken it.
+ * Checks Jepsen's `total-queue` workload. Jepsen reports every acknowledged entry that was never dequeued as lost. Here the
+ * verdict is `unknown` if the entry may still be in the queue, or if an indeterminate dequeue may have taken it.
  */
 export const totalQueue: Workload = {
   name: "a queue that is drained in the end",

@@ -7,42 +7,42 @@ import type {
   TransactionReport,
 } from "../transactions/transaction-report.ts";
 
-/** What a verdict without isolation levels says. */
+/** The wording for a guarantee that is not an isolation level. */
 export interface Guarantee {
-  /** The verdict on a right history: "eventually consistent". */
+  /** The verdict for a correct history, such as "eventually consistent". */
   readonly verdict: string;
-  /** What an anomaly breaks: "eventual consistency". */
+  /** The name of the guarantee, such as "eventual consistency". */
   readonly noun: string;
-  /** All that the verdict stands for. */
+  /** A full description of what is checked. */
   readonly checks: string;
 }
 
-/** A standard test of Jepsen or Maelstrom with one guarantee. Each key is judged separately. */
+/** A checker for a standard Jepsen or Maelstrom workload that has one guarantee. Each key is checked separately. */
 export interface Workload extends Guarantee {
-  /** Follows "judged as". */
+  /** A noun phrase for the workload, which the report prints after "judged as". */
   readonly name: string;
   /** Whether `check` uses an initial value. */
   readonly hasInitial: boolean;
   /**
-   * @param operations those of one key, in the order of their calls
+   * @param operations the operations on one key, in call order
    * @throws HistoryProblem
    */
   check(operations: readonly RecordedOperation[], findings: Findings, initial: Data | undefined): void;
 }
 
-/** Collects what a checker finds. A summary calls the operations that it shows T1, T2 and so on. */
+/** Collects a checker's findings. A summary refers to the `shown` operations as T1, T2 and so on. */
 export interface Findings {
   readonly forbid: (anomaly: string, summary: string, shown: readonly RecordedOperation[]) => void;
-  /** An anomaly that the guarantee permits. */
+  /** Records an anomaly that the guarantee permits. */
   readonly permit: Findings["forbid"];
-  /** Without a violation, the verdict is `unknown` for this reason. */
+  /** Makes the verdict `unknown` for this reason, unless a violation is found. */
   leaveUndecided(reason: string): void;
-  /** Adds to a count that a note gives. */
+  /** Adds to a counter that the report prints as a note. */
   count(what: string, count: number): void;
   report(): { readonly transactions: TransactionReport; readonly notes: readonly string[] };
 }
 
-/** Of each anomaly. */
+/** The maximum number of findings reported for each anomaly. */
 export const FINDINGS_MAX = 3;
 const DID_LENGTH_MAX = 100;
 
@@ -95,21 +95,25 @@ export function showOperations(operations: readonly RecordedOperation[], did = d
   });
 }
 
-/** "add 3", "read = [1,2]", "add 3 (key a)". */
+/** Formats an operation, as in "add 3", "read = [1,2]" or "add (key a) 3". */
 function didOf({ f, key, input, output }: RecordedOperation): string {
   const [given, found] = [canonicalText(input), canonicalText(output)];
   const call = `${f}${key === null ? "" : ` (key ${key})`}${input === null ? "" : ` ${given}`}`;
   return output === null || found === given ? call : `${call} = ${found}`;
 }
 
-/** @throws HistoryProblem when the answer could not be read */
+/**
+ * Returns an operation's output.
+ *
+ * @throws HistoryProblem if the output could not be parsed
+ */
 export function answerOf({ output, unread }: RecordedOperation): Data {
   if (unread !== undefined) throw new HistoryProblem(unread.line, unread.message, unread.column);
   return output;
 }
 
 /**
- * The list that an operation returned. To Clojure, nil is an empty one.
+ * Returns an operation's output as a list. As in Clojure, nil counts as an empty list.
  *
  * @throws HistoryProblem
  */
@@ -133,8 +137,8 @@ export function initialList(initial: Data | undefined): readonly Data[] {
 }
 
 /**
- * Of the `reads` that succeeded, those that must show the final state: those marked `:final?`, and the one that began
- * last. That one may be stale if a marked read followed it and failed: the system had not settled yet.
+ * Selects the successful `reads` that must show the final state: those marked `:final?`, and the last one. The last one is exempt
+ * if a marked read followed it and failed, because the system had not settled yet.
  */
 export function finalReads(
   reads: readonly RecordedOperation[],
@@ -146,7 +150,7 @@ export function finalReads(
   );
 }
 
-/** Stands for what `--initial` says: it ended before all operations began. */
+/** A synthetic write of the `--initial` value, which precedes all operations. */
 export const IN_THE_BEGINNING: RecordedOperation = {
   line: 0,
   process: "in the beginning",

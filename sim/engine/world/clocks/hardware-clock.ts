@@ -1,43 +1,39 @@
 import type { Kernel } from "../../kernel/kernel.ts";
 
 /**
- * The clock of a machine's hardware. It runs on through all incarnations of the machine, as a crash often ends only
- * a process. It counts whole microseconds on two tracks:
- *
+ * A machine's hardware clock. It keeps running across incarnations, since a crash often ends only a process. It counts whole
+ * microseconds on two tracks:
  * - The monotonic track runs at its own rate and never goes back.
- * - The wall track is the monotonic one plus a difference, which may jump.
+ * - The wall track is the monotonic one plus an offset, which may jump.
  *
- * Without faults, both show the time of the kernel.
+ * Without faults, both show the kernel's time.
  */
 export interface HardwareClock {
   /** True if the clock has never differed from the kernel's time. */
   readonly isTrue: boolean;
-  /** Called after each change of the rate or of the difference. Only the last listener is called. */
+  /** Called after each change of the clock's rate or offset. There is only one listener. */
   onChange: () => void;
-  /** What the monotonic track shows at a moment of virtual time. */
+  /** The reading of the monotonic track at a given virtual time. */
   monoUsAt(us: number): number;
-  /** What the wall track shows now, in microseconds since the start of the run. */
+  /** The current reading of the wall track, in microseconds since the start of the run. */
   wallUs(): number;
   /** The first moment of virtual time at which the track shows `trackUs` or more, if nothing changes. */
   dueUs(track: "mono" | "wall", trackUs: number): number;
   /** Adds an error to the clock until its owner lifts it. Errors of several owners add up. */
   impose(owner: object, error: ClockError): void;
-  /**
-   * Removes an error. The wall track steps to where it would be without it. The monotonic track keeps its
-   * lead.
-   */
+  /** Removes an owner's clock error. The wall track steps back into line, while the monotonic track keeps any drift that it gained. */
   lift(owner: object): void;
 }
 
-/** An error of a clock. */
+/** An offset or a drift that a fault imposes on a clock. */
 export interface ClockError {
   /** How far the wall track is ahead, in whole microseconds. Negative if it is behind. */
   readonly aheadUs?: number;
-  /** By how many millionths both tracks run too fast. Negative if they run too slow. */
+  /** How much too fast both tracks run, in parts per million. Negative if they run too slow. */
   readonly ppm?: number;
 }
 
-/** A period with a constant rate, up to the beginning of the next one. */
+/** A period in which the clock runs at a constant rate. It lasts until the next period begins. */
 interface Run {
   readonly fromUs: number;
   readonly monoUs: number;
@@ -70,7 +66,7 @@ export function createHardwareClock(kernel: Kernel, uptimeUs = 0): HardwareClock
     if (ppm !== last().ppm) runs.push({ fromUs: nowUs, monoUs: monoUsAt(nowUs), ppm });
   }
 
-  /** When no drift is left, this removes what rounding has left over. */
+  /** Once no drift is active, recomputes the wall offset to remove accumulated rounding errors. */
   function settle(): void {
     let aheadUs = 0;
     for (const error of errors.values()) {
@@ -122,7 +118,7 @@ const MILLION = 1_000_000;
  */
 const FAR_US = 3_155_760_000_000_000;
 
-/** What the clock shows. The result never decreases with time, and never exceeds the exact product. */
+/** The monotonic reading at a virtual time within a period. It is rounded down, and never decreases with time. */
 function shown({ fromUs, monoUs, ppm }: Run, us: number): number {
   const elapsedUs = us - fromUs;
   return monoUs + elapsedUs + Math.floor((elapsedUs * ppm) / MILLION);

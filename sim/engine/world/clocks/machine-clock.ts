@@ -11,50 +11,48 @@ import { mixInt } from "../../kernel/mix.ts";
 import type { HardwareClock } from "./hardware-clock.ts";
 import type { Processor } from "../machines/processor.ts";
 
-/** The wall time at the start of a run, unless its system has another: 2026-01-01T00:00:00Z. */
+/** The default wall time at the start of a run: 2026-01-01T00:00:00Z. */
 export const WALL_START_MS = 1_767_225_600_000;
 
-/** How long clocks stand still, if a plan asks for that. */
+/** How long clocks freeze if the plan asks for it. */
 const STILL_US = 1000;
 
-/** One incarnation of a machine, as its clock sees it. */
+/** The parts of a machine's incarnation that its clock needs. */
 export interface ClockOwner {
   readonly lane: number;
   readonly isAlive: boolean;
   readonly hardware: HardwareClock;
-  /** Where this incarnation's monotonic time begins on the track of the hardware clock. */
+  /** The hardware clock's monotonic reading when this incarnation started. */
   readonly monoStartUs: number;
   readonly processor: Processor;
   /** Reports an error that the system's code threw outside of any promise. */
   reportError(error: unknown): void;
-  /** Counts an action of an incarnation that is over. */
+  /** Counts an action attempted by an incarnation that has already ended. */
   countGhost(): void;
 }
 
-/** An element of the ring of all waiting timers, in the order in which they were set. */
+/** A node in the circular list of pending timers, which is in the order in which they were set. */
 interface RingLink {
   before: RingLink;
   after: RingLink;
 }
 
-/**
- * One-shot timers, as an operating system has them. The timers of a busy machine fire when it is free again.
- */
+/** One-shot timers, like those of an operating system. The timers of a busy machine fire when it is free again. */
 export interface MachineTimers extends TimerHost<MachineTimer> {
-  /** How many are waiting. */
+  /** The number of pending timers. */
   count(): number;
   /** The wall time at the start of the run. */
   readonly startMs: number;
 }
 
 class MachineTimer implements RingLink {
-  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
   declare before: RingLink;
   declare after: RingLink;
   declare readonly track: Track;
   declare trackUs: number;
   declare readonly fire: () => void;
-  /** The kernel event that it waits for: its time, or the moment when the machine is free. */
+  /** The kernel event that will fire the timer, either at its due time or when the busy machine becomes free. */
   declare scheduled: Scheduled | null;
 
   constructor(track: Track, trackUs: number, fire: () => void) {
@@ -68,15 +66,14 @@ class MachineTimer implements RingLink {
 }
 
 /**
- * The time and the timers of one incarnation of a machine. Timers are kernel events in the machine's lane, so a
- * crash drops all of them. Both tracks show fractions of a millisecond, so an expiry that is a microsecond
- * early can be detected.
+ * The time and the timers of one incarnation of a machine. Timers are kernel events in the machine's lane, so a crash drops all
+ * of them. Both tracks show fractions of a millisecond, so an expiry that is a microsecond early can be detected.
  *
- * Timers follow the machine's own time: a machine whose clock runs slow sleeps longer. When the clock is set
- * or its rate changes, all timers are scheduled again, and those that are due fire at once. A timer on a fast
- * clock may fire a microsecond late, because the kernel counts whole microseconds, but never early.
+ * Timers follow the machine's own time: a machine whose clock runs slow sleeps longer. When the clock is set or its rate changes,
+ * all timers are rescheduled, and those that are due fire at once. A timer on a fast clock may fire a microsecond late, because
+ * the kernel counts whole microseconds, but never early.
  *
- * @param stillFromUs from this time of the run, the clock stands still for `STILL_US`; then it makes up for that
+ * @param stillFromUs the virtual time from which the clock freezes for `STILL_US`, after which it catches up
  * @param startMs the wall time at the start of the run
  */
 export function createMachineTimers(
@@ -86,8 +83,7 @@ export function createMachineTimers(
   startMs = WALL_START_MS,
 ): MachineTimers {
   const { hardware, processor, lane, monoStartUs } = owner;
-  // This is a ring of links instead of a set. Timers are short-lived, and the tables of a set would keep them
-  // in memory.
+  // The sentinel of the list of pending timers. A Set's internal tables would keep these short-lived objects in memory.
   const waiting = new MachineTimer("mono", 0, () => {});
   let shown: Instant | null = null;
   let shownAtUs = -1;
@@ -114,15 +110,15 @@ export function createMachineTimers(
   }
 
   /**
-   * Timers of one machine that are due together fire in the order in which they were set. Those of different
-   * machines fire in any order.
+   * The tie-breaker for a due time. One machine's timers then fire in the order in which they were set, and machines in random
+   * order.
    */
   function tieAt(us: number): number {
     return mixInt(lane, us);
   }
 
   function arm(timer: MachineTimer): void {
-    // An incarnation that is over has no timers, so whatever it waits for never comes.
+    // The timers of an incarnation that has ended never fire.
     if (!owner.isAlive) {
       owner.countGhost();
       return;
@@ -188,8 +184,8 @@ export function createMachineTimers(
 }
 
 /**
- * The clock of one incarnation of a machine. As with the system clock, an interval keeps its cadence, and a tick is
- * skipped while the callback of the one before is unfinished.
+ * Creates the `Clock` of one incarnation. As with the system clock, an interval keeps its cadence, and a tick is skipped while
+ * the previous tick's callback is still running.
  */
 export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Clock {
   const clock = createClock(timers, {
@@ -203,7 +199,7 @@ export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Cl
     : clock;
 }
 
-/** Runs a function behind the input that waits for the processor, as `setImmediate` does. Under load, batches grow that way. */
+/** Queues a function behind the input that is waiting for the processor, as `setImmediate` does. This lets batches grow under load. */
 function afterQueue(owner: ClockOwner, work: () => void): void {
   const guarded = (): void => {
     try {

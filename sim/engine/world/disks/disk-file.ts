@@ -1,12 +1,10 @@
-/** A file on a simulated disk. It knows its bytes, and how many of them survive a crash. */
+/** A file on a simulated disk, which tracks how many of its bytes are durable. */
 export class DiskFile {
   length = 0;
   /** How many bytes from the start of the file survive any crash. */
   safeLength = 0;
   protected bytes: Uint8Array = new Uint8Array(0);
-  /**
-   * A sync has failed. Until the file is replaced, no further bytes become safe, even if later syncs succeed.
-   */
+  /** Set after a failed sync. Until the file is replaced, no further bytes become durable, even if later syncs succeed. */
   private isDoubtful = false;
   private fresh: NewFile | null = null;
 
@@ -38,7 +36,7 @@ export class DiskFile {
     this.isDoubtful = true;
   }
 
-  /** @param count how many of the parts are written at once. The others are asked for when the replacement ends. */
+  /** @param count the number of parts to write immediately; the rest are pulled from the iterator when the replacement ends */
   beginReplacing(parts: Iterable<Uint8Array>, count: number): void {
     this.fresh = { written: [], left: parts[Symbol.iterator]() };
     write(this.fresh, count);
@@ -52,7 +50,7 @@ export class DiskFile {
     return fresh.written.reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Ends a replacement: the new file is there and safe, or the old one is unchanged. */
+  /** Ends a replacement: either the new file is in place and durable, or the old one is unchanged. */
   endReplacing(isReplaced: boolean): void {
     const { fresh } = this;
     this.fresh = null;
@@ -64,7 +62,7 @@ export class DiskFile {
     this.isDoubtful = false;
   }
 
-  /** What a crash leaves of the file: everything but its last `count` bytes. */
+  /** Drops the last `count` bytes, as a crash does. The rest becomes durable. */
   loseEnd(count: number): void {
     this.length -= count;
     this.safeLength = this.length;

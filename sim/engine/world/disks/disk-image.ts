@@ -12,7 +12,7 @@ interface Contents {
   readonly files: FileTree;
 }
 
-/** Includes unsynced data, as a copy through the file system does. */
+/** Copies a disk, including unsynced data, as a copy through the file system would. */
 export function takeImage({ file, files }: Contents): DiskImage {
   return { file: Uint8Array.from(file.read(0, file.length)), root: copyOf(files.root) };
 }

@@ -9,28 +9,25 @@ import { FileTree } from "./file-tree.ts";
 import { type LatencyModel, type LatencySampler, latencySampler } from "../network/latency.ts";
 
 /**
- * What a fault does to a disk. If there are several, the largest factor applies, and failures combine like
- * independent ones.
+ * The effect of a fault on a disk. With several faults, the largest delay applies, and failure probabilities combine
+ * independently.
  */
 export interface DiskCondition {
-  /**
-   * Multiplies the time that the disk takes, 1 or more. When it is lifted, work under way continues at full
-   * speed.
-   */
+  /** Multiplies the disk's latency, by 1 or more. When the fault ends, work in progress continues at full speed. */
   readonly delayFactor?: number;
-  /** When the delay is lifted at the latest. A blocking sync has to know that in advance. */
+  /** The latest time at which the delay ends. A blocking sync needs to know that in advance. */
   readonly untilUs?: number;
-  /** The disk refuses appends and replacements, and its content stays unchanged. */
+  /** If true, the disk rejects appends and replacements, and its content stays unchanged. */
   readonly isFull?: boolean;
   /** Probability that a sync or a replacement fails. */
   readonly failure?: number;
 }
 
 export interface DiskStatistics {
-  /** How many syncs the disk made. Calls that wait at the same time share one. */
+  /** The number of syncs that the disk performed. Calls that wait at the same time share one. */
   syncs: number;
   failures: number;
-  /** Appends and replacements that found no room. */
+  /** The number of writes that were rejected because the disk was full. */
   refused: number;
   bytesWritten: number;
   /** Bytes that were appended, not synced, and lost in a crash. */
@@ -47,20 +44,20 @@ export const NO_DISK_STATISTICS: Readonly<DiskStatistics> = {
   bitsFlipped: 0,
 };
 
-/** What a disk needs from its machine. */
+/** The parts of a machine that its disk needs. */
 export interface DiskHost {
   readonly id: string;
   readonly lane: number;
   /** Runs a function as soon as the machine is free. */
   enter(work: () => void): void;
-  /** Charges the machine for its work. */
+  /** Charges the machine's CPU for disk operations. */
   readonly cpu?: { append(bytes: number): void; sync(): void } | null;
 }
 
-/** What a disk needs to know about the incarnation of the machine that uses it. */
+/** The incarnation of a machine that uses the disk. */
 export interface DiskUser {
   readonly isAlive: boolean;
-  /** Counts an action of an incarnation that is over. */
+  /** Counts an action attempted by an incarnation that has already ended. */
   countGhost(): void;
 }
 
@@ -68,13 +65,13 @@ export const DEFAULT_SYNC_LATENCY: LatencyModel = { kind: "constant", ms: 1 };
 
 const POWER_CUT: BlockingSync = { result: "power-cut", tookUs: 0 };
 
-/** A call of the disk: the identity of its choices, and who waits for its end. */
+/** One call to the disk: the identity of its random choices, and the promise for its result. */
 class Call<Result = never> {
-  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
   declare readonly cause: Cause;
   declare readonly ordinal: number;
   declare readonly ended: Promise<Result>;
-  /** Null while the caller is running. Later the answer waits until the machine is free. */
+  /** Null while the caller is still running. Afterwards the result is delivered through this host, once it is free. */
   declare host: DiskHost | null;
   declare private onResult: (result: Result) => void;
   declare private onFailure: (error: unknown) => void;
@@ -102,14 +99,14 @@ class Call<Result = never> {
 
 type Identity = Pick<Call, "cause" | "ordinal">;
 
-/** A piece of work of the disk: a read, a replacement, or a sync for all calls that came before it began. */
+/** One unit of disk work: a read, a replacement, or a sync shared by all calls that arrived before it began. */
 interface Work {
   startUs: number;
   dueUs: number;
   readonly factor: number;
   readonly isSync: boolean;
   readonly isFailing: boolean;
-  /** One for each call. */
+  /** The completion event of each call that waits for this work. */
   readonly events: Scheduled[];
 }
 
@@ -124,28 +121,25 @@ interface PowerCut {
 }
 
 /**
- * The disk of a machine. It does one thing at a time. A sync or a replacement takes a time from the latency
- * model, and calls that come meanwhile wait for the next one. Appending takes no time, because it only fills
- * a buffer.
+ * The disk of a machine, which does one thing at a time. A sync or a replacement takes a time drawn from the latency model, and
+ * calls that arrive meanwhile wait. Appending takes no time, because it only fills a buffer.
  *
- * Each call completes as a kernel event of its own, in the machine's lane and in the cause of the call. So a
- * crash drops it, and a busy machine receives the answer when it is free again. `DiskFile` decides which
- * bytes survive a crash.
+ * Each call completes as its own kernel event, in the machine's lane and with the cause of the call. So a crash drops it, and a
+ * busy machine receives the result when it is free again. `DiskFile` decides which bytes survive a crash.
  *
- * After a failed sync, no bytes since the last successful one are safe, and later ones never become safe
- * until the file is replaced, even if later syncs succeed. Real kernels do the same when they mark pages as
- * clean that they could not write.
+ * After a failed sync, nothing written since the last successful one becomes durable until the file is replaced, even if later
+ * syncs succeed. Real kernels behave this way when they mark pages as clean that they could not write.
  */
 export class SimulatedDisk {
   readonly file = new DiskFile();
   readonly files: FileTree;
   /** When the last blocking sync ends. */
   blockedUntilUs = 0;
-  /** The limit for all files together. */
+  /** The size limit for all files together. */
   capacityBytes = Infinity;
-  /** Goes up when the machine gets another disk. */
+  /** Incremented when the machine gets another disk. */
   private number = 1;
-  /** Backups by their owner, and disks of earlier clusters by their number of resizes. */
+  /** Backups, keyed by their owner, and disks from earlier clusters, keyed by the number of resizes. */
   private images: Map<object | number, DiskImage> | null = null;
   private readonly kernel: Kernel;
   private readonly host: DiskHost;
@@ -163,10 +157,10 @@ export class SimulatedDisk {
   private factor = 1;
   private isFull = false;
   private failure = 0;
-  /** The work under way, followed by the work that waits, in order. */
   private powerLossCount = 0;
+  /** The work in progress, followed by the queued work. */
   private works: Work[] = [];
-  /** Calls that came after a replacement began. They run when it is done. */
+  /** Calls that arrived during a replacement, and run when it is done. Null if no replacement is in progress. */
   private later: (() => void)[] | null = null;
   private powerCut: PowerCut | null = null;
 
@@ -193,7 +187,7 @@ export class SimulatedDisk {
     this.powerSite = site(`${label}/power`);
   }
 
-  /** The disk as one incarnation of the machine may use it. */
+  /** Creates the disk interface for one incarnation. Its calls never complete once that incarnation has ended. */
   port(user: DiskUser): DiskPort {
     return {
       number: this.number,
@@ -225,7 +219,7 @@ export class SimulatedDisk {
     return this.works.some(({ isSync, dueUs }) => isSync && dueUs > this.kernel.nowUs);
   }
 
-  /** Cuts the power at some moment of the next sync, unless its owner cancels that before. */
+  /** Arranges a power cut at a random moment of the next sync, unless the owner disarms it first. */
   armPowerCut(owner: object, cut: () => void): void {
     this.powerCut = { owner, cut, event: null };
   }
@@ -238,9 +232,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * The machine has crashed. All its calls are dropped.
+   * Handles a crash of the machine, which drops all pending calls.
    *
-   * @param keepsCache only the process has died: unsynced data stays, though a later power cut may still take it
+   * @param keepsCache true if only the process died, so that unsynced data stays until a later power cut
    */
   crash(keepsFile: boolean, keepsCache = false): void {
     const { file, statistics } = this;
@@ -269,17 +263,17 @@ export class SimulatedDisk {
     (this.images ??= new Map()).set(owner, takeImage(this));
   }
 
-  /** The machine must be down. */
+  /** Restores the owner's backup. The machine must be down. */
   restoreBackup(owner: object): void {
     this.mount(owner, "disk.older");
   }
 
-  /** Provides the disk that `mountForeign` will use. */
+  /** Stores the disk image that `mountForeign` will use. */
   keepForeign(resizes: number, image: DiskImage): void {
     (this.images ??= new Map()).set(resizes, image);
   }
 
-  /** The machine must be down. */
+  /** Swaps in a disk from an earlier cluster. The machine must be down. */
   mountForeign(resizes: number): void {
     this.mount(resizes, "disk.foreign");
     this.number++;
@@ -305,7 +299,7 @@ export class SimulatedDisk {
     return !this.isFull && bytes <= this.freeBytes();
   }
 
-  /** The old file takes its space until the new one is complete. */
+  /** Whether the new file fits beside the old one, which keeps its space until the replacement is complete. */
   private replacementFits(): boolean {
     return (
       this.capacityBytes === Infinity ||
@@ -314,9 +308,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * Flips one bit of the safe bytes. The milder the choice, the later in the file.
+   * Flips one bit of a file's durable bytes. Milder choices pick a bit closer to the end.
    *
-   * @param name a file of the tree. Default: the disk's single file
+   * @param name a file of the tree; by default the disk's single file
    */
   rot(name?: string): void {
     const file = name === undefined ? this.file : this.files.fileNamed(name);
@@ -422,15 +416,15 @@ export class SimulatedDisk {
   }
 
   /**
-   * How many parts of a new file the disk takes when its replacement begins. The machine goes on working while the disk takes
-   * the others, as with real files.
+   * Draws how many parts of a new file are written when its replacement begins. The rest are read from the machine later, while
+   * it keeps working, as with real files.
    */
   private partsAtOnce({ cause, ordinal }: Identity): number {
     const quantile = this.kernel.chooser.quantile(this.partsSite, cause, ordinal);
     return Math.floor(quantile / (1 - quantile));
   }
 
-  /** Runs a call, after the replacement before it if there is one. */
+  /** Runs a call now, or after the replacement that is in progress. */
   private inTurn<Result>(carryOut: (call: Call<Result>) => void): Promise<Result> {
     const { cause } = this.kernel;
     const call = new Call<Result>(cause, cause.nextOrdinal(DISK_PLACES + this.host.lane));
@@ -472,7 +466,7 @@ export class SimulatedDisk {
     events.push(this.kernel.schedule(dueUs, tie, this.host.lane, cause, fire));
   }
 
-  /** Continues all work at the disk's present speed. */
+  /** Reschedules all pending work after a slowdown has ended. */
   private speedUp(): void {
     const { kernel, factor } = this;
     let freeUs = kernel.nowUs;
@@ -531,14 +525,11 @@ export class SimulatedDisk {
   }
 }
 
-/** What an incarnation gets that is over. */
+/** Returns a promise that never settles, for a call by an incarnation that has ended. */
 function never(user: DiskUser): Promise<never> {
   user.countGhost();
   return new Promise(() => {});
 }
 
-/**
- * Choices of a disk have ordinals of their own within a cause, apart from those of links, detours and random
- * numbers.
- */
+/** An offset that gives disk choices their own ordinal counters within a cause, apart from links, detours and random numbers. */
 const DISK_PLACES = 0x18000000;

@@ -1,10 +1,10 @@
-/** Files and folders on a disk, and what a crash does to them. */
+/** Simulates the files and folders on a disk, including what a crash does to them. */
 import type { Attributes, StoredFile } from "./stored-file.ts";
 
-/** How often the file system writes its journal of names, as on a usual Linux system. */
+/** The file system's journal commit interval, as on a typical Linux system. Older directory changes are durable. */
 const COMMITTED_US = 5_000_000;
 
-/** Marks something that was on the disk from the start and has been removed. */
+/** Marks a preinstalled file or folder that has been removed. */
 export const GONE = Symbol("gone");
 
 export type Entry = StoredFile | Folder;
@@ -12,7 +12,7 @@ export type Entry = StoredFile | Folder;
 export class Folder {
   readonly kind = "folder";
   readonly entries = new Map<string, Entry | typeof GONE>();
-  /** Whether the files that were on the disk from the start are visible here too. */
+  /** Whether preinstalled files (those on the disk from the start) are also visible in this folder. */
   readonly isOpen: boolean;
   readonly attributes: Attributes;
 
@@ -22,48 +22,52 @@ export class Folder {
   }
 }
 
-/** A change of one name. Null means that the name no longer exists. */
+/** A change to one directory entry. A null `entry` removes the name. */
 export interface Renaming {
   readonly folder: Folder;
   readonly name: string;
   readonly entry: Entry | typeof GONE | null;
 }
 
-/** Learns of changes as they happen, as through inotify. */
+/** Receives notifications of changes as they happen, like inotify. */
 export interface FileObserver {
-  /** The content or the attributes have changed. */
+  /** Called after an entry's content or attributes have changed. */
   modified(entry: Entry): void;
-  /** These names are about to change. */
+  /** Called just before directory entries change. */
   renaming(renamings: readonly Renaming[]): void;
-  /** Bytes were written to it. */
+  /** Called after bytes were written to a file. */
   written?(file: StoredFile): void;
   synced?(file: StoredFile): void;
-  /** A crash is about to undo what was not synced. @returns what is called afterwards */
+  /**
+   * Called before a crash undoes unsynced changes.
+   *
+   * @returns a function to call after the crash
+   */
   crashing?(): () => void;
 }
 
 interface Change {
   readonly atUs: number;
   readonly renamings: readonly Renaming[];
-  /** Whether it moves or removes a folder. */
+  /** Whether the change moves or removes a folder. */
   readonly displacesFolder: boolean;
   readonly undo: () => void;
 }
 
 /**
- * A tree of files and folders. A crash undoes the last few changes of names that no sync has covered. The bytes of a file are
- * separate, so after a crash a new name may exist while its bytes are lost.
+ * A tree of files and folders. A crash undoes some of the latest directory changes that no sync has covered. File contents are
+ * tracked separately, so after a crash a new file may exist while its bytes are lost.
  */
 export class FileTree {
   root = createRoot();
-  /** Whether a sync covers only the names that `coveredBy` finds. Otherwise it covers all. */
+  /** If true, a sync makes only the directory changes that `coveredBy` finds durable. Otherwise it makes all of them durable. */
   readonly isStrict: boolean;
   private readonly now: () => number;
   private unsafe: Change[] = [];
   private numberCount = 1;
   private observers: Set<FileObserver> | null = null;
 
-  /** @param now returns the present, in microseconds of virtual time */
+  /** @param now returns the current virtual time in microseconds */
   constructor(now: () => number, isStrict = true) {
     this.isStrict = isStrict;
     this.now = now;
@@ -89,13 +93,12 @@ export class FileTree {
     for (const observer of this.observers ?? []) observer.modified(entry);
   }
 
-  /** Writes bytes to a file. */
   write(file: StoredFile, offset: number, bytes: Uint8Array): void {
     file.write(offset, bytes, this.now());
     for (const observer of this.observers ?? []) observer.written?.(file);
   }
 
-  /** Applies all changes together. */
+  /** Applies several directory changes atomically. */
   change(renamings: readonly Renaming[]): void {
     this.forgetSafe();
     for (const observer of this.observers ?? []) observer.renaming(renamings);
@@ -113,7 +116,11 @@ export class FileTree {
     });
   }
 
-  /** @returns the function to call when the disk has answered. What changes until then is not covered */
+  /**
+   * Starts a sync of a file or folder, which does not cover later changes.
+   *
+   * @returns the function to call when the disk has completed the sync
+   */
   beginSync(entry: Entry): (isOk: boolean) => void {
     const file = entry.kind === "file" ? entry : null;
     const length = file?.length ?? 0;
@@ -128,12 +135,12 @@ export class FileTree {
     };
   }
 
-  /** Makes all present names survive a crash. */
+  /** Makes all current directory entries durable. */
   makeSafe(): void {
     this.unsafe = [];
   }
 
-  /** As the command `sync`, in no time. */
+  /** Syncs everything instantly, like the `sync` command. */
   syncAll(): void {
     for (const file of filesIn(this.root)) this.beginSync(file)(true);
     this.makeSafe();
@@ -183,8 +190,8 @@ export class FileTree {
 }
 
 /**
- * The sync of a folder covers the changes of its names. That of a file covers its creation, but no rename. Both include the earlier
- * changes that these build on, so that undoing the others leaves a tree that could exist.
+ * The directory changes that a sync makes durable. Syncing a folder covers the changes to its entries. Syncing a file covers its
+ * creation, but no rename. Both include the earlier changes that these depend on, so that undoing the rest leaves a valid tree.
  */
 function coveredBy(synced: Entry, changes: readonly Change[]): ReadonlySet<Change> {
   const covered = new Set<Change>();
