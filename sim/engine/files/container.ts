@@ -1,6 +1,6 @@
-/** What a command with `--container` passes to the one that it starts in the container. */
+/** The environment variables that a command with `--container` passes to the command that it starts in the container. */
 
-/** Set in the container. */
+/** This variable is set inside the container. */
 export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
 
 /** The arguments as JSON. They may hold passwords, so they are not on the command line of Docker. */
@@ -9,16 +9,16 @@ export const ARGUMENTS_VARIABLE = "CACHE_SIM_ARGUMENTS";
 /** Set on Windows only: the repository on the host, as `C:/shop`. Elsewhere it has the same path in the container. */
 export const HOST_ROOT_VARIABLE = "CACHE_SIM_HOST_ROOT";
 
-/** `C:/shop` is mounted at `/c/shop`. */
+/** Maps a Windows path to its mount point in the container: `C:/shop` becomes `/c/shop`. */
 export const mountPointOf = (hostRoot: string): string =>
   `/${hostRoot.charAt(0).toLowerCase()}${hostRoot.slice(2)}`;
 
-/** How HTML and URLs may spell a character of a path. */
+/** Matches an HTML entity or a percent-encoded character in a path. */
 const ESCAPED = "&#?\\w+;|(?:%[0-9A-F]{2})+";
 
 /**
- * Makes the paths in a report or a message open on the host. Windows takes slashes, which need no escape in any format. It is not for
- * plans and traces, which only the container reads.
+ * Rewrites container paths in a report or a message to Windows host paths. It uses forward slashes, which Windows accepts and no
+ * format needs to escape. Do not use it for plans and traces, which only the container reads.
  */
 export function withHostPaths(text: string): string {
   const root = process.env[HOST_ROOT_VARIABLE];
@@ -36,5 +36,5 @@ export function withHostPaths(text: string): string {
   );
 }
 
-/** What a printed command needs in order to work on the host. */
+/** The `--container` flag, if a printed command needs it to work on the host. */
 export const containerFlag = (): string[] => (CONTAINER_VARIABLE in process.env ? ["--container"] : []);

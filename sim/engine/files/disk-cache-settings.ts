@@ -1,16 +1,16 @@
-/** What the threads of a process must agree on for `disk-cache.ts`. A thread imports this before it starts others. */
+/** Settings of `disk-cache.ts` that all threads of a process must share. A thread imports this file before it starts other threads. */
 import { randomUUID } from "node:crypto";
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
-/** `off`, or the folder below which entries are kept. */
+/** The environment variable that sets the cache's parent folder, or disables the cache with `off`. */
 export const CACHE_VARIABLE = "CACHE_SIM_CACHE";
 
 const NAME = "cache-sim-entries";
 
-/** For entries that end with this process. It is made when the first is written. */
+/** The folder for entries that last only as long as this process. It is created when the first one is written. */
 export const TEMPORARY_FOLDER = (getEnvironmentData(NAME) as string | undefined) ?? chooseFolder();
 
 function chooseFolder(): string {
@@ -20,7 +20,7 @@ function chooseFolder(): string {
     try {
       rmSync(folder, { recursive: true, force: true });
     } catch {
-      // An error here would change the exit code.
+      // Ignore errors, which would change the exit code.
     }
   });
   return folder;

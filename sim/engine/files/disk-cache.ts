@@ -1,9 +1,9 @@
 /**
- * Keeps on disk what is the same each time, by the hash of all that it depends on. An entry is one file with a checksum, which
- * appears whole or not at all. So any of them may be missing or damaged, and any number of commands may share them.
+ * A disk cache for deterministic results, keyed by the hash of all their inputs. Each entry is one file with a checksum, written
+ * atomically. Any entry may be missing or damaged without harm, and any number of commands may share the cache.
  *
- * Entries hold code and secrets, so only a folder that is the user's alone is used. If there is none, or it is full or switched
- * off, the threads of a process share a temporary one.
+ * Entries hold code and secrets, so only a folder that is private to the user is used. If there is none, or it is full or
+ * disabled, the threads of a process share a temporary folder.
  */
 import { createHash, randomUUID } from "node:crypto";
 import {
@@ -28,20 +28,26 @@ import { makeFolder } from "./write-file.ts";
 import { withoutPool } from "./without-pool.ts";
 
 const BYTES_MAX = 2 ** 30;
-/** A larger entry would push out too many others. */
+/** The size limit of one entry. A larger one would evict too many others. */
 const ENTRY_BYTES_MAX = BYTES_MAX / 4;
-/** Looking at all entries takes time, so it follows only the writing of a large one, and of one in 256 others. */
+/** Eviction scans all entries, so it runs only after writing an entry of at least this size, and after one in 256 smaller ones. */
 const LARGE_BYTES = 2 ** 20;
 const BLOCK_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 
-/** JSON data: all that an entry depends on, besides the builds of the simulator and of Node.js. */
+/**
+ * A cache key: JSON data with all inputs of an entry, except the versions of the simulator and Node.js, which are added
+ * automatically.
+ */
 export type EntryKey = readonly unknown[];
 
 export interface EntryOptions {
-  /** For what a tool makes, such as a compiler. Its key is complete, so it serves every build. */
+  /**
+   * True for the output of an external tool, such as a compiler. Its key is complete, so it is shared by all builds of the
+   * simulator.
+   */
   readonly isOfTool?: boolean;
-  /** No other process gets it. */
+  /** True if the entry must not be shared with other processes. */
   readonly isTemporary?: boolean;
 }
 
@@ -50,7 +56,7 @@ const START_FOLDER = process.cwd();
 export const hashOf = (data: string | Uint8Array): string =>
   createHash("sha256").update(data).digest("hex").slice(0, 32);
 
-/** Null if it is switched off. */
+/** The folder of the cache, or null if the cache is disabled. */
 export function cacheFolder(): string | null {
   const { [CACHE_VARIABLE]: chosen = "", XDG_CACHE_HOME } = process.env;
   if (/^(?:off|no|false|0)$/i.test(chosen)) return null;
@@ -59,7 +65,7 @@ export function cacheFolder(): string | null {
 
 const temporaryFolder = (): string => TEMPORARY_FOLDER;
 
-/** False also if it does not exist. Whoever restores a folder, as a CI service does, may have opened it to others. */
+/** Whether the folder exists and belongs to the user. It also resets the permissions, which restoring a CI cache may have widened. */
 function isPrivate(folder: string): boolean {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined || process.getuid === undefined) return found !== undefined;
@@ -86,11 +92,11 @@ function hashBuild(): string {
 const nameOf = (key: EntryKey, { isOfTool = false }: EntryOptions): string =>
   `${isOfTool ? "tools" : buildHash()}/${hashOf(JSON.stringify(key))}`;
 
-/** With the name, so that one entry cannot pass for another. */
+/** The checksum covers the entry's name too, so that one entry's file cannot be mistaken for another's. */
 const checksumOf = (name: string, bytes: Uint8Array): Buffer =>
   createHash("sha256").update(name).update(bytes).digest();
 
-/** Tries the places in their order, and gives the first result. An error of the disk counts as none. */
+/** Runs `work` in each folder in turn, and returns the first result. A disk error counts as no result. */
 function firstIn<T>(places: readonly (() => string | null)[], work: (folder: string) => T): T | undefined {
   for (const place of places) {
     try {
@@ -98,16 +104,17 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
       const result = folder === null ? undefined : withoutPool(() => work(folder));
       if (result !== undefined) return result;
     } catch {
-      // The next may do.
+      // Try the next folder.
     }
   }
   return undefined;
 }
 
-/** Undefined if it is missing or damaged. */
+/** Reads a cache entry. Returns undefined if it is missing or damaged. */
 export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
   const name = nameOf(key, options);
-  // What this process could not write is newer than what lies in its place.
+  // Look in the temporary folder first: an entry is there if the shared folder rejected it, and is then newer than the shared
+  // one.
   return firstIn([temporaryFolder, cacheFolder], (folder) => {
     const path = join(folder, name);
     if (!existsSync(path) || !isPrivate(folder)) return undefined;
@@ -123,11 +130,11 @@ function markAsUsed(path: string): void {
   try {
     utimesSync(path, performance.timeOrigin / 1000, performance.timeOrigin / 1000);
   } catch {
-    // It is still good on a disk that is read-only.
+    // Ignore the error: the entry is still usable on a read-only disk.
   }
 }
 
-/** Does nothing if no disk takes it. @param value what `structuredClone` can copy */
+/** Writes a cache entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can copy. */
 export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions = {}): void {
   const name = nameOf(key, options);
   let bytes: Buffer | undefined;
@@ -142,7 +149,7 @@ export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions 
   });
 }
 
-/** @returns its path */
+/** Writes a file atomically. Returns its path, or undefined if the folder is not private. */
 function put(folder: string, name: string, bytes: Uint8Array): string | undefined {
   makeFolder(dirname(folder));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -160,7 +167,7 @@ function put(folder: string, name: string, bytes: Uint8Array): string | undefine
   return path;
 }
 
-/** For a function whose key has all that it reads. */
+/** Returns the cached result of `compute`, or computes and stores it. The key must contain all of its inputs. */
 export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOptions): T {
   const found = readEntry(key, options) as readonly [T] | undefined;
   if (found !== undefined) return found[0];
@@ -169,7 +176,10 @@ export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOption
   return result;
 }
 
-/** A file with just these bytes, as a library has to be. All threads get the same path. Undefined if no disk takes it. */
+/**
+ * Stores bytes as a plain file, as needed for a native library. Returns the same path in all threads, or undefined if no folder
+ * is writable.
+ */
 export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
   const name = `${nameOf(key, { isOfTool: true })}.file`;
   return firstIn([cacheFolder, temporaryFolder], (folder) => {
@@ -179,7 +189,7 @@ export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
   });
 }
 
-/** Also the drafts that killed commands have left. @returns the bytes that it has freed */
+/** Removes the least recently used files, including drafts left by killed commands, until the folder fits. @returns the bytes freed */
 export function removeOldest(folder: string, bytesMax: number): number {
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).flatMap((name) => {
     const path = join(folder, name);

@@ -7,7 +7,7 @@ export class UnreadableError extends Error {
   override readonly name = "UnreadableError";
 }
 
-/** @param name for the message, which shows nothing of the content @throws UnreadableError */
+/** Reads a user's text file. Errors call it `name`, and never quote its content. @throws UnreadableError */
 export function readUserText(path: string, name: string): string {
   try {
     return decodeText(readFileSync(path));
@@ -33,7 +33,7 @@ export function parseEnvFile(bytes: Uint8Array): Record<string, string> {
   }
 }
 
-/** `${NAME}` stands for another variable of the file. Any other `$` stays, since passwords have them. @throws UnreadableError */
+/** Reads an env file, and expands `${NAME}` to its other variables. Any other `$` is kept, as in passwords. @throws UnreadableError */
 export function readEnvFile(path: string, name: string): Record<string, string> {
   const values = new Map(Object.entries(parse(readUserText(path, name))));
   for (const [key, value] of values) {

@@ -1,6 +1,6 @@
 /**
- * Tells all threads that the temporary folder had no room. A server that cannot write answers with errors, and a service passes them
- * on, so the cause would look like a finding. Whoever keeps or reports a result asks here first.
+ * Notifies all threads that the disk of the temporary folder was full. A server that cannot write responds with errors, and a
+ * service passes them on, so a full disk would look like a finding. Code that stores or reports a result checks here first.
  */
 import { statfsSync } from "node:fs";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
@@ -18,14 +18,17 @@ const [COUNT, LENGTH] = [0, 1];
 const HEADER_BYTES = 8;
 const PATH_BYTES_MAX = 4096;
 
-/** How often a disk was full, and the latest folder. A thread imports this before it starts others. */
+/**
+ * Shared memory with the number of full-disk errors and the latest folder. A thread imports this file before it starts other
+ * threads.
+ */
 const memory =
   (getEnvironmentData(NAME) as SharedArrayBuffer | undefined) ??
   new SharedArrayBuffer(HEADER_BYTES + PATH_BYTES_MAX);
 setEnvironmentData(NAME, memory);
 const header = new Int32Array(memory, 0, 2);
 
-/** @returns the error to throw */
+/** Records a full disk for all threads. @returns the error to throw */
 export function noteFullDisk(folder: string): FullDiskError {
   Atomics.store(header, LENGTH, Buffer.from(memory, HEADER_BYTES).write(folder));
   Atomics.add(header, COUNT, 1);
@@ -41,12 +44,15 @@ export function watchForFullDisk(): () => void {
   };
 }
 
-/** What libuv and libc call ENOSPC and EDQUOT. Only the text of an error is left after another thread or process. */
+/** The libuv and libc messages for ENOSPC and EDQUOT. An error from another thread or process keeps only its text, not its code. */
 const NO_ROOM = /no space left on device|disk quota exceeded/i;
 
 export const saysNoRoom = (text: string): boolean => NO_ROOM.test(text);
 
-/** For work that writes below a temporary folder, by itself or through other programs. @throws FullDiskError */
+/**
+ * Runs work that writes to a temporary folder, directly or through other programs. @throws FullDiskError if it fails on a full
+ * disk
+ */
 export function inTemporaryFolder<T>(folder: string, work: () => T): T {
   try {
     return work();

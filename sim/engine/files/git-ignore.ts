@@ -3,9 +3,9 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 
 /**
- * Which of these files git ignores. Where git cannot tell, as in a copy without `.git`, the `.gitignore` files are read. So they
- * are for a project that lies in an ignored folder of another repository.
- * What does not exist, or cannot be reached, is judged by its path.
+ * Returns the files that git ignores. The `.gitignore` files are parsed directly if git cannot decide, as in a copy without
+ * `.git`, or for a project inside an ignored folder of another repository. A file that is missing or inaccessible is judged by
+ * its path.
  */
 export function ignoredAmong(files: readonly string[]): Set<string> {
   const byProject = new Map<string, string[]>();
@@ -33,7 +33,7 @@ function ignoredIn(project: string, files: readonly string[]): string[] {
         encoding: "utf8",
       })
     : undefined;
-  // It exits with 1 if it ignores none.
+  // `git check-ignore` exits with 1 if none of the paths is ignored.
   const ignored = answer?.status === 0 || answer?.status === 1 ? answer.stdout.split("\0") : null;
   const isInIgnored = ignored?.includes(project) === true;
   return files.filter((_, at) => {
@@ -51,7 +51,7 @@ function realPath(file: string): string {
   return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
 }
 
-/** The nearest first. */
+/** The ancestors of a path, nearest first. */
 function foldersAbove(path: string): string[] {
   const folder = dirname(path);
   return folder === path ? [] : [folder, ...foldersAbove(folder)];

@@ -3,20 +3,20 @@
  * after the indentation of a line, and `##[` anywhere (`ActionCommand.cs` of actions/runner). Azure's agent takes `##vso[` anywhere.
  */
 
-/** The variables by which these runners make themselves known. */
+/** The environment variables that identify GitHub Actions and Azure Pipelines. */
 export const RUNNER_VARIABLES = ["GITHUB_ACTIONS", "TF_BUILD"] as const;
 
-/** The last character of each prefix. */
+/** Matches the last character of each command prefix: `::`, `##[` or `##vso[`. */
 const PREFIX_END = /(?<=^[\s\u0085]*:):|(?<=##(?:vso)?)\[/gm;
-/** No prefix is longer. */
+/** The length of the longest command prefix, `##vso[`. */
 const PREFIX_LENGTH_MAX = 6;
 
 /**
- * Makes a function that disarms the commands in the pieces of one stream, also those that span two pieces. The escapes are JSON's, so
- * a document keeps its value.
+ * Creates a function that escapes CI commands in the chunks of one stream, including commands that span two chunks. It uses JSON
+ * escapes, so a JSON document keeps its value.
  */
 export function createCommandEscaper(): (piece: string) => string {
-  /** The end of the unfinished line. */
+  /** The last characters of the unfinished line, which may be the start of a command prefix. */
   let open = "";
   return (piece) => {
     const text = open + piece;

@@ -1,4 +1,4 @@
-/** All text leaves the process through here, and loses its secrets: files, the terminal, and the messages of tests. */
+/** Redacts secrets from all text that leaves the process: files, terminal output, and test failure messages. */
 import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
@@ -6,13 +6,16 @@ import { knownSecrets, mapLeaves } from "../text/secrets.ts";
 import { withHostPaths } from "./container.ts";
 import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";
 
-/** The content policy of a page has the hashes of its script and style. Its payload was hidden before it was packed. */
+/**
+ * Matches HTML parts that must not change: the page's CSP has the hashes of its script and style, and its payload is already
+ * redacted.
+ */
 const FIXED_HTML = /(<style>.*?<\/style>|<script(?: type="text\/plain" id="payload")?>.*?<\/script>)/s;
 
-/** By system name: replaces the secrets in a plan by references, which `System.revealSecrets` resolves. */
+/** Each system's function that replaces the secrets in a plan by references, which `System.revealSecrets` resolves. */
 export const planRedactors = new Map<string, (plan: Plan) => Plan>();
 
-/** The text without secrets. JSON and markup stay valid, and plans replay as before. */
+/** Redacts the secrets in a text. JSON and markup stay valid, and plans replay as before. */
 export function outputText(text: string): string {
   if (!knownSecrets.isUsed) return text;
   const data = jsonIn(text);
@@ -24,7 +27,7 @@ export function outputText(text: string): string {
     .join("");
 }
 
-/** The same for a long text in pieces, which may be parts of any syntax. */
+/** Like `outputText`, for a long text in pieces, which may be incomplete fragments of JSON or markup. */
 export function* outputPieces(pieces: Iterable<string>): Generator<string> {
   for (const piece of pieces) {
     if (!knownSecrets.isUsed) yield piece;
@@ -34,15 +37,12 @@ export function* outputPieces(pieces: Iterable<string>): Generator<string> {
 
 type Write = (chunk: unknown, ...rest: unknown[]) => boolean;
 
-/** The `write` of each guarded stream, as it was. */
+/** The original `write` method of each guarded stream. */
 const unguarded = new WeakMap<object, Write>();
 
 const shownText = (text: string): string => withHostPaths(outputText(text));
 
-/**
- * From now on, whatever anybody writes to the stream goes through {@link outputText} and {@link withHostPaths}, and is no command
- * to the CI runner.
- */
+/** Patches a stream so that all later writes go through {@link outputText} and {@link withHostPaths}, and have CI commands escaped. */
 export function guardStream(stream: NodeJS.WritableStream, env: NodeJS.ProcessEnv): void {
   if (unguarded.has(stream)) return;
   const write = stream.write.bind(stream) as Write;
@@ -63,7 +63,10 @@ export function writeLogCommands(stream: NodeJS.WritableStream, commands: string
   (unguarded.get(stream) ?? (stream.write.bind(stream) as Write))(shownText(commands));
 }
 
-/** Passes on what the user's own command prints on their terminal. They may need a token in it, as that of a link to sign in. */
+/**
+ * Forwards the output of the user's own command without redaction, because the user may need a token in it, such as a sign-in
+ * link.
+ */
 export function writeUnchanged(stream: NodeJS.WritableStream, bytes: Uint8Array): void {
   (unguarded.get(stream) ?? (stream.write.bind(stream) as Write))(bytes);
 }
@@ -85,7 +88,7 @@ function jsonText(data: object, text: string): string {
   return JSON.stringify(shown, null, /^.\n( +)/.exec(text)?.[1]) + (text.endsWith("\n") ? "\n" : "");
 }
 
-/** The names of fields are our own here, and say nothing about secrets. */
+/** Redacts JSON data. Its field names are the simulator's own, so they are not used to guess which values are secret. */
 function shownData(data: unknown): unknown {
   if (isPlan(data)) return planRedactors.get(data.system)?.(data) ?? data;
   if (Array.isArray(data)) return data.map(shownData);

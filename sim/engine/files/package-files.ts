@@ -8,18 +8,17 @@ import { pathToFileURL } from "node:url";
  */
 const ROOT = new URL("./", pathToFileURL(createRequire(import.meta.url).resolve("cache-sim/package.json")));
 
-/** @param path relative to the folder of this package, such as `templates/` */
+/** The URL of a file in this package. `path` is relative to the package's folder, such as `templates/`. */
 export function packageFile(path: string): URL {
   return new URL(path, ROOT);
 }
 
-/** The version of this package. */
 export function packageVersion(): string {
   const { version } = JSON.parse(readFileSync(packageFile("package.json"), "utf8")) as { version: string };
   return version;
 }
 
-/** Modules that worker threads load by their file, and so as JavaScript. `bundle.js` uses the same names. */
+/** The bundled modules that worker threads and child processes load by path. `bundle.js` uses the same names. */
 export type ThreadModule =
   | "worker"
   | "replayer"

@@ -13,11 +13,11 @@ import { readCalibration } from "./read-calibration.ts";
 /** Reads the files that scenarios name, each once: recorded traces and calibrations. */
 export interface RecordingReader {
   /**
-   * Adds the rows of its recorded trace to a scenario, and the costs of its calibration, if it has them.
+   * Loads the recorded trace and the CPU calibration that a scenario names, and adds them to it.
    *
-   * @param file the scenario's file; their paths are relative to its folder
-   * @param policies the calibration must have these
-   * @throws RecordingError if one cannot be used
+   * @param file the scenario's file, to whose folder their paths are relative
+   * @param policies the policies that the calibration must cover
+   * @throws RecordingError if either file cannot be used
    */
   complete(scenario: Scenario, file: string, policies?: readonly string[]): Promise<Scenario>;
   /** One line for each trace with rows that could not be used. */

@@ -11,7 +11,7 @@ const HEADER = "# Reports that cache-sim generated. To commit them, empty this f
 /** Maps each folder that receives reports to the folder with its `.gitignore`. */
 const folders = new Map<string, string>();
 
-/** From now on, git ignores the output that this thread writes to the folder. @returns the folder */
+/** Registers a report folder, so that git ignores the files that this thread writes to it from now on. @returns the folder */
 export function useReportFolder(folder: string): string {
   const path = resolve(folder);
   // The `.gitignore` at the top of a project belongs to the user, even before it exists.
@@ -23,7 +23,7 @@ export function useReportFolder(folder: string): string {
 const isInRepository = (path: string): boolean =>
   existsSync(join(path, ".git")) || (dirname(path) !== path && isInRepository(dirname(path)));
 
-/** Leaves a `.gitignore` of the user unchanged. */
+/** Adds a file to the `.gitignore` of its report folder, if it is in one. A `.gitignore` that the user wrote is left unchanged. */
 export function ignoreIfReport(file: string): void {
   const folder = folders.get(dirname(resolve(file)));
   if (folder === undefined) return;

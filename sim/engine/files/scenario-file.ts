@@ -5,7 +5,7 @@ import type { Loaded } from "../plan/load/load-problem.ts";
 import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
 import { isShippedScenario } from "./shipped-files.ts";
 
-/** Reads a scenario to run it, and notes whether it is one of this package. */
+/** Reads a scenario file, and sets `isShipped` if it is one of this package's scenarios. */
 export function readScenarioFile(file: string, known: Omit<KnownNames, "systems">): Loaded<Scenario> {
   const loaded = readScenario(file, known);
   if (!loaded.ok || !isShippedScenario(file)) return loaded;
@@ -13,8 +13,8 @@ export function readScenarioFile(file: string, known: Omit<KnownNames, "systems"
 }
 
 /**
- * Leaves out the scenarios of this package that cannot belong to any of these sets, because their text does not have the
- * tag. Parsing all of them would take longer than anything else before the first run.
+ * Filters out shipped scenarios whose text contains none of the set tags. Parsing them all would dominate the time before the
+ * first run.
  */
 export function mayBeIn(tags: readonly string[], files: readonly string[]): readonly string[] {
   if (tags.length === 0 || !tags.every((tag) => Object.hasOwn(SCENARIO_SETS, tag))) return files;

@@ -15,8 +15,8 @@ export function shippedFolder(folder: string, cwd: string): string {
 }
 
 /**
- * The file of the package that a path stands for if the current folder has no such file. Undefined if there
- * is none.
+ * Resolves a path such as `scenarios/calm.yaml` to the package's own file. Returns undefined if it exists locally, or is not
+ * shipped.
  */
 export function shippedFile(path: string, cwd: string): string | undefined {
   if (!SHIPPED.test(path) || existsSync(resolve(cwd, path))) return undefined;

@@ -3,9 +3,9 @@ import { createGunzip } from "node:zlib";
 import { type Bytes, isGzip, TextError } from "@phyxius/text";
 
 /**
- * The bytes of a file as they are read. Files packed with gzip are unpacked, whatever their name.
+ * Streams the bytes of a file. A gzip file is decompressed, whatever its name.
  *
- * @throws TextError if the file cannot be unpacked
+ * @throws TextError if the file cannot be decompressed
  */
 export async function* unpack(bytes: Bytes): AsyncGenerator<Uint8Array> {
   const pieces = piecesOf(bytes);
@@ -21,7 +21,7 @@ export async function* unpack(bytes: Bytes): AsyncGenerator<Uint8Array> {
   }
   if (!isGzip(beginning)) return yield* all();
   try {
-    // A problem at either end of the pipeline is a problem of reading it.
+    // The callback can ignore errors, because an error at either end of the pipeline is also thrown by the iteration.
     yield* pipeline(all(), createGunzip(), () => undefined) as AsyncIterable<Uint8Array>;
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;

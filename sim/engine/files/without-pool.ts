@@ -1,4 +1,4 @@
-/** For work of the simulator's own during a run. Small buffers share a pool, and a program can see where in it its own lie. */
+/** Runs the simulator's own work without Node's buffer pool, whose offsets a simulated program could observe, breaking determinism. */
 export function withoutPool<T>(work: () => T): T {
   const { poolSize } = Buffer;
   Buffer.poolSize = 0;

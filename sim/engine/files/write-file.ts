@@ -1,4 +1,7 @@
-/** Writes files, through `output.ts`. Lint forbids other ways, which would keep secrets. */
+/**
+ * Writes files with their secrets redacted by `output.ts`. The linter forbids other ways of writing files, which would leak
+ * secrets.
+ */
 import {
   closeSync,
   createWriteStream,
@@ -45,7 +48,7 @@ function write(path: string, content: Content): Promise<void> {
   return content.isGzipped === true ? pipeline(pieces, createGzip(), file) : pipeline(pieces, file);
 }
 
-/** As {@link writeFileWhole}, for callers that cannot wait, such as a matcher of a test runner. */
+/** The synchronous form of {@link writeFileWhole}, for callers such as the matchers of a test runner. */
 export function writeFileWholeSync(path: string, text: string): void {
   const draft = draftOf(path);
   try {
@@ -65,7 +68,7 @@ export function writeFileWholeSync(path: string, text: string): void {
  * @throws EEXIST instead of replacing a file
  */
 export function writeNewSource(path: string, text: string): void {
-  // Synchronous, so that no handler of a signal can end the process while the file is empty.
+  // Write synchronously, so that no signal handler can end the process while the file is empty.
   const file = openSync(path, "wx");
   try {
     try {
@@ -79,11 +82,11 @@ export function writeNewSource(path: string, text: string): void {
   }
 }
 
-/** An error of writing names no file, and one of opening names the draft. */
+/** Sets the path of a system error. A write error has none, and an error from `open` has that of the temporary file. */
 const withPath = (error: unknown, path: string): unknown =>
   error instanceof Error && "syscall" in error ? Object.assign(error, { path }) : error;
 
-/** As {@link writeNewSource}, but it replaces a file, whole or not at all. By default that keeps its mode. */
+/** Like {@link writeNewSource}, but atomically replaces an existing file. By default the file keeps its mode. */
 export function writeSourceWhole(
   path: string,
   text: string,
@@ -105,7 +108,7 @@ function draftOf(path: string): { path: string; publish(): void; discard(): void
   makeFolder(dirname(path));
   const exists = existsSync(path);
   if (exists && !statSync(path).isFile()) return null;
-  // For a link, this is the file to which it points.
+  // Resolve symbolic links, so that the link's target is replaced and not the link.
   const target = exists ? realpathSync.native(path) : path;
   const draft = join(dirname(target), `.${basename(target)}.${process.pid}.tmp`);
   return {
@@ -117,7 +120,7 @@ function draftOf(path: string): { path: string; publish(): void; discard(): void
   };
 }
 
-/** What Windows answers while an editor, a virus scanner or another command has one of the files open. */
+/** The error codes that Windows returns while an editor, a virus scanner or another command has one of the files open. */
 const IN_USE: ReadonlySet<string | undefined> = new Set(["EPERM", "EACCES", "EBUSY"]);
 const RETRY_MS = 50;
 const RETRIES_MAX = 40;
@@ -135,15 +138,15 @@ function replaceFile(draft: string, target: string): void {
 }
 
 /**
- * Creates a folder and its parents. `recursive` is not used, because it never ends if the system answers "not
- * found" for a folder that it does not allow.
+ * Creates a folder and its parents. It avoids `recursive`, which loops forever if the system reports ENOENT for a forbidden
+ * folder.
  */
 export function makeFolder(path: string): void {
   try {
     mkdirSync(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // For the root of a disk, Windows and macOS have other codes.
+    // For an existing root directory, Windows and macOS report other codes than EEXIST.
     if (code === "EEXIST" || (dirname(path) === path && existsSync(path))) return;
     if (code !== "ENOENT" || dirname(path) === path) throw error;
     makeFolder(dirname(path));

@@ -1,4 +1,4 @@
-/** When operations are due under a rate, which may change over time. */
+/** Computes when operations arrive in an open-loop workload, whose rate may change over time. */
 import type { Plan } from "../contract/plan.ts";
 import type { Rate, Traffic } from "../contract/traffic.ts";
 import type { Draw } from "../kernel/draw.ts";
@@ -18,9 +18,9 @@ export function arrivalsOf({ workload, phases }: Scenario, rate: Rate): Arrivals
 interface Period {
   readonly fromMs: number;
   readonly perSecond: number;
-  /** The change of the rate in each second. */
+  /** How much `perSecond` changes per second. */
   readonly slope: number;
-  /** The expected number of arrivals, above 0. */
+  /** The expected number of arrivals in the period. It is always positive. */
   readonly count: number;
 }
 
@@ -62,7 +62,7 @@ export function dueTimesOf(arrivals: Arrivals): (place: number, draw: Draw) => G
   const { rate, clients, operations, untilMs } = arrivals;
   const periods = periodsOf(arrivals);
   return function* (place, draw) {
-    // Counted in mean intervals, so that the rate only enters in the conversion to time.
+    // The next arrival's position in units of the mean interval. The rate is applied only when this is converted to a time.
     let intervals = 0;
     let [current, countBefore] = [0, 0];
     for (let index = 0; index < operations; index++) {
@@ -94,7 +94,7 @@ export function scenarioOperationCount(scenario: Scenario): number {
   );
 }
 
-/** The operations that a plan lists, and those that are expected of its traffic. */
+/** The number of operations that a plan lists, plus the expected number from its `traffic`. */
 export function planOperationCount({ operations, traffic }: Plan): number {
   return operations.length + (traffic === undefined ? 0 : arrivalCount(traffic));
 }

@@ -5,15 +5,14 @@ import type { Plan } from "../contract/plan.ts";
 import { pushTo } from "../kernel/collections.ts";
 
 /**
- * Computes how wrong clocks get by the faults of a plan.
+ * Computes the clock errors that the faults of a plan cause.
  *
- * One machine computes when a value expires, and another one may compare this with its own clock much later.
- * So the difference between two clocks at one moment is not enough. What counts is the band around the true
- * time in which all clocks stay over the whole run. If one machine is 50 ms ahead now, and another one will
- * be 50 ms behind later, the band is 100 ms wide.
+ * One machine computes when a value expires, and another one may compare this with its own clock much later. So the difference
+ * between two clocks at one moment is not enough. The relevant measure is the band around the true time in which all clocks stay
+ * over the whole run. If one machine is 50 ms ahead now, and another one will be 50 ms behind later, the band is 100 ms wide.
  */
 
-/** How far a drifting clock may be from the exact product, because it shows whole microseconds. */
+/** The rounding error of a drifting clock, which shows only whole microseconds. */
 const ROUNDING_MS = 0.002;
 
 interface Change {
@@ -23,9 +22,9 @@ interface Change {
 }
 
 /**
- * The width of the band, in milliseconds with three decimals. 0 if every clock is always right. O(n log n).
+ * The width of the band of clock errors, in milliseconds with three decimals. It is 0 if every clock is always right. O(n log n).
  *
- * @param newTimeMs a clock that is set back for good by more than that is not wrong: see `newTimeMsOf`
+ * @param newTimeMs a permanent backward step larger than this does not count as an error: see `newTimeMsOf`
  */
 export function clockBandMs(faults: readonly Fault[], newTimeMs = Number.POSITIVE_INFINITY): number {
   const changes = new Map<string, Change[]>();
@@ -73,12 +72,12 @@ function changesBy(
   ];
 }
 
-/** A system may take smaller steps for corrections, which its clock gets all the time. */
+/** A system may treat clock steps smaller than this as routine corrections, and ignore them. */
 const NOTICED_MS = 20;
 
 /**
- * If there is only one machine and its wall clock is set back for good, no other clock disagrees. The machine can tell
- * by its monotonic clock, so values must end on time. This is how large such a step must be at least.
+ * The size above which a permanent backward step of the wall clock does not count as skew. This applies only to a single machine:
+ * no other clock disagrees, and it can detect the step with its monotonic clock, so values must still expire on time.
  */
 export function newTimeMsOf(
   { machines, spares = [] }: Pick<Plan["cluster"], "machines" | "spares">,
@@ -87,7 +86,7 @@ export function newTimeMsOf(
   return machines.length + spares.length === 1 ? clockSkewMs + NOTICED_MS : Number.POSITIVE_INFINITY;
 }
 
-/** The largest error of the rate of any clock, in millionths. O(n log n). */
+/** The largest drift of any clock, in parts per million. O(n log n). */
 export function clockDriftPpmMax(faults: readonly Fault[]): number {
   const changes = new Map<string, Change[]>();
   for (const fault of faults) {
@@ -108,8 +107,8 @@ export function clockDriftPpmMax(faults: readonly Fault[]): number {
 }
 
 /**
- * Says why the promises that depend on clocks do not hold in this plan, as a sentence that follows "expected:
- * ". Null if they hold. Drawn plans always keep their own limits.
+ * Explains why clock-dependent guarantees are waived in this plan, in a sentence to print after "expected: ". Returns null if
+ * they hold. Drawn plans always stay within their own limits.
  */
 export function clocksBeyondSkew({
   faults,

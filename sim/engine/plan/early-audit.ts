@@ -3,11 +3,11 @@ import type { System } from "../contract/system.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
 /**
- * The plan with its final reads soon after its faults and its other operations. Clients repeat a final read until it succeeds, here
- * for as long as the system had to recover, and then the run ends. This gives the system less time than it is owed, so a
- * violation proves nothing.
+ * Moves the final reads to shortly after the faults and the other operations, to save time. Clients retry a final read for as
+ * long as the system had to recover, and then the run ends. The system gets less time than it is entitled to, so a violation must
+ * be confirmed with the full plan.
  *
- * @returns null if nothing would show that the system has recovered, or if a generated workload has its own last operation
+ * @returns null if the plan has no final reads to move, or if a generated workload has its own last operation
  */
 export function withEarlyAudit(
   plan: Plan,
@@ -22,7 +22,7 @@ export function withEarlyAudit(
   const savedMs = Math.floor(phases.settleMs - settleMs);
   if (savedMs <= 0) return null;
   return {
-    // Waiting longer would only put off the run of the whole plan.
+    // Use fixed phases, because waiting longer for recovery would only delay the confirming run of the full plan.
     ...(workload.progress === undefined ? withFixedPhases(plan) : plan),
     operations: operations.map((operation) =>
       operation.atMs < phases.settleMs

@@ -1,9 +1,9 @@
-/** Checks what programs pass to the library. Types do not protect programs in plain JavaScript. */
+/** Validates the arguments that programs pass to the library, since plain JavaScript callers have no type checks. */
 import { shown } from "./load/load-problem.ts";
 import { alternatives, didYouMean, oneOf } from "../text/suggest.ts";
 
 /**
- * Checks the options of a call. An unknown option would have no effect, and nobody would notice.
+ * Rejects unknown options of a call, which would otherwise be ignored silently.
  *
  * @param what the function that takes them, such as "run"
  * @throws RangeError

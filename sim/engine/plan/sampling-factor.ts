@@ -1,23 +1,26 @@
-/** Decides how many real keys and requests each simulated one stands for. */
+/** Chooses the sampling factor: how many real keys and requests each simulated one represents. */
 import { KEYS_MAX } from "../contract/traffic.ts";
 import { originCapacity } from "../world/origin/origin-settings.ts";
 import { keyGroups } from "./key-groups.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 
 const FACTORS = [10_000, 5000, 2000, 1000, 500, 200, 100, 50, 20, 10, 5, 2];
-/** The least that a sample must contain. */
+/** The minimum sizes that a sample needs to be reliable. */
 const LEAST = { keys: 1000, records: 100, queriesPerTimeout: 10, requestsPerSecond: 10 };
-/** Hot keys get only a part of their requests, so their expiry lowers the hit ratio too much. This bounds that error. */
+/**
+ * The tolerated error of the hit ratio. Sampled hot keys get only some of their requests, so their expiry causes too large a
+ * share of misses.
+ */
 const HIT_RATIO_ERROR_MAX = 0.005;
 
-/** 1 if the scenario is not sampled. */
+/** The scenario's sampling factor, or 1 if it is not sampled. */
 export function samplingFactorOf(scenario: Scenario): number {
   const { sample } = scenario.workload;
   if (sample === undefined) return 1;
   return sample.share === "auto" ? largestFactorOf(scenario) : Math.round(1 / sample.share);
 }
 
-/** The factor of the smallest sample that is large enough. If none is, that of the largest sample that a run can have. */
+/** The largest factor that leaves a reliable sample. If there is none, the smallest factor whose sample fits in a run. */
 export function largestFactorOf(scenario: Scenario): number {
   const possible = FACTORS.filter((factor) => fitsRun(scenario, factor));
   return possible.find((factor) => sampleShortfall(scenario, factor) === null) ?? possible.at(-1) ?? 1;

@@ -15,7 +15,7 @@ export const GUIDED = "guided";
 
 const DEPTH_USUAL = 3;
 export const DEPTH_MAX = 100;
-/** The name of a strategy, with its depth. */
+/** Matches the name of a strategy, with the optional depth of `pct`. */
 export const STRATEGY = /^(?:random|portfolio|guided|pct(?::([1-9]\d?|100))?)$/;
 
 /** What is wrong with the name of a strategy. Null if it is valid. */

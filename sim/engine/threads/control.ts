@@ -1,6 +1,6 @@
 /**
- * A few numbers that the campaign shares with its workers. The campaign can ask a worker to stop in the
- * middle of a batch. A worker reports its progress, and which seed it runs, in case that seed kills it.
+ * Shared memory between a campaign and its workers. The campaign can ask a worker to stop in the middle of a batch. A worker
+ * reports its progress and its current seed, so that the seed is known if it kills the worker.
  */
 export interface Control {
   /** Pass this to a worker, which opens it with {@link openControl}. */
@@ -14,9 +14,9 @@ export interface Control {
   /** Reports that nothing runs in the slot. */
   clear(slot: number): void;
   progress(slot: number): SlotProgress | null;
-  /** Reports how much of its seed the slot has done, from 0 to 1. */
+  /** Reports which fraction of its current run the slot has completed, from 0 to 1. */
   showShare(slot: number, share: number): void;
-  /** Returns 0 for a run that has just begun. */
+  /** The fraction of its current run that the slot has completed. It is 0 for a run that has just begun. */
   share(slot: number): number;
   /** The progress of all slots in which something runs. */
   allProgress(): readonly SlotProgress[];
@@ -72,7 +72,7 @@ export function openControl(buffer: SharedArrayBuffer): Control {
   };
 }
 
-/** The shares of their virtual time that the unfinished runs have done, added up. */
+/** The sum of the completed fractions of all runs in progress, measured in virtual time. */
 export function partlyDone(control: Control, slotCount: number): number {
   let sum = 0;
   for (let slot = 0; slot < slotCount; slot++) {

@@ -1,6 +1,7 @@
 /**
- * The limit of one run counts CPU time, so that other programs on a busy computer change no result. Node.js 20 knows it only for the
- * whole process, so the runs in progress share it equally. A run that waits uses none, and is ended by a much longer limit of real time.
+ * Limits a run by CPU time, so that the load of the computer changes no result. Node.js 20 reports CPU time only for the whole
+ * process, so it is divided equally among the runs in progress. A blocked run uses none, and is ended by a much longer real-time
+ * limit.
  */
 import { performance } from "node:perf_hooks";
 
@@ -9,12 +10,12 @@ export interface Times {
   readonly wallMs: number;
 }
 
-/** The limit of real time is so many times that of CPU time, and at least a minute. */
+/** The real-time limit is this multiple of the CPU time limit, and at least a minute. */
 const WALL_FACTOR = 10;
 const WALL_MS_MIN = 60_000;
 export const LOOK_EVERY_MS = 100;
 export const NO_TIME: Times = { cpuMs: 0, wallMs: 0 };
-/** After a longer time between two looks, this process has been suspended. */
+/** A longer interval between two measurements means that the process was suspended, so it is capped at this. */
 const PAUSE_MS_MAX = 5000;
 
 function timesOfProcess(): Times {
@@ -22,14 +23,17 @@ function timesOfProcess(): Times {
   return { cpuMs: (user + system) / 1000, wallMs: performance.now() };
 }
 
-/** @returns a function to call regularly, which gives what each of so many runs has spent since its last call */
+/**
+ * @returns a function to call regularly, which gives the time that each of `runCount` concurrent runs has spent since the last
+ * call
+ */
 export function createMeter(now: () => Times = timesOfProcess): (runCount?: number) => Times {
   let last = now();
   return (runCount = 1) => {
     const before = last;
     last = now();
     const wallMs = Math.min(PAUSE_MS_MAX, last.wallMs - before.wallMs);
-    // The garbage collector and the compiler have threads of their own.
+    // Cap CPU time at real time, because the process total includes the threads of the garbage collector and the compiler.
     return { cpuMs: Math.min(wallMs, (last.cpuMs - before.cpuMs) / Math.max(1, runCount)), wallMs };
   };
 }
@@ -40,9 +44,9 @@ export const addTimes = (a: Times, b: Times): Times => ({
 });
 
 export interface Overrun {
-  /** As in "60 s of CPU time". */
+  /** The limit that was exceeded, such as "60 s of CPU time". */
   readonly limit: string;
-  /** Only the limit of real time is over. */
+  /** True if only the real-time limit was exceeded, so the run was mostly blocked. */
   readonly hasWaited: boolean;
 }
 
@@ -52,11 +56,11 @@ export function overrunOf({ cpuMs, wallMs }: Times, limitMs: number): Overrun | 
   return wallMs > wallMsMax ? { limit: `${wallMsMax / 1000} s of real time`, hasWaited: true } : null;
 }
 
-/** The same text for all such runs. */
+/** The summary of a run that exceeded its limit. It has no run-specific details, so it is the same for all such runs. */
 export const overrunSummary = ({ limit }: Overrun): string =>
   `the run had not ended after ${limit}, the limit of cache-sim`;
 
-/** For a run that shows no progress. */
+/** Advice for a run that exceeded its limit without making progress. */
 export const overrunAdvice = ({ hasWaited }: Overrun): string =>
   hasWaited
     ? "it got little CPU time, so something blocks its thread, or this computer is very busy; a longer --run-limit allows more"
@@ -64,12 +68,12 @@ export const overrunAdvice = ({ hasWaited }: Overrun): string =>
 
 export interface RunLimit {
   readonly signal: AbortSignal;
-  /** Null until the signal is aborted. */
+  /** Returns the exceeded limit, or null until the signal is aborted. */
   overrun(): Overrun | null;
   readonly clear: () => void;
 }
 
-/** For one run in another thread, which begins now. @param runCount how many run at once */
+/** Starts the time limit for one run in another thread. `runCount` is the number of runs that share the process. */
 export function startRunLimit(limitMs: number, runCount = 1): RunLimit {
   const controller = new AbortController();
   const meter = createMeter();

@@ -1,4 +1,4 @@
-/** Only the main thread prints, so it must learn of the secrets in the results of other threads. */
+/** A worker's result with the secrets that occur in it. Only the main thread prints, so it must learn which values to redact. */
 import { guardStream } from "../files/output.ts";
 import { knownSecrets, withoutSecretsInError } from "../text/secrets.ts";
 
@@ -18,12 +18,12 @@ export async function sendSecrets<Result>(work: () => Promise<Result>): Promise<
   } catch (error) {
     throw withoutSecretsInError(error);
   } finally {
-    // Each run may bring new tokens.
+    // Forget the secrets after each task, or the list would grow with the new tokens of every run.
     knownSecrets.forget();
   }
 }
 
-/** In the main thread. */
+/** In the main thread: registers the secrets that a worker has sent, and returns its result. */
 export function receiveSecrets<Result>({ result, secrets }: WithSecrets<Result>): Result {
   for (const value of secrets) knownSecrets.add(value);
   return result;

@@ -1,7 +1,4 @@
-/**
- * A worker thread ended before it could take any work. Its code is missing, damaged, or cannot be loaded
- * here.
- */
+/** Thrown if a worker thread ends before it is ready, because its code is missing, damaged, or cannot be loaded here. */
 export class WorkerStartError extends Error {
   override readonly name = "WorkerStartError";
 

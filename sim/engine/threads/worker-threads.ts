@@ -19,7 +19,7 @@ export interface WorkerThreads<Task, Result> {
   close(): Promise<void>;
 }
 
-/** A run allocates about 10 MB. With room for several, its objects are garbage before the collector would promote them. */
+/** A run allocates about 10 MB. With space for several runs, a run's objects die before the garbage collector would promote them. */
 const YOUNG_GENERATION_MB = 192;
 
 const deaths = new WeakSet<Error>();
@@ -49,7 +49,7 @@ export function startThreads<Task, Result>(
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
   });
   const watched = new WeakSet<TinypoolWorker>();
-  /** For each open task, a function that rejects it. */
+  /** The reject function of each unfinished task. */
   const open = new Set<(error: Error) => void>();
   let startError: WorkerStartError | null = null;
   let closing: Promise<void> | undefined;
@@ -59,8 +59,8 @@ export function startThreads<Task, Result>(
    * or one that never becomes ready. Tasks would then wait forever.
    */
   function watch(thread: TinypoolWorker): void {
-    // The pool waits with `once` of Node's events until threads exit. If one fails instead, `once` wants to
-    // remove its listener, which the pool's threads do not support. The process would end with a TypeError.
+    // The pool awaits a thread's exit with `events.once`. If the thread fails instead, `once` calls `removeListener`, which the
+    // pool's threads lack, and the process would end with a TypeError.
     Object.assign(thread, { removeListener: () => thread });
     let isReady = false;
     let hasFailed = false;
@@ -105,16 +105,16 @@ export function startThreads<Task, Result>(
         watchNew();
       });
     },
-    // A thread that fails while it is ended has ended too.
+    // Ignore errors: a thread that fails while it is being terminated is gone anyway.
     close: () => (closing ??= pool.destroy().catch(() => undefined)),
   };
 }
 
 /**
- * Performs tasks in their order, one at a time in each slot.
+ * Performs tasks in order, one at a time in each slot.
  *
- * @param signal starts no further task; a task that fails after it counts as stopped
- * @returns the result of each task that has begun, undefined if it was stopped
+ * @param signal once it is aborted, no further task starts, and a task that fails counts as stopped
+ * @returns the result of each task that has begun, or undefined if it was stopped
  */
 export async function performAll<Task, Result>(
   tasks: Iterable<Task>,

@@ -16,7 +16,7 @@ export function canonicalLine({ index, timeUs, machine, kind, cause, activity, d
   }
 }
 
-/** Returns a function that writes the same lines, for consecutive events of a run. */
+/** Returns a faster equivalent of `canonicalLine` for the consecutive events of one run. */
 export function createLineWriter(): (event: TraceEvent) => string {
   const writePieces = createPieceWriter();
   return (event) => {
@@ -29,7 +29,10 @@ export function createLineWriter(): (event: TraceEvent) => string {
 /** A part of a line. Numbers are converted to text. */
 export type LinePiece = string | number;
 
-/** A message is received within this many others. Keeping more would fill the memory in long runs. */
+/**
+ * How many serialized messages are cached. A message is usually received within this many others, and a larger cache would waste
+ * memory.
+ */
 const MESSAGES_KEPT = 256;
 
 /**
@@ -104,7 +107,7 @@ interface Letter {
   readonly message: object;
 }
 
-/** The peer and message of data that consist only of these two. Null for all other data. */
+/** Returns the peer and the message, if the event's data consists of only these two fields. Otherwise null. */
 function letterOf(data: object): Letter | null {
   const names = Object.keys(data);
   if (names.length !== 2 || names[1] !== "message") return null;

@@ -5,16 +5,14 @@ import type { TraceEvent } from "../kernel/trace-sink.ts";
  * each at its index.
  */
 
-/**
- * What led to an event: its cause, the cause of that, and so on. The earliest comes first and the event last.
- */
+/** The chain of causes that led to an event, from the earliest cause to the event itself. */
 export function causeChain(events: readonly TraceEvent[], index: number): TraceEvent[] {
   const chain: TraceEvent[] = [];
   for (let event = events[index]; event !== undefined; event = events[event.cause]) chain.push(event);
   return chain.reverse();
 }
 
-/** The events to which an event led, in order, without itself. O(events). */
+/** The events that an event caused, directly or indirectly, in order. O(events). */
 export function consequences(events: readonly TraceEvent[], index: number): TraceEvent[] {
   const caused = new Set([index]);
   const found: TraceEvent[] = [];
@@ -26,7 +24,7 @@ export function consequences(events: readonly TraceEvent[], index: number): Trac
   return found;
 }
 
-/** The sending of the message that arrives, is lost or is delayed in this event. Null for all other events. */
+/** For an event that delivers, drops, holds or corrupts a message, returns the event that sent it. Null for all other events. */
 export function sendOf(events: readonly TraceEvent[], { kind, cause }: TraceEvent): TraceEvent | null {
   if (!/^net\.(deliver|drop|hold|corrupt)$/.test(kind)) return null;
   let event = events[cause];

@@ -28,9 +28,9 @@ export type RunEnding = { readonly elapsedMs: number } & (
 export interface Mismatch {
   /** The difference in one sentence. */
   readonly summary: string;
-  /** Null if no two recorded runs differed. */
+  /** The first event that differs. Null if the difference did not recur in traced runs. */
   readonly divergence: Divergence | null;
-  /** Set if it began outside the system under test, in an installed server. */
+  /** Set if the difference originated outside the system under test, in an installed server. */
   readonly isOutside?: true;
 }
 
@@ -92,7 +92,7 @@ export async function recordTwice(plan: Plan, options: RunOptions): Promise<Reco
   return { eventCount, traceHash, mismatch: mismatch ?? unlocated(difference, COMES_AND_GOES) };
 }
 
-/** To be called before any further run. */
+/** Asks the system whether an external server caused the difference. It must be called before any further run. */
 function causedOutside({ system }: RunOptions): Mismatch | null {
   const cause = system.outsideDivergence?.() ?? null;
   if (cause === null) return null;
@@ -142,7 +142,7 @@ async function locate(
   return located(output, what);
 }
 
-/** The same, if neither run has been recorded yet. */
+/** Records a first run, and then finds where further runs diverge from it. */
 async function findAnew(
   record: (recording: WindowRecording) => Promise<unknown>,
 ): Promise<Divergence | null> {
@@ -151,7 +151,7 @@ async function findAnew(
   return findDivergence(first, record);
 }
 
-/** Records what the kernel runs as if it were events. */
+/** A sink that records each kernel step as an event, so that schedules can be compared like traces. */
 function stepSink(plan: Plan, recording: WindowRecording): TraceSink {
   const machineAt = machinesByLane(plan.cluster.machines);
   return {
@@ -164,7 +164,7 @@ function stepSink(plan: Plan, recording: WindowRecording): TraceSink {
   };
 }
 
-/** Records what machines send and write as if it were events. */
+/** Records everything that machines send and write as events, so that outputs can be compared like traces. */
 function outputRecorder(recording: WindowRecording): { sink: TraceSink; fingerprinter: Fingerprinter } {
   let now = { timeUs: 0, activity: "" };
   const fingerprinter = createFingerprinter(({ machine, kind, data }) => {
@@ -190,7 +190,7 @@ function unlocated(difference: string, why: string): Mismatch {
   return { summary: `two runs of the same plan are not the same: ${difference}; ${why}`, divergence: null };
 }
 
-/** Runs a plan, and returns also the error with which it may end. */
+/** Runs a plan, and returns its outcome or the error that it threw. */
 export async function runToItsEnd(
   plan: Plan,
   options: RunOptions,

@@ -6,7 +6,7 @@ import { BLOCK_EVENTS, createWindowRecording, type WindowRecording } from "./win
 export interface Divergence {
   /** How many events both runs have in common, from the start. */
   readonly commonCount: number;
-  /** The last few of them. */
+  /** The last few events that both runs have in common. */
   readonly before: readonly TraceEvent[];
   /** The first event of each run that differs. Null if the run had ended. */
   readonly first: TraceEvent | null;
@@ -15,12 +15,12 @@ export interface Divergence {
 
 /** How many events to show before the first difference. */
 const BEFORE_MAX = 5;
-/** With a source of randomness each run may differ, so each pair of runs may differ at another place. */
+/** The maximum number of run pairs to compare. With real randomness, each pair may diverge at a different event. */
 const PAIRS_MAX = 6;
 
 /**
- * Where two recordings differ: nowhere, in an event that both contain, or in an event after `from` that they
- * do not contain.
+ * The result of comparing two recordings: they are equal, they differ at an event in their window, or they differ somewhere after
+ * `from`, outside the window.
  */
 type Parting =
   | { readonly kind: "nowhere" }
@@ -53,7 +53,7 @@ export function compareRecordings(first: WindowRecording, second: WindowRecordin
   };
 }
 
-/** @returns -1 if there is none */
+/** @returns the index of the first element that differs, or -1 */
 function firstDifference<T>(
   a: readonly T[],
   b: readonly T[],
@@ -67,7 +67,7 @@ function firstDifference<T>(
   return -1;
 }
 
-/** Converts data to what its line contains. */
+/** Round-trips an event through its canonical line, so that it contains only JSON data. */
 function plain(event: TraceEvent): TraceEvent {
   return JSON.parse(canonicalLine(event)) as TraceEvent;
 }

@@ -16,7 +16,7 @@ export function eventKeys(events: readonly TraceEvent[]): (string | null)[] {
   });
 }
 
-/** `key` of the data, of the message in it, or of the record in that. */
+/** Finds the key in an event's data: at `key`, `message.key` or `message.record.key`. */
 function namedKey(data: unknown): string | null {
   for (const path of [[], ["message"], ["message", "record"]]) {
     const found = valueAt(data, [...path, "key"]);

@@ -1,8 +1,8 @@
 /** A difference between two values of plain data. */
 export interface JsonChange {
-  /** Names and indices from the outside in. Empty for the value as a whole. */
+  /** The property names and indices that lead to the difference. Empty if the values differ as a whole. */
   readonly path: readonly string[];
-  /** Undefined if the value does not exist. */
+  /** The old value, or undefined if there was none. */
   readonly before: unknown;
   readonly after: unknown;
 }

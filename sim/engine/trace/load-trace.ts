@@ -18,14 +18,14 @@ const traceFile: FileKind = {
   hint: "`cache-sim replay FILE --trace FILE.jsonl.gz` writes one",
 };
 
-/** The limit after unpacking. A million events take about 300 MB. */
+/** The size limit of an uncompressed trace. A million events take about 300 MB. */
 const TEXT_BYTES_MAX = 500_000_000;
 
 /** A complete trace whose hash was correct. */
 export interface LoadedTrace {
   readonly plan: Plan;
   readonly traceHash: string;
-  /** The versions of cache-sim and Node that wrote it. */
+  /** The version of cache-sim that wrote the trace. `node` is the version of Node.js. */
   readonly code: string;
   readonly node: string;
   readonly events: readonly TraceEvent[];
@@ -73,7 +73,7 @@ export function loadTrace(bytes: Uint8Array, file: string, known: KnownNames): L
   if (!plan.ok) return plan;
 
   const { eventCount, traceHash, linesHash = traceHash, code, node } = parsed.data;
-  // Editors add empty lines or remove the last line end.
+  // Tolerate empty lines and a missing final newline, which editors may introduce.
   const lines = text.value
     .slice(headerEnd + 1)
     .split("\n")

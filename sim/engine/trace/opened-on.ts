@@ -2,9 +2,9 @@ import type { Violation } from "../contract/invariant.ts";
 import type { Replay } from "./replay.ts";
 
 /**
- * The same run, with the violations of this invariant first. Every report of a run opens on the first.
+ * Sorts a replay's violations so that those of one invariant come first. Every report of a run opens on its first violation.
  *
- * @param story begins with the summary of the one that is meant among these, if it is known
+ * @param story if it begins with the summary of one of these violations, that violation comes first
  */
 export function openedOn(replay: Replay, invariant: string | undefined, story = ""): Replay {
   const rank = (each: Violation): number =>

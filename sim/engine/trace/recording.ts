@@ -35,7 +35,7 @@ export class CallRecording implements CallSink {
   result: RecordedCalls = { calls: [] };
   private readonly events: readonly TraceEvent[];
 
-  /** @param events those of the same run, as they are recorded */
+  /** @param events the growing list of trace events of the same run */
   constructor(events: readonly TraceEvent[]) {
     this.events = events;
   }
@@ -54,7 +54,7 @@ export type ReportingSystem<Reporter = object> = System & {
   readonly loadReporter?: (() => Promise<Reporter>) | undefined;
 };
 
-/** Loading takes a turn, because no file may be read during another run. */
+/** Loads a system's call reporter. It waits for other runs to finish, because no file may be read during a run. */
 export const reporterFor = async <Reporter>(
   system: ReportingSystem<Reporter>,
 ): Promise<Reporter | undefined> => system.loadReporter && takeTurn(system.loadReporter);

@@ -48,7 +48,7 @@ export interface StateChange {
 export function createStateRecording(machines: readonly string[]): StateRecording {
   const machineAt = machinesByLane(machines);
   const changes = new Map<string, StateChange[]>(machines.map((machine) => [machine, []]));
-  /** The machines whose code may have run since the states were last read. */
+  /** The machines whose code may have run since their states were last read. */
   let touched: string[] = [];
   const transitions: StateTransition[] = [];
   let step: StateStep = { timeUs: 0, activity: "", events: [] };

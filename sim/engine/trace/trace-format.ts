@@ -9,12 +9,12 @@ export interface TraceHeader {
   readonly version: typeof TRACE_VERSION;
   /** The version of cache-sim that wrote the file. */
   readonly code: string;
-  /** As in `process.version`. */
+  /** The version of Node.js that wrote the file, as in `process.version`. */
   readonly node: string;
   readonly eventCount: number;
   /** SHA-256 of the canonical lines, in hexadecimal. */
   readonly traceHash: string;
-  /** That of the lines that follow, if they differ because secrets are hidden. */
+  /** The hash of the lines in this file, if it differs from `traceHash` because secrets were hidden. */
   readonly linesHash?: string;
   readonly plan: Plan;
 }

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
 import { createPieceWriter, type LinePiece } from "./canonical-line.ts";
 
-/** About 64 KiB of text. Smaller updates of a hash cost more than the hash itself. */
+/** The number of pieces to batch, about 64 KiB of text. With smaller batches, the calls to `update` cost more than the hashing. */
 const CHUNK_PIECES = 4096;
 
 export interface TraceHash extends TraceSink {

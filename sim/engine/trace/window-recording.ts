@@ -2,7 +2,7 @@ import { mixString } from "../kernel/mix.ts";
 import type { TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
 import { canonicalLine } from "./canonical-line.ts";
 
-/** About 30 MB. Most runs have fewer events. */
+/** The default window size, which takes about 30 MB. Most runs have fewer events. */
 const WINDOW_EVENTS = 50_000;
 export const BLOCK_EVENTS = 1024;
 
@@ -41,8 +41,7 @@ export function createWindowRecording(from = 0, size = WINDOW_EVENTS): WindowRec
     event(event: TraceEvent) {
       const index = eventCount++;
       if (index >= from && events.length < size) {
-        // The event is kept as it is, because writing its line takes time and is needed only if the runs
-        // differ.
+        // Keep the event object, because serializing it takes time and is needed only if the runs differ.
         events.push(event);
         return;
       }

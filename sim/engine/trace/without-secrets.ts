@@ -1,6 +1,9 @@
 import type { Replay } from "./replay.ts";
 
-/** A replay as reports show it. Its plan no longer repeats the run, and its events no longer have its hash. */
+/**
+ * Hides the secrets in a replay, for reports. The result's plan no longer reproduces the run, and its events no longer match the
+ * hash.
+ */
 export function withoutSecrets(replay: Replay): Replay {
   const { hideSecrets, outcome, events, calls } = replay;
   if (hideSecrets === undefined) return replay;
@@ -14,7 +17,7 @@ export function withoutSecrets(replay: Replay): Replay {
     operations: outcome.plan.operations,
     called: outcome.record.plan.operations,
   };
-  // The first pass finds values that are named as secrets only after they have occurred.
+  // A first pass learns the secrets, because a value may occur before the place that identifies it as a secret.
   hideSecrets([parts.history, events]);
   const { history, violations, operations, called, ...shown } = hideSecrets(parts);
   const plan = { ...outcome.plan, operations };

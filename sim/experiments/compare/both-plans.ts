@@ -6,16 +6,16 @@ import { runToItsEnd } from "../../engine/trace/determinism.ts";
 import { planWith } from "./build.ts";
 import { type Difference, differenceBetween } from "./difference.ts";
 
-/** The builds before and now. */
+/** The two builds to compare: the earlier one and the current one. */
 export type Builds = readonly [before: Release, now: Release];
 
 export interface BothPlans {
-  /** Includes what the plans need. */
+  /** The registry, extended by all files that the two plans need. */
   readonly registry: Registry;
   readonly plans: readonly [before: Plan, now: Plan];
 }
 
-/** Returns the plan for either build, with the invariants that both of them have. */
+/** Adapts a plan to each of the two builds, keeping only the invariants that both have. */
 export async function bothPlans(registry: Registry, plan: Plan, builds: Builds): Promise<BothPlans> {
   const [before, now] = [planWith(plan, builds[0]), planWith(plan, builds[1])];
   const extended = await withFilesOfPlan(await withFilesOfPlan(registry, before), now);

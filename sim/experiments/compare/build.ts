@@ -2,13 +2,10 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import type { Release } from "../../engine/contract/release.ts";
 
-/** What machines run in a comparison, whichever build it is: so the plans of both builds are alike. */
+/** The release name that both builds get in a comparison, so that their plans are as similar as possible. */
 const COMPARED = "compared";
 
-/**
- * The same plan for another build. A folder is a release of the system; a file takes the place of the user's own system, service
- * or policy.
- */
+/** Adapts a plan to a build. A folder is used as a release of the system. A file replaces the user's own system, service or policy. */
 export function planWith(plan: Plan, build: Release): Plan {
   const { cluster, system, policy } = plan;
   const { path } = build;
@@ -22,12 +19,12 @@ export function planWith(plan: Plan, build: Release): Plan {
   };
 }
 
-/** The policy of a plan, as another file has it. The path of that file may name another variant. */
+/** The subject name in another build's file. It keeps the plan's variant, unless the path names its own. */
 export function subjectIn(path: string, subject: string): string {
   return systemFileOf(path) === path ? path + subject.slice(systemFileOf(subject).length) : path;
 }
 
-/** Whether a build is the file of what is tested, and not the folder of a package. */
+/** Whether a build is a single source file, rather than the folder of a package. */
 export function isFile(path: string): boolean {
   return /\.[cm]?[jt]s$/.test(systemFileOf(path));
 }

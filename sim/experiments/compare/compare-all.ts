@@ -15,13 +15,13 @@ export interface ComparisonOptions<J extends Job> {
   readonly threads: WorkerThreads<CompareTask, Difference | null>;
   readonly seeds: SeedRange;
   readonly buildsOf: (job: J) => Builds;
-  /** Real time that both runs of a seed may take. */
+  /** The CPU time that the two runs of a seed may take together. */
   readonly limitMs: number;
   readonly signal: AbortSignal;
   readonly onProgress: (done: number, total: number) => void;
 }
 
-/** Runs every seed of every job with two builds, in several threads. Returns those that were done when it was interrupted. */
+/** Runs every seed of every job with both builds, in several threads. If it is interrupted, it returns the comparisons made so far. */
 export async function compareAll<J extends Job>(
   jobs: readonly J[],
   options: ComparisonOptions<J>,
@@ -40,7 +40,7 @@ function* seedsOf<J extends Job>(
   jobs: readonly J[],
   { first, last }: SeedRange,
 ): Generator<readonly [J, number], void, void> {
-  // Who interrupts it has compared something of everything.
+  // Iterate seed by seed, so that an interrupted comparison has covered every job a little.
   for (let seed = first; seed <= last; seed++) for (const job of jobs) yield [job, seed];
 }
 
@@ -78,13 +78,13 @@ export interface Compared<J extends Job> {
   readonly difference: Difference | null;
 }
 
-/** A scenario under a policy with all its seeds. */
+/** The comparison results of one scenario and policy, over all seeds. */
 export interface ComparedRow<J extends Job> {
   readonly job: J;
   readonly seedCount: number;
   /** How many seeds differ, by kind. */
   readonly counts: Readonly<Record<DifferenceKind, number>>;
-  /** The first seed with the kind of difference that is the easiest to notice. */
+  /** The first seed that shows the most visible kind of difference, or null if no seed differs. */
   readonly first: { readonly seed: number; readonly difference: Difference } | null;
 }
 

@@ -1,4 +1,4 @@
-/** How much of the difference between two builds somebody can notice. The first kind that applies counts. */
+/** The kinds of difference between two builds, from the most visible to the least. A difference gets the first kind that applies. */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { endText, type RunEnding } from "../../engine/trace/determinism.ts";
@@ -19,7 +19,7 @@ export type Difference =
   | {
       readonly kind: "checks" | "inside";
       readonly summary: string;
-      /** Set if the runs killed their thread or never left it. No other thread should repeat them. */
+      /** Set if the runs killed their thread or never finished. They should not be repeated in another thread. */
       readonly endsThread?: true;
     }
   /** The first operation that differs. Null if that build did not call it. */
@@ -29,7 +29,7 @@ export type Difference =
       readonly now: Operation | null;
     };
 
-/** Null if the runs were the same. */
+/** Classifies the difference between the runs of two builds. Returns null if the runs were the same. */
 export function differenceBetween(before: RunEnding, now: RunEnding): Difference | null {
   if (before.error !== null || now.error !== null) {
     const [was, is] = [endText(before), endText(now)];
@@ -61,12 +61,12 @@ function newIn(violations: readonly Violation[], others: readonly Violation[]): 
   return violations.find(({ invariant }) => others.every((other) => other.invariant !== invariant));
 }
 
-/** Everything that a client learnt from an operation. */
+/** Serializes everything that a client learned from an operation, for comparison. */
 function answerOf({ result, error, output, value, effect, found }: Operation): string {
   return JSON.stringify([result, error?.replace(STACK, ""), output, value, effect, found]);
 }
 
-/** The first place of a stack, and what follows. Two builds have their code in other files and lines. */
+/** Matches the stack trace in an error text. It is ignored, because two builds have their code in different files and lines. */
 const STACK = /\bat (?:\S+ \()?\S.*:\d+:\d+[\s\S]*$/;
 
 function firstUnlike(

@@ -11,7 +11,7 @@ import { declarationsOf } from "../../engine/registry/prepare-plan.ts";
 /** The crashed machine restarts after all operations. */
 const RESTART_MS = 1500;
 
-/** The search chooses when a disk has done its work. */
+/** The disk's sync latency. It is a wide range, so that the search can choose when each sync completes. */
 const SYNC = { kind: "uniform", minMs: 0, maxMs: LATENCY_MS } as const;
 
 const SCENARIO = {
@@ -25,8 +25,10 @@ const SCENARIO = {
 };
 
 /**
- * @param config the path of a server's settings
- * @throws RangeError if they cannot be used
+ * Builds the scenario for enumerating interleavings.
+ *
+ * @param config the path of a server's configuration file
+ * @throws RangeError if the configuration cannot be used
  */
 export function ordersScenario(registry: Registry, config?: string): Scenario {
   const { scenario, problems } = parseScenario({ ...SCENARIO, config }, "orders.yaml", namesOf(registry));
@@ -34,14 +36,14 @@ export function ordersScenario(registry: Registry, config?: string): Scenario {
   throw new RangeError(problems.map(({ message }) => message).join("; "));
 }
 
-/** Some operations on one key, called by a client each, and at most one crash. */
+/** One case to enumerate: a few operations on one key, each from its own client, and at most one crash. */
 export interface OrderCase {
-  /** Such as `get, set; n2 crashes`. */
+  /** The name of the case, such as `get, set; n2 crashes`. */
   readonly name: string;
   readonly plan: Plan;
 }
 
-/** How many plans are drawn at least, to see which operations the workload has. */
+/** The minimum number of plans that are drawn to discover which operations the workload has. */
 const DRAWN = 300;
 const DRAWN_MAX = 30_000;
 
@@ -50,7 +52,7 @@ const ROWS_MAX = 50_000;
 export class TooManyRows extends Error {}
 
 /**
- * Every combination of so many operations of the workload, without a crash and with a crash of each machine.
+ * Lists every combination of `count` operations of the workload, without a crash and with a crash of each machine.
  *
  * @throws TooManyRows
  */
@@ -67,7 +69,7 @@ export function casesOf(
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
   const { durability, supports } = declarationsOf(systemOf(registry, first), subject);
-  // A user's system may need what its disks have kept.
+  // A user's system may rely on its disks, so its crashes keep them.
   const needsDisk = isSubjectFile(first.system) || supports?.diskLoss === false;
   const hasDisk =
     (needsDisk || first.cluster.durability === "journal") && durability?.includes("journal") !== false;
@@ -93,7 +95,7 @@ export function casesOf(
   );
 }
 
-/** Draws plans until each client has asked for each kind of operation, and keeps the first of each. */
+/** Draws plans until each client has called each kind of operation, and keeps the first of each. */
 function drawOperations(registry: Registry, subject: string, scenario: Scenario) {
   const systems = registry.systems.map((each) => ({
     ...each,
@@ -116,7 +118,7 @@ function drawOperations(registry: Registry, subject: string, scenario: Scenario)
   return { first, kinds: [...kinds].sort(), drawn };
 }
 
-/** What the search needs to know of a case. */
+/** Extracts from a case's plan the machines, calls and crash whose interleavings are searched. */
 export function scopeOf(plan: Plan, limits: Pick<Scope, "atOnce" | "isExact">): Scope {
   const { cluster, clients, operations } = plan;
   const calls = operations.filter(isOrdered).map((operation) => ({
@@ -132,7 +134,10 @@ export function scopeOf(plan: Plan, limits: Pick<Scope, "atOnce" | "isExact">): 
   };
 }
 
-/** Which client does what matters: the names of machines decide between writes with the same counter, for example. */
+/**
+ * Lists all ordered combinations. Which client does what matters: for example, machine names break ties between writes with equal
+ * counters.
+ */
 function combinations(kinds: readonly string[], count: number): readonly (readonly string[])[] {
   if (count === 0) return [[]];
   return kinds.flatMap((kind) => combinations(kinds, count - 1).map((rest) => [kind, ...rest]));

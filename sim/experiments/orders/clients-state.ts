@@ -1,8 +1,9 @@
 /**
- * What clients have seen between two steps. Consistency depends on their answers, and on which of these came before which calls.
+ * The clients' part of a search state: the responses so far, and which of them preceded which calls. Consistency depends only on
+ * these.
  *
- * If an operation ended before another one was called, it must take effect first. A history with more of these constraints is harder
- * to get right. So a state needs no search if the same one with more constraints has had it, and the fingerprint leaves them out.
+ * If an operation ended before another one was called, it must take effect first. A history with more of these constraints is
+ * harder to satisfy. So a state can be skipped if it was already searched with more constraints, and the fingerprint omits them.
  */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Fingerprint } from "./fingerprints.ts";
@@ -11,11 +12,11 @@ import type { Call, Scope } from "./step.ts";
 import type { Input, Transition } from "./transitions.ts";
 
 export interface ClientsState extends Fingerprint {
-  /** By index of the call. Null until it is made, and empty until it is answered. */
+  /** The response to each call, by index. It is null before the call is made, and empty while the call is in progress. */
   readonly answers: readonly (string | null)[];
   /** A bit for each pair of operations of which the first had ended when the second was called. */
   readonly precedence: number;
-  /** Those that may be made now. */
+  /** The calls that may be made in this state. */
   readonly calls: readonly Call[];
   readonly next: Map<Input | Transition, ClientsState>;
 }

@@ -6,21 +6,21 @@ import type { Input, MachineState, Transition, Transitions } from "./transitions
 
 export interface ClusterState extends Fingerprint {
   readonly machines: readonly MachineState[];
-  /** Without the messages that can no longer change anything. */
+  /** The inputs in flight, without messages that can no longer have any effect. */
   readonly underWay: readonly Input[];
   readonly clients: ClientsState;
 }
 
 export interface StateSpace {
   readonly first: ClusterState;
-  /** What can happen next. None at the end of an order. */
+  /** The inputs that can happen next. Empty at the end of an interleaving. */
   inputsOf(state: ClusterState): readonly Input[];
   after(state: ClusterState, input: Input, transition: Transition): ClusterState;
-  /** Where a call goes in this state. */
+  /** The input for making a call in this state. It goes to the client's machine, or to the next one if that is down. */
   inputOf(state: ClusterState, call: Call): Input;
 }
 
-/** Whether a message is an answer that nobody awaits, or a read that would get such an answer. */
+/** Whether a message is a response that is no longer awaited, or a read whose response would not be. */
 export function isNeedless({ purpose }: Input, machines: readonly MachineState[]): boolean {
   if (purpose === null) return false;
   const { parts, awaited } = machines[purpose.asker] as MachineState;
@@ -48,10 +48,11 @@ export function createStateSpace(scope: Scope, transitions: Transitions): StateS
     inputOf,
     inputsOf(state) {
       const { machines, underWay, clients } = state;
-      // A machine that is down does the same whenever something arrives, and the others learn of that at once.
+      // Deliver resets, and inputs for a crashed machine, without branching: the machine reacts the same at any time, and peers
+      // learn of it at once.
       const urgent = underWay.find(({ kind, to }) => kind === "reset" || machines[to]?.isDown);
       if (urgent !== undefined) return [urgent];
-      // Calls come last, so that orders with more constraints come first.
+      // Try calls last, so that interleavings with more precedence constraints are searched first.
       return clients.calls.length === 0
         ? underWay
         : [...underWay, ...clients.calls.map((call) => inputOf(state, call))];

@@ -1,6 +1,6 @@
 /**
- * States are told apart by fingerprints of 64 bits, as in TLC. A state's fingerprint is the sum of those of its parts, so the
- * order of the messages under way makes no difference. Among 100 million states, two have the same one in 1 of 3,700 searches.
+ * States are identified by 64-bit fingerprints, as in TLC. A state's fingerprint is the sum of its parts' fingerprints, so the
+ * order of the messages in flight makes no difference. With 100 million states, about 1 search in 3,700 has a collision.
  */
 import { finalize, mixInt } from "../../engine/kernel/mix.ts";
 
@@ -9,20 +9,20 @@ export interface Fingerprint {
   readonly low: number;
 }
 
-/** Returns a function that gives another fingerprint each time. */
+/** Returns a function that generates a new pseudo-random fingerprint on each call. */
 export function createFingerprints(): () => Fingerprint {
   let count = 0;
   return () => ({ high: finalize(mixInt(1, ++count)) | 0, low: finalize(mixInt(2, ~count)) | 0 });
 }
 
 /**
- * Fingerprints, each with up to 16 constraints as bits. This is a hash table with open addressing. It takes 13 to 27 bytes for each
- * entry; a `Map` takes more, and ends at 16 million.
+ * The set of visited states: fingerprints, each with a mask of up to 16 precedence constraints. It is a hash table with open
+ * addressing, which takes 13 to 27 bytes per entry. A `Map` takes more, and is limited to 16 million entries.
  */
 export class SeenStates {
   size = 0;
   private highs = new Int32Array(1024);
-  /** 0 only in a free slot. */
+  /** The low half of each fingerprint. 0 marks a free slot. */
   private lows = new Int32Array(1024);
   private constraints = new Uint16Array(1024);
 

@@ -1,4 +1,4 @@
-/** Runs a plan with its steps in a given order, and notes what each step does. */
+/** Runs a plan with its steps in a given order, and records what each step does. */
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { choiceIdentity, type Chooser } from "../../engine/kernel/choices.ts";
@@ -12,24 +12,24 @@ import { watchMachines } from "./watched-system.ts";
 export interface OrderedRun {
   readonly outcome: Outcome;
   readonly steps: readonly OrderStep[];
-  /** Whether an operation that was not answered in the steps went on to send messages. */
+  /** Whether an operation that got no response during the ordered steps sent further messages afterwards. */
   readonly goesOn: boolean;
-  /** Has the same order when it is replayed. */
+  /** A plan that reproduces this interleaving when it is replayed. */
   readonly plan: Plan;
 }
 
-/** A crash loses everything that the disk has not made safe. */
+/** Matches the choice of how much unsynced data a crash loses. The search always chooses to lose all of it. */
 const LOSS = /^disk\/.+\/loss$/;
 const ALL = 0.999_999;
 const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
 const DISK_WORK = /^disk\/(.+)\/latency$/;
-/** Stops machines that answer each other without end, long before the usual limit would. */
+/** Stops machines that exchange messages forever, long before the usual event limit would. */
 const EVENTS_MAX = 1_000_000;
 const START_US = START_MS * 1000;
 
 const timeUsOf = (place: number): number => START_US + 1 + place;
 
-/** Operations of the audit come later. */
+/** Whether the search chooses when this operation is called. The final reads come later, at fixed times. */
 export function isOrdered({ atMs }: Plan["operations"][number]): boolean {
   return atMs === START_MS;
 }
@@ -39,10 +39,10 @@ export function crashingIn({ faults: [crash] }: Plan): string | null {
 }
 
 /**
- * Runs a plan that begins with the given steps. The others follow in the order in which they become possible. What timers set
- * off afterwards takes no time.
+ * Runs a plan that begins with the given steps. The remaining steps follow in the order in which they become possible. Messages
+ * that timers send afterwards have no delay.
  *
- * @param recalls whether to ask machines what they remember
+ * @param recalls whether to read each machine's state with `recall`
  */
 export async function runInOrder(
   plan: Plan,
@@ -86,10 +86,10 @@ export async function runInOrder(
   }
 
   const choices: Record<string, number> = {};
-  /** What has sent something outside the steps. */
+  /** The labels of the activities that sent a message outside the ordered steps. */
   const senders = new Set<string>();
   const diskFreeUs = new Map<string, number>();
-  /** How long it takes until the step of what is sent now. Null if that has no step. */
+  /** Assigns a step to the message or disk write that starts now, and returns the delay until that step. Null if it is not ordered. */
   function delayUsOf(label: string, nowUs: number): number | null {
     const [, receiver, kind] = JOURNEY.exec(label) ?? DISK_WORK.exec(label) ?? [];
     if (sent === null || receiver === undefined) return null;
@@ -102,7 +102,7 @@ export async function runInOrder(
     sent.push(one);
     underWay.set(name, one);
     if (kind !== undefined) return dueUs - nowUs;
-    // A disk begins its next work when the one before is done.
+    // A disk starts its next request only when the previous one is done.
     const beginUs = Math.max(nowUs, diskFreeUs.get(receiver) ?? 0);
     diskFreeUs.set(receiver, dueUs);
     return dueUs - beginUs;
@@ -134,7 +134,7 @@ export async function runInOrder(
   return { outcome, steps, goesOn, plan: { ...timed, choices } };
 }
 
-/** The machine whose system gets a message when this arrives. Empty for none. */
+/** The machine whose node should receive this arrival as a message, or an empty string if none should. */
 function receiverOf(arrival: Sent | undefined, down: string | null): string {
   return arrival?.kind === "message" && arrival.content !== null && arrival.to !== down ? arrival.to : "";
 }

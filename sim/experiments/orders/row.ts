@@ -1,4 +1,4 @@
-/** The search through the orders of one case, with what it has found. */
+/** The search through all interleavings of one case, which is one row of the report, and its findings. */
 import { mergeEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -13,33 +13,33 @@ import type { Transitions } from "./transitions.ts";
 
 export interface RowOptions {
   readonly registry: Registry;
-  /** Shared by all rows. */
+  /** The known machine transitions, which all rows share. */
   readonly transitions: Transitions;
-  /** How many operations may be under way at a time. */
+  /** How many operations may be in progress at a time. */
   readonly atOnce: number;
-  /** Takes machines to remember everything, even if they tell what matters. */
+  /** Treats each machine's state as its whole input history, even if it reports a smaller state with `recall`. */
   readonly isExact: boolean;
 }
 
 export interface Found {
   readonly violation: Violation;
   readonly plan: Plan;
-  /** Why the violation is expected. Null for a broken promise. */
+  /** Why the violation is expected, or null if it violates a guarantee. */
   readonly reason: string | null;
 }
 
 export interface Row {
   readonly name: string;
   readonly plan: Plan;
-  /** By invariant: the first violation, and its plan. */
+  /** The first violation of each invariant, with the plan that shows it. */
   readonly broken: ReadonlyMap<string, Found>;
   readonly evidence: () => RunEvidence | undefined;
   readonly soFar: () => OrderSearch;
   /** Whether some operation sent messages after the steps, in an order that was not varied. */
   readonly wentOn: () => boolean;
-  /** True if it is complete, or too large for the memory. */
+  /** Whether the search is complete, or was abandoned because it needs too much memory. */
   readonly isOver: () => boolean;
-  /** Searches until it is over, or must pause. */
+  /** Continues the search until it is over, or `mustPause` returns true. */
   goOn(mustPause: () => boolean): Promise<void>;
 }
 
@@ -80,7 +80,7 @@ export function createRow(
       } finally {
         letGo();
       }
-      // This frees its states.
+      // End the generator, which frees the visited states.
       if (isOver()) await search.return();
     },
   };

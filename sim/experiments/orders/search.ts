@@ -4,42 +4,42 @@ import { STEPS_MAX } from "./scope.ts";
 import { arrivalOf, callOf, type Scope, type OrderStep, type StepName } from "./step.ts";
 import type { Input, MachineState, Transition, Transitions } from "./transitions.ts";
 
-/** How far a search through all orders got. */
+/** The progress of a search through all interleavings. */
 export interface OrderSearch {
-  /** Orders that end differently. Each has run. */
+  /** The number of interleavings with distinct end states. Each of them has been run. */
   readonly orders: number;
-  /** States of the cluster on their way. */
+  /** The number of distinct cluster states that were visited. */
   readonly states: number;
-  /** All runs, including those that only showed what a machine does in some state. */
+  /** The number of runs, including those that only served to learn a machine's transition. */
   readonly runs: number;
   /**
-   * Runs in which a step did not come at its time, or a machine did not do what it had done in the same state before, and orders
-   * with too many steps.
+   * The number of interleavings that could not be reproduced: a step did not come at its time, a machine behaved differently in
+   * the same state, or there were too many steps.
    */
   readonly unmade: number;
-  /** True if there are no other orders. */
+  /** True if all interleavings have been searched. */
   readonly isComplete: boolean;
 }
 
 /** Makes a run that begins with these steps, and returns all of its steps. */
 export type RunWith = (beginning: readonly StepName[]) => Promise<readonly OrderStep[]>;
 
-/** A place in the present order. */
+/** One level of the depth-first search: a state, and the inputs that are possible in it. */
 interface Place {
   readonly state: ClusterState;
   readonly inputs: readonly Input[];
-  /** The index of the input that comes here now. */
+  /** The index of the input that is currently being explored. */
   chosen: number;
 }
 
-/** The search reports after each run, and after so many states. */
+/** The search yields its progress after each run, and after this many states. */
 const STATES_PER_REPORT = 20_000;
 
 /**
- * Goes through all states that the steps can lead to, depth first, and each once. It makes a run for each transition of a machine
- * that is not known yet, and one for each state in which an order ends.
+ * Visits each reachable state once, depth first. It makes one run for each machine transition that is not known yet, and one for
+ * each end state.
  *
- * @param transitions what is known of the machines; searches of the same system can share it
+ * @param transitions the known machine transitions, which searches of the same system can share
  */
 export async function* searchOrders(
   scope: Scope,
@@ -51,7 +51,7 @@ export async function* searchOrders(
   const path: Place[] = [{ state: space.first, inputs: space.inputsOf(space.first), chosen: -1 }];
   const counts = { orders: 0, runs: 0, unmade: 0 };
 
-  /** Goes on as far as it can without a run. */
+  /** Advances the search until it needs a run, or should report its progress. */
   function walk(): "end" | "unknown" | "pause" {
     for (let place = path.at(-1); place !== undefined; place = path.at(-1)) {
       const input = place.inputs[++place.chosen];
@@ -91,7 +91,7 @@ function transitionAt({ state, inputs, chosen }: Place, transitions: Transitions
   return transitions.find(state.machines[input.to] as MachineState, input);
 }
 
-/** Of equal inputs, the one that was sent first arrives first: so disks and resets keep their order. */
+/** Names the steps of a path. Among equal inputs the oldest arrives first, so that disk requests and resets keep their order. */
 function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
   const underWay: { readonly input: Input; readonly name: StepName }[] = [];
   return path.map((place, at) => {
@@ -105,7 +105,7 @@ function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
   });
 }
 
-/** Notes the transitions of a run. Returns false if one of them contradicts what was known. */
+/** Records the transitions of a run. Returns false if one of them contradicts a known transition. */
 function learnFrom(
   steps: readonly OrderStep[],
   scope: Scope,

@@ -1,32 +1,32 @@
 /**
- * What runs have shown of each machine: in this state, this input leads to that state, and the machine sends this. The search goes
- * through the orders with these transitions, and needs a run only for one that it does not know yet.
+ * A cache of the machine transitions that runs have shown: for a state and an input, the next state and the outputs. The search
+ * explores interleavings with these transitions, and needs a run only for one that it does not know yet.
  */
 import type { Exchange } from "../../engine/contract/memory.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createFingerprints, type Fingerprint } from "./fingerprints.ts";
 import type { Sent, OrderStep } from "./step.ts";
 
-/** What can happen to a machine. Equal inputs are one object. Machines are given by their index. */
+/** An event that can happen to a machine. Inputs are interned, so equal ones are the same object. Machines are identified by index. */
 export interface Input extends Fingerprint {
   readonly kind: Sent["kind"] | "call" | "crash";
   readonly to: number;
-  /** The operation, if a client calls. */
+  /** The id of the operation, if the input is a client's call. */
   readonly call: string | null;
-  /** The input changes nothing once this machine no longer awaits answers to this request. */
+  /** The request that this input belongs to. The input has no effect once the requesting machine stops awaiting responses to it. */
   readonly purpose: { readonly asker: number; readonly request: number } | null;
-  /** Another machine asks for something. */
+  /** True if the input is a request from another machine. */
   readonly isRequest: boolean;
 }
 
-/** The state of one machine. Equal states are one object. */
+/** The state of one machine. States are interned, so equal ones are the same object. */
 export interface MachineState extends Fingerprint {
   readonly machine: number;
   readonly isDown: boolean;
   readonly awaited: readonly number[];
-  /** The calls that it has got, in their order. */
+  /** The client calls that the machine has received, in order. */
   readonly calls: readonly { readonly input: Input; readonly isOpen: boolean }[];
-  /** Null if the machine does not tell what it remembers. */
+  /** The two parts of the machine's state, or null if it does not implement `recall`. */
   readonly parts: { readonly kept: Kept; readonly own: Own } | null;
   readonly next: Map<Input, Transition>;
 }
@@ -37,27 +37,30 @@ export interface Transition {
   readonly answers: ReadonlyMap<string, string>;
 }
 
-/** What decides a machine's answers to requests, with those that it gave without a change to its own operations. */
+/**
+ * The part of a machine's state that determines its responses to requests. It caches the responses that did not affect the other
+ * part.
+ */
 interface Kept {
   readonly served: Map<Input, { readonly kept: Kept; readonly sent: readonly Input[] } | null>;
 }
 
-/** The rest of a machine's memory, with the states that it is a part of. */
+/** The part of a machine's state that concerns its own operations, with the full states that contain it. */
 interface Own {
   readonly states: Map<Kept, MachineState>;
 }
 
 export interface Transitions {
-  /** How many are known. */
+  /** The number of known transitions. */
   readonly size: number;
   /** The state of each machine before the first step. */
   readonly first: readonly MachineState[];
   readonly fingerprint: () => Fingerprint;
   call(to: number, id: string, content: string): Input;
   crash(to: number): Input;
-  /** Undefined if no run has shown it yet. */
+  /** Looks up a transition. Returns undefined if no run has shown it yet. */
   find(state: MachineState, input: Input): Transition | undefined;
-  /** Notes what a step did. Returns null if the machine has done something else in the same state before. */
+  /** Records what a step did. Returns null if the machine has behaved differently in the same state before. */
   learn(state: MachineState, input: Input, step: OrderStep): Transition | null;
 }
 
@@ -78,7 +81,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
     });
   }
 
-  /** @param origin stands for a content that is not known */
+  /** @param origin identifies the input if its content is unknown */
   function arrivalOf(from: number, { kind, to: name, content, exchange }: Sent, origin: string): Input {
     const to = machines.indexOf(name);
     const isRequest = exchange !== null && exchange.role !== "answer";
@@ -105,8 +108,8 @@ export function createTransitions(machines: readonly string[]): Transitions {
     const isCrash = input.kind === "crash";
     if (isCrash && before.parts !== null) return emptied[machine] as MachineState;
     if (isCrash || memory === null) return before.next.get(input)?.state ?? blank(machine, isCrash);
-    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map(
-      (each) => (answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each),
+    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map((each) =>
+      answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each,
     );
     const callsText = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
     const kept = memoized(kepts, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
@@ -115,7 +118,10 @@ export function createTransitions(machines: readonly string[]): Transitions {
     return memoized(own.states, kept, () => createState(fields));
   }
 
-  /** A request gets the same answer whatever the machine's own operations are doing. */
+  /**
+   * Derives a transition for a request that was already served in the same `kept` state. The machine's own operations do not
+   * affect it.
+   */
   function servedBefore(state: MachineState, input: Input): Transition | undefined {
     const served = state.parts?.kept.served.get(input);
     if (state.parts === null || served === undefined || served === null) return undefined;

@@ -5,18 +5,18 @@ import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import type { Sent } from "./step.ts";
 
-/** A view of what the machines of one run send and remember. */
+/** Observes the messages and states of the machines in one run. */
 export interface MachinesWatch {
-  /** The run must use this in place of the system. */
+  /** The instrumented system, which the run must use in place of the original. */
   readonly system: System;
   recall(machine: string): Memory | null;
-  /** The machines that got a message or a call since this was asked last, once for each. */
+  /** Returns the receiving machine of each message or call since the last call of this method. */
   takeReceivers(): readonly string[];
-  /** What a machine hands to the network at this moment. */
+  /** The message that a machine is sending at this moment. */
   sending(): Pick<Sent, "content" | "exchange">;
 }
 
-/** @param recalls whether to ask machines what they remember */
+/** @param recalls whether to read each machine's state with `recall` */
 export function watchMachines(system: System, recalls: boolean): MachinesWatch {
   const nodes = new Map<string, SystemNode>();
   let frame: Uint8Array | null = null;

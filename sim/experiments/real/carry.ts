@@ -1,7 +1,7 @@
 import type { Socket as RealSocket } from "node:net";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 
-/** Runs code of the simulated network that something real has caused. */
+/** Runs a function as an event of the simulation, in reaction to something that happened in a real process. */
 export type Act = (work: () => void) => void;
 
 /** Observes the bytes of one connection, as the machine of the process sees them. */
@@ -10,10 +10,7 @@ export interface MessageTap {
   received(bytes: Uint8Array): void;
 }
 
-/**
- * Joins a connection of a process with one of the simulated network, so that all bytes take the time and the
- * risks of that network.
- */
+/** Pipes a real socket to a simulated one and back, so that all bytes are subject to the simulated network's delays and faults. */
 export function carry(real: RealSocket, simulated: Socket, act: Act, tap?: MessageTap): void {
   let isOver = false;
   const over = (): void => {
@@ -31,7 +28,7 @@ export function carry(real: RealSocket, simulated: Socket, act: Act, tap?: Messa
   real.on("error", () => {});
   real.on("close", () =>
     act(() => {
-      // If both sides have ended it, the simulated one may still have something to deliver.
+      // Do not reset after a clean close in both directions, because the simulated socket may still have bytes to deliver.
       if (isOver || (real.readableEnded && real.writableFinished)) return;
       over();
       simulated.reset();

@@ -1,4 +1,4 @@
-/** Where a program asks the simulator for connections, reports what happens inside, and receives requests. */
+/** The control connection over which a program requests network connections, reports internal events, and receives operations. */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { Proxies, Inside } from "./proxies.ts";
@@ -10,12 +10,12 @@ export interface ControlSocket extends ProgramLink {
   remove(members: readonly string[]): Promise<string | null>;
   /** Makes a background process of the program fail. */
   fail(process: string): void;
-  /** Ends random faults, in this and every later program. */
+  /** Turns off random faults in the current program and in every later incarnation. */
   calm(): void;
   close(): void;
 }
 
-/** @param onMessage called with what happens inside the program */
+/** @param onMessage called with each hook point or journal entry that the program reports */
 export async function createControlSocket(
   proxies: Proxies,
   inside: Inside,

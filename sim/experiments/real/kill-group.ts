@@ -1,11 +1,11 @@
 import process from "node:process";
 
-/** Kills a process and all that it has started, if they still exist. */
+/** Kills a process and all of its descendants in the same process group, if they still exist. */
 export function killGroup(id: number): void {
   signalGroup(id, "SIGKILL");
 }
 
-/** @param id a process that leads a group of its own */
+/** Sends a signal to the process group whose leader is `id`, if it still exists. */
 export function signalGroup(id: number, signal: NodeJS.Signals): void {
   try {
     process.kill(-id, signal);

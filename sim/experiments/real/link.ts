@@ -1,27 +1,27 @@
-/** How a program of the user and the simulator talk to each other: JSON, one message a line. */
+/** The control protocol between a real program and the simulator: one JSON message per line. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import process from "node:process";
 import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 
-/** A program that waits does nothing until there is a byte to read from the file of this number. */
+/** The file descriptor on which a program blocks at a hook point, until the simulator writes a byte to let it continue. */
 export const GO_ON = 3;
 
-/** From the program. */
+/** A message from the program to the simulator. */
 export type ToSimulator =
   | { readonly kind: "connect"; readonly id: number; readonly host: string; readonly port: number }
   | { readonly kind: "lookup"; readonly id: number; readonly host: string }
   | { readonly kind: "listen"; readonly port: number; readonly realPort: number }
-  /** Its modules have been evaluated. */
+  /** The program's modules have been evaluated. */
   | { readonly kind: "started" }
   | { readonly kind: "answer"; readonly id: number; readonly answer: OperationAnswer }
   | FromInside
   | { readonly kind: "changed"; readonly id: number; readonly problem: string | null };
 
 /**
- * What happens inside a program: it has reached a hook point, or writes a note. If it `waits`, it goes on when
- * every fault that begins at this moment has begun: see {@link GO_ON}.
+ * An internal event of a program: it has reached a hook point, or writes a journal entry. If `waits` is true, it blocks until
+ * every fault that this event triggers has begun: see {@link GO_ON}.
  */
 export type FromInside =
   | {
@@ -32,7 +32,7 @@ export type FromInside =
     }
   | { readonly kind: "note"; readonly note: SystemNote; readonly waits: boolean };
 
-/** To the program. */
+/** A message from the simulator to the program. */
 export type ToProgram =
   | { readonly kind: "reached"; readonly id: number; readonly port: number; readonly problem: string | null }
   | {
@@ -47,17 +47,14 @@ export type ToProgram =
       readonly request: OperationRequest;
       readonly machine: string;
     }
-  /** No random faults from now on. */
+  /** Tells the program to inject no more random faults. */
   | { readonly kind: "calm" }
-  /** One of the background processes must fail. */
+  /** Tells the program to make one of its background processes fail. */
   | { readonly kind: "fail"; readonly process: string }
-  /** The other members must do without these. */
+  /** Tells the program to remove these members from its cluster. */
   | { readonly kind: "remove"; readonly id: number; readonly members: readonly string[] };
 
-/**
- * Connects a program with the simulator. When the simulator is gone, the program ends, because whatever it does
- * is then of no use.
- */
+/** Connects a program to the simulator. The program exits when that connection closes, so that it does not outlive the run. */
 export async function joinSimulator<Message>(
   address: string,
   heard: (message: Message) => void,
@@ -67,11 +64,11 @@ export async function joinSimulator<Message>(
   await once(socket, "connect");
   hearMessages(socket, heard);
   socket.on("close", () => process.exit(1));
-  // A program that has nothing else to do may end.
+  // Do not let this socket keep an otherwise idle program alive.
   return socket.unref();
 }
 
-/** Calls back with each message. */
+/** Parses the JSON lines that arrive on a socket, and calls back with each message. */
 export function hearMessages<Message>(socket: Socket, heard: (message: Message) => void): void {
   let rest = "";
   socket.setEncoding("utf8").on("data", (text) => {

@@ -1,4 +1,4 @@
-/** What the simulator observes of a program: the messages on its connections, and what the program reports. */
+/** Lets the simulator observe a real program: the messages on its connections, and the events that it reports. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
@@ -8,7 +8,7 @@ import type { MessageTap } from "./carry.ts";
 import type { FromInside } from "./link.ts";
 
 /**
- * Observes the messages for which a fault or a change waits. Undefined if none waits for one of this machine.
+ * Creates taps that report a machine's protocol messages. Returns undefined if no fault or membership change waits for one.
  *
  * @param stepped called when the machine has sent or received a message
  */
@@ -31,7 +31,7 @@ export function messageTapsOf(
   return () => ({ sent: reader("sends"), received: reader("receives") });
 }
 
-/** Does in the simulator what has happened in the program. The machine may crash by that. */
+/** Replays a program's hook point or journal entry in the simulator, which may crash the machine. */
 export function follow({ journal, hooks }: Pick<MachineEnv, "journal" | "hooks">, message: FromInside): void {
   try {
     if (message.kind === "note") journal(message.note);

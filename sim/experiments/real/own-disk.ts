@@ -1,7 +1,7 @@
 /**
- * A file system of its own for a machine, so that a fault can fill it. Linux lets every user mount one in
- * memory, as long as only the user's own programs see it. A process, the holder, keeps it until the end of the
- * run, and the programs of the machine start inside. So files outlive a program.
+ * A private file system for one machine, so that a fault can fill it. Linux lets any user mount a tmpfs in a new mount namespace.
+ * A holder process keeps the namespace alive until the run ends, and the machine's programs start inside it, so files survive
+ * restarts.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { cp, stat, statfs } from "node:fs/promises";
@@ -14,18 +14,18 @@ import { killGroup } from "./kill-group.ts";
 import type { Reaper } from "./reaper.ts";
 
 export interface OwnDisk {
-  /** The path at which the simulator finds a file of this disk. */
+  /** Maps a path on this disk to the path at which the simulator can reach it. */
   outside(path: string): string;
-  /** The same program, on this disk, with the files that are newer in the folder outside. */
+  /** Wraps a command so that it runs on this disk, after copying in any files that are newer in the folder outside. */
   inside(start: ProgramStart, folder: string): Promise<ProgramStart>;
-  /** Leaves no room on the disk, or the usual room. Resolves when that is so. */
+  /** Shrinks the disk until it is full, or restores its normal size. Resolves when that is done. */
   fill(isFull: boolean): Promise<void>;
   close(): void;
 }
 
 /**
- * The holder mounts the file system at the folder in its argument. Each line of its input then asks for another
- * size, and gets an answer: `full` is what is in use, which is never nothing, because no size means no limit.
+ * The holder's shell script. It mounts a tmpfs at the folder in its argument, and then resizes it for each line of input. `full`
+ * sets the size to the space in use. A marker file keeps that above zero, because size 0 means unlimited.
  */
 const HOLDER = `
 mount -t tmpfs cache-sim "$1" && echo > "$1/.in-use" && echo done || exit 1
@@ -35,13 +35,13 @@ while read -r wanted; do
   mount -t tmpfs -o "remount,size=$size" cache-sim "$1" && echo done || echo failed
 done`;
 
-/** A program that writes may be faster than the holder, which looks first and then sets the size. */
+/** How often to retry a resize, which fails if a program writes between the holder's reading of the usage and the remount. */
 const TRIES_MAX = 100;
-/** How often somebody looks whether a full disk has room again. */
+/** How often a full disk is polled for free space. */
 const LOOK_MS = 10;
 
 function holderArgs(folder: string): string[] {
-  // Root may mount. Others may where they are root, and that is in a world of their own.
+  // Root needs only a mount namespace. Other users also need a user namespace in which they are mapped to root.
   return [isRoot() ? "-m" : "-rm", "sh", "-c", HOLDER, "sh", folder];
 }
 
@@ -49,7 +49,7 @@ function isRoot(): boolean {
   return process.getuid?.() === 0;
 }
 
-/** Why machines cannot have disks of their own on this computer. Null if they can. */
+/** Returns why machines cannot have private disks on this computer, or null if they can. */
 export function ownDiskProblem(): string | null {
   if (process.platform !== "linux") return "only Linux lets users limit a disk";
   for (const [command, args] of [
@@ -57,7 +57,7 @@ export function ownDiskProblem(): string | null {
     ["unshare", holderArgs(tmpdir())],
   ] as const) {
     const { error, status, stderr } = spawnSync(command, args, { input: "full\n", encoding: "utf8" });
-    // Whoever ends before it has read its input is there all the same.
+    // Only ENOENT means that the program is missing. EPIPE just means that it exited before reading its input.
     const isMissing = error !== undefined && "code" in error && error.code === "ENOENT";
     if (isMissing) return `there is no program ${command}`;
     if (status !== 0) return stderr.trim().split("\n").at(-1) ?? `${command} does not work`;
@@ -66,11 +66,13 @@ export function ownDiskProblem(): string | null {
 }
 
 /**
- * @param folder where the machine has its files; it stays empty for everybody else
- * @throws Error if there cannot be one
+ * Creates a machine's private disk.
+ *
+ * @param folder the mount point, which stays empty for processes outside the namespace
+ * @throws Error if the disk cannot be created
  */
 export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDisk> {
-  // It ends with its input, and so with the simulator.
+  // The holder exits when its input closes, so it ends with the simulator.
   const holder = spawn("unshare", holderArgs(folder), { stdio: ["pipe", "pipe", "pipe"], detached: true });
   const id = holder.pid;
   if (id !== undefined) reaper.started(id);
@@ -101,7 +103,7 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
     return turn;
   }
 
-  /** When a program deletes a file, somebody else takes the room. */
+  /** Keeps the disk full, by shrinking it again whenever a program frees space. */
   async function keepFull(): Promise<void> {
     while (wanted.isFull) {
       const { bfree } = await statfs(outside(folder));
@@ -139,7 +141,7 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
     async fill(isFull) {
       wanted.isFull = isFull;
       await resize();
-      // It fails when the run ends before the fault does.
+      // Ignore errors: polling fails if the run ends before the fault does.
       if (isFull) keepFull().catch(() => {});
     },
     close() {
@@ -149,7 +151,7 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
   };
 }
 
-/** Whoever starts a program may have written its settings into the folder. */
+/** Copies new and changed files, such as the settings that were written to the folder for a program's start. */
 function copyNewer(from: string, to: string): Promise<void> {
   return cp(from, to, {
     recursive: true,

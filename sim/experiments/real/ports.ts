@@ -1,11 +1,11 @@
 import { createServer } from "node:net";
 
-/** Below the ports that operating systems give to outgoing connections, so that nobody takes one by chance. */
+/** The start of the port range. It is below the ephemeral range, so that no outgoing connection takes one of the ports by chance. */
 const FIRST = 15_000;
 const COUNT = 15_000;
 const TRIES_MAX = 1000;
 
-/** Finds a port of 127.0.0.1 that nobody uses, and that this function has not returned before. */
+/** Finds an unused port on 127.0.0.1 that this function has not returned before. */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const port = FIRST + Math.floor(Math.random() * COUNT);

@@ -4,7 +4,7 @@ import { counted, listed } from "../../engine/check/wording.ts";
 import type { Fault } from "../../engine/world/faults/index.ts";
 import { ownDiskProblem } from "./own-disk.ts";
 
-/** The faults that processes on one computer can always have. */
+/** The kinds of faults that can always be injected into real processes. */
 const POSSIBLE: ReadonlySet<string> = new Set([
   "partition",
   "crash",
@@ -33,13 +33,13 @@ const POSSIBLE: ReadonlySet<string> = new Set([
   "bit-rot",
 ]);
 
-/** Only programs have these whose inside the simulator knows. */
+/** The kinds of faults that need an instrumented program (`Programs.inside`). */
 const INSIDE: ReadonlySet<string> = new Set(["crash-point", "kill-process"]);
 
 const ONE_CLOCK = "all processes share this computer's clock";
 const ONE_DISK = "this fault cannot be injected into a real disk";
 
-/** Why there are no others. */
+/** The reason why each other kind of fault cannot be injected into real processes. */
 const REASONS: Readonly<Record<string, string>> = {
   aimed: "only simulated calls are decoded",
   duplicate: "connections hide it",
@@ -52,17 +52,17 @@ const REASONS: Readonly<Record<string, string>> = {
   "torn-write": ONE_DISK,
 };
 
-/** The clocks of programs count whole milliseconds, and a value may end that much too early. */
+/** The minimum clock skew to allow. Real programs count whole milliseconds, so a value may expire this much too early. */
 const CLOCK_MS = 2;
 
 export interface PossiblePlan {
-  /** The part of the plan that can be done. */
+  /** The part of the plan that real processes can run. */
   readonly plan: Plan;
-  /** What was left out, each as a few words. */
+  /** A short description of each part that was omitted. */
   readonly leftOut: readonly string[];
 }
 
-/** Takes out of a plan what processes cannot do. */
+/** Removes the parts of a plan that real processes cannot run. */
 export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
   const hasInside = programs.inside !== undefined;
   const reasons = new Map(
@@ -79,7 +79,8 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
   const possible = new Set(operations.map(({ id }) => id));
   const missing = plan.operations.filter(({ id }) => !possible.has(id));
   const { changes, detours, timing, thresholds, ...others } = plan;
-  // Processes open connections themselves, and have found each other when time begins.
+  // Drop the transport settings: real processes open their own connections, and have discovered each other before the run's clock
+  // starts.
   const { transport: _, discovery: __, ...cluster } = plan.cluster;
   return {
     plan: {
@@ -108,14 +109,14 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
   };
 }
 
-/** Why there are no faults of a kind. Null if there are. */
+/** Returns why a kind of fault cannot be injected, or null if it can. */
 function whyNot(kind: string, hasInside: boolean): string | null {
   if (kind === "full-disk") return ownDiskProblem();
   if (INSIDE.has(kind)) return hasInside ? null : "it happens inside a program";
   return POSSIBLE.has(kind) ? null : (REASONS[kind] ?? "it has no equivalent for real processes");
 }
 
-/** What only programs follow whose inside the simulator knows. */
+/** Describes the plan's settings that only instrumented programs can apply. */
 function settingsOf({ changes = [], detours, timing, thresholds, cluster }: Plan): readonly string[] {
   return [
     ...(changes.length === 0 ? [] : ["changes of the members"]),

@@ -7,9 +7,8 @@ import { type Burden, Processor } from "../../engine/world/machines/processor.ts
 const TURN_US = 1000;
 
 /**
- * The processor of a machine whose program is a process: a pause stops the process. On a slow processor it is
- * stopped again and again, each time for as long as an event costs. Code outside the process, such as that of
- * the network, runs on.
+ * The processor of a machine that runs a real process. A pause fault stops the process. A slow processor stops it repeatedly,
+ * each time for as long as an event costs. Code outside the process, such as the simulated network, keeps running.
  */
 export class ProcessPause extends Processor {
   private readonly clock: Kernel;
@@ -17,12 +16,12 @@ export class ProcessPause extends Processor {
   private readonly stop: (isStopped: boolean) => void;
   private readonly imposed = new Map<object, Burden>();
   private readonly past: TimeSpan[] = [];
-  /** Null while the process runs. */
+  /** When the process was stopped, or null while it runs. */
   private stoppedAtUs: number | null = null;
   /** The next stop or start of a slow process. */
   private nextTurn: Scheduled | null = null;
 
-  /** @param stop stops the process, or lets it go on */
+  /** @param stop suspends the process if its argument is true, and resumes it otherwise */
   constructor(kernel: Kernel, machine: string, lane: number, stop: (isStopped: boolean) => void) {
     super(kernel, machine, lane);
     this.clock = kernel;

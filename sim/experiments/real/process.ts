@@ -12,21 +12,21 @@ import type { Reaper } from "./reaper.ts";
 
 export interface ProcessWatcher {
   line(stream: "stdout" | "stderr", text: string): void;
-  /** The process has ended, and nobody has killed it. */
+  /** Called when the process has exited without being killed by the simulator. */
   ended(code: number | null, signal: NodeJS.Signals | null): void;
 }
 
-/** A program that runs, with everything that it has started itself. */
+/** A running program, together with all processes that it has started. */
 export interface RunningProcess {
   signal(name: "SIGSTOP" | "SIGCONT" | "SIGTERM"): void;
-  /** Lets a program go on that reads a byte from the file {@link GO_ON}, and so waits. */
+  /** Unblocks a program that is waiting for a byte on the file descriptor {@link GO_ON}. */
   goOn(): void;
-  /** Resolves when it has ended. */
+  /** Kills the process group, and resolves when the process has exited. */
   kill(): Promise<void>;
   isRunning(): boolean;
 }
 
-/** @throws Error if there is no such program */
+/** Starts a program in its own process group. @throws Error if there is no such program */
 export async function startProcess(
   { command, args, env }: ProgramStart,
   folder: string,
@@ -37,7 +37,7 @@ export async function startProcess(
     cwd: folder,
     env: { ...process.env, ...env },
     stdio: ["ignore", "pipe", "pipe", "pipe"],
-    // A group of its own: signals of the terminal reach the simulator alone, and it can stop all of the group.
+    // Use a separate process group, so that terminal signals reach only the simulator, and it can signal the whole group.
     detached: true,
   });
   const id = child.pid as number;
@@ -47,7 +47,7 @@ export async function startProcess(
   signs.on("error", () => {});
   let isKilled = false;
   const over = once(child, "exit").then(([code, signal]) => {
-    // Whatever it has started goes with it.
+    // Kill any child processes that the program has left behind.
     killGroup(id);
     reaper.ended(id);
     if (!isKilled) watcher.ended(code as number | null, signal as NodeJS.Signals | null);
@@ -77,7 +77,7 @@ function watchOutput(child: ChildProcess, watcher: ProcessWatcher): void {
 
 const LOOK_MS = 20;
 
-/** Resolves with true when somebody accepts connections at a port of 127.0.0.1, and with false if `isWanted` ends before. */
+/** Resolves with true once a port on 127.0.0.1 accepts connections, or with false if `isWanted` turns false first. */
 export async function untilListening(port: number, isWanted: () => boolean): Promise<boolean> {
   while (isWanted()) {
     if (await isAccepting(port)) return isWanted();

@@ -1,6 +1,6 @@
 /**
- * The ways from the processes into the simulated network. Each machine has a SOCKS5 proxy of its own, so it is
- * known who calls. Programs that know no proxy have a port for each port of another machine instead.
+ * Connects real processes to the simulated network. Each machine has its own SOCKS5 proxy, which identifies the caller. Programs
+ * without proxy support get a local forwarding port for each remote port instead.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
 import type { Socket, SocketAddress, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
@@ -8,24 +8,24 @@ import { type Act, carry, type MessageTap } from "./carry.ts";
 import { answerSocksRequest, readSocksRequest } from "./socks.ts";
 
 const HOST = "127.0.0.1";
-/** How long a process may take to come for its connection. */
+/** How long a process may take to connect to the port that was opened for one of its connections. */
 const MEETING_MS = 10_000;
 const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
 
 /** The simulated machine behind the proxies. */
 export interface Inside {
-  /** The connections of the present incarnation. Null while the machine is down. */
+  /** The simulated sockets of the current incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
-  /** Runs code in the name of that machine. */
+  /** Runs code as an event of the simulated machine. */
   readonly act: Act;
-  /** Taps a new connection with another machine. */
+  /** Creates a tap for a new connection with another machine. */
   readonly listen?: (() => MessageTap) | undefined;
 }
 
 /**
- * Looks a name up and connects to the first address that answers.
+ * Resolves a name in the simulated network, and connects to the first address that accepts.
  *
- * @returns a function that gives up
+ * @returns a function that cancels the attempt
  */
 function reach(
   { sockets }: Inside,
@@ -57,7 +57,7 @@ function reach(
 export interface Proxies {
   /** The address of the machine's proxy. */
   readonly proxy: string;
-  /** Opens a port that leads to one port of another machine. */
+  /** Opens a local port that forwards to one port of another machine. */
   open(to: SocketAddress): Promise<SocketAddress>;
   /**
    * Connects to another machine, and opens a port at which the process can take over the connection.
@@ -93,7 +93,7 @@ export async function createProxies(inside: Inside): Promise<Proxies> {
     return server;
   }
 
-  /** @param answer called before the first byte */
+  /** Connects a real socket to an address in the simulated network. `answer` gets the result before any byte is forwarded. */
   function lead(
     socket: RealSocket,
     to: SocketAddress,
@@ -105,12 +105,12 @@ export async function createProxies(inside: Inside): Promise<Proxies> {
         if (simulated === null) socket.destroySoon();
         else join(socket, simulated);
       });
-      // The process may give up before anybody answers.
+      // The process may close its socket before the connection is established.
       socket.once("close", () => inside.act(giveUp));
     });
   }
 
-  /** Opens a port for one connection of the process, which is to be joined with a simulated one. */
+  /** Opens a local port that accepts one connection from the process, and pipes it to the simulated socket. */
   async function meet(simulated: Socket): Promise<number> {
     const server = await listen((socket) => {
       clearTimeout(late);

@@ -23,10 +23,10 @@ import { RealMachine } from "./real-machine.ts";
 import { startReaper, type Reaper } from "./reaper.ts";
 import { isFull, noteFullDisk } from "../../engine/files/full-disk.ts";
 
-/** Programs may start slowly on a computer that has much else to do. */
+/** The startup time limit. It is generous, because programs may start slowly on a busy computer. */
 const STARTING_MS_MAX = 90_000;
 
-/** Real programs may use the real world. */
+/** Real processes may use real time and randomness, so nothing is guarded. */
 const NO_TRIPWIRE: Tripwire = { leaks: [], engage() {}, release() {} };
 
 /** Returns the same system with processes in place of simulated programs. */
@@ -35,18 +35,18 @@ export function inProcesses(system: System, programs: Programs): System {
     const guarantees = system.policies.find(({ name }) => name === subjectBaseName(policy));
     return Object.keys(guarantees?.promisesUntil ?? {});
   };
-  // The host waits for the processes itself.
+  // Skip `fitPlan`, because the real host waits for the processes to start by itself.
   return { ...system, fitPlan: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
 }
 
-/** @param unseen the probes that may fire in a process without anybody noticing */
+/** @param unseen the probes that may fire in a process without being reported, and are therefore assumed to have fired */
 function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[]): Host {
   const machines = new Map<string, RealMachine>();
   let kernel: RealKernel | null = null;
   let reaper: Reaper | null = null;
   let folder: string | null = null;
 
-  /** Where the clients of the plan are, clients ask. */
+  /** The machines that have clients in the plan. With a `clientMachine`, only these receive requests. */
   const homes = new Set(plan.clients.map(({ machine }) => machine));
   const isAsked = (id: string): boolean => programs.clientMachine === undefined || homes.has(id);
 
@@ -119,7 +119,7 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       return { ...SILENT_NODE, perform: (request) => inKernel(perform(request, id)) };
     },
     async end() {
-      // What the processes did without room says nothing about them.
+      // A run on a full disk says nothing about the programs, so report the full disk instead.
       if (folder !== null && isFull(folder)) noteFullDisk(tmpdir());
       await Promise.all([...machines.values()].map((machine) => machine.close()));
       await reaper?.close();
@@ -127,7 +127,7 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
     },
   };
 
-  /** The clock of the kernel moves when something happens in it, and an answer is such an event. */
+  /** Settles a promise inside a kernel event, because the kernel's clock advances only when an event runs. */
   function inKernel<Answer>(asked: Promise<Answer>): Promise<Answer> {
     const goOn = (kernel as RealKernel).later();
     return new Promise((resolve, reject) => {
@@ -140,11 +140,11 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
 }
 
 /**
- * Changes members as operators do: starts the program of a new one, and ends that of a drained one in order.
- * Nobody can end a lost one, so another member is asked to remove it.
+ * Changes the membership as an operator would: starts the program of a new member, and gracefully stops that of a drained one. A
+ * lost member cannot be stopped, so another member is told to remove it.
  *
- * @param asked the machine that the operator asks
- * @returns null when the change is complete. Otherwise ask again.
+ * @param asked the machine that receives the operator's request
+ * @returns null when the change is complete, or else a reason to retry
  */
 async function changeMembers(
   machines: ReadonlyMap<string, RealMachine>,
@@ -157,14 +157,14 @@ async function changeMembers(
   for (const machine of those(drain)) machine.leave();
   const isDone = those(add).every(({ isIn }) => isIn) && those(drain).every(({ isOut }) => isOut);
   if (!isDone) return "under way";
-  // This comes last, because a member that is back joins again.
+  // Remove members last, because a removed member that comes back joins again.
   return remove.length === 0 ? null : ((await machines.get(asked)?.inside.remove(remove)) ?? null);
 }
 
-/** What faults do to the disk of a machine whose program is a process. */
+/** The faults that can be applied to the disk of a real process. */
 interface DiskFaults {
   fill(isFull: boolean): void;
-  /** Changes a bit of what is stored, while the machine is down. */
+  /** Flips a stored bit while the machine is down. */
   rot(): void;
 }
 

@@ -3,18 +3,18 @@ import type { Cause } from "../../engine/kernel/cause.ts";
 import { EventQueue } from "../../engine/kernel/event-queue.ts";
 import { AbortedError, type Kernel, type KernelOptions, type Scheduled } from "../../engine/kernel/kernel.ts";
 
-/** Events that are due within this time happen at once until the plan begins. No resending is so early. */
+/** Before the plan begins, events that are due within this time fire immediately. It is shorter than any retransmission timeout. */
 const AT_ONCE_US = 150_000;
-/** The timers of Node are late by up to a millisecond or two, so the rest of a wait is made of short naps. */
+/** Node's timers can be a millisecond or two late, so this last part of each wait is spent in short sleeps. */
 const TIMER_US = 2000;
 const NAP_MS = 0.1;
 
 /**
- * A kernel whose time is real. Its events happen when they are due, or later if the machine is busy, and
- * `nowUs` is the time at which the running event began. So whatever a run records are real times.
+ * A kernel that runs in real time. Events fire when they are due, or later if the computer is busy, and `nowUs` is the time at
+ * which the current event began. So all times that a run records are real.
  *
- * Until `run` is called, messages take no time, so that programs can start: whatever comes from outside comes
- * at 0, and what follows from it happens at once.
+ * Until `run` is called, messages take no time, so that programs can start: external events happen at time 0, and the events that
+ * they cause fire immediately.
  */
 export class RealKernel extends EventQueue implements Kernel {
   private readonly isAborted: (nowUs: number) => boolean;
@@ -24,7 +24,7 @@ export class RealKernel extends EventQueue implements Kernel {
   private untilUs = Infinity;
   private isActing = false;
   private isOver = false;
-  /** What an event threw before the run. */
+  /** The error that an event threw before `run` was called. */
   private failure: unknown;
   private timer: NodeJS.Timeout | null = null;
   private turn: NodeJS.Immediate | null = null;
@@ -56,19 +56,19 @@ export class RealKernel extends EventQueue implements Kernel {
     return code();
   }
 
-  /** No two runs in real time are equal. */
+  /** Returns an empty digest, because real-time runs are never reproducible. */
   digest(): string {
     return "";
   }
 
-  /** Runs code that something outside has caused, such as bytes that have arrived from a process. */
+  /** Runs code as an event that has an external cause, such as bytes arriving from a process. */
   act(cause: Cause, lane: number, work: () => void): void {
     if (this.isOver) return;
     this.perform(cause, lane, -1, 0, work);
     this.arm();
   }
 
-  /** Returns a function that goes on with the present event later, as with an answer to what it has asked. */
+  /** Returns a function that later runs code as a continuation of the current event, for example when a response arrives. */
   later(): (work: () => void) => void {
     const { cause, lane, parent } = this;
     return (work) => {
@@ -83,7 +83,7 @@ export class RealKernel extends EventQueue implements Kernel {
     if (!this.isOver) this.end(error);
   }
 
-  /** @throws AbortedError if the run is no longer wanted, and whatever an event threw before it */
+  /** Throws AbortedError if the run was cancelled, and rethrows any error that an event threw before the run began. */
   requireGoing(): void {
     if (this.failure !== undefined) throw this.failure;
     if (this.isAborted(this.nowUs)) throw new AbortedError("the run was stopped");
@@ -125,14 +125,14 @@ export class RealKernel extends EventQueue implements Kernel {
     this.turn = null;
   }
 
-  /** How long nothing is due. 0 or less if something is. */
+  /** The time until the next event is due. It is 0 or less if one is due already. */
   private idleUs(): number {
     const dueUs = this.queue.peek()?.due ?? Infinity;
     if (this.beganMs !== null) return Math.min(dueUs, this.untilUs) - this.readClock();
     return dueUs <= AT_ONCE_US ? 0 : dueUs - (performance.now() - this.createdMs) * 1000;
   }
 
-  /** Wakes up when the next event is due. */
+  /** Sets a timer to wake up when the next event is due. */
   private arm(): void {
     if (this.isActing || this.isOver) return;
     this.disarm();
@@ -146,7 +146,7 @@ export class RealKernel extends EventQueue implements Kernel {
       return;
     }
     this.turn = setImmediate(() => {
-      // The other processes need the processor more than a loop that waits.
+      // Sleep briefly instead of spinning, to leave the CPU to the other processes.
       if (this.idleUs() > 0) Atomics.wait(this.nap, 0, 0, NAP_MS);
       this.fireDue();
     });
@@ -156,7 +156,7 @@ export class RealKernel extends EventQueue implements Kernel {
     try {
       while (this.idleUs() <= 0) {
         const event = this.queue.peek();
-        // What is late still happens before the end.
+        // End only when no event is left that was due before the end, even if some are late.
         if (event === undefined || event.due > this.untilUs) {
           this.nowUs = this.readClock();
           this.end();
@@ -164,7 +164,7 @@ export class RealKernel extends EventQueue implements Kernel {
         }
         this.queue.pop();
         this.perform(event.cause, event.lane, event.parent, event.due, event.fire);
-        // What it has answered must be seen before the next event.
+        // Yield to the event loop, so that the promises that this event has settled run before the next event.
         if (!event.isQuiet) break;
       }
     } catch (error) {

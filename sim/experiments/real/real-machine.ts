@@ -1,4 +1,4 @@
-/** A machine whose incarnations are processes of this computer. */
+/** A machine whose incarnations are real processes on this computer. */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,22 +23,22 @@ import { memoized } from "../../engine/kernel/collections.ts";
 export interface RealMachineOptions {
   readonly id: string;
   readonly lane: number;
-  /** The folder of the run. */
+  /** The temporary folder of the run. */
   readonly folder: string;
   readonly plan: Plan;
   readonly programs: Programs;
   readonly kernel: RealKernel;
   readonly reaper: Reaper;
-  /** The machine has taken a step of its protocol. */
+  /** Called when the machine has taken a protocol step. */
   readonly stepped: (verb: StepVerb, name: string) => void;
-  /** The program has ended by itself. It is not wanted again if it has left its cluster. */
+  /** Called when the program has exited by itself. If it has left its cluster, it must not be restarted. */
   readonly ended: (hasLeft: boolean) => void;
   /** Whether the machine belongs to the cluster at first. Otherwise its program waits for `join`. */
   readonly isMember: boolean;
 }
 
 const LOOK_MS = 20;
-/** Whoever ends so often before anybody asks for anything will not stay. */
+/** If a program exits this many times before it becomes ready, the run gives up on it. */
 const ENDINGS_MAX = 3;
 /** How many lines of output an error shows. */
 const LINES_MAX = 6;
@@ -49,7 +49,7 @@ export class RealMachine {
   private readonly lastLines: string[] = [];
   private proxies: Proxies | null = null;
   private link: ControlSocket | null = null;
-  /** Only for machines whose disk a fault fills. */
+  /** The machine's private disk. Null unless the plan has a `full-disk` fault for this machine. */
   private disk: OwnDisk | null = null;
   private diskNumber = 1;
   private env: MachineEnv | null = null;
@@ -59,9 +59,9 @@ export class RealMachine {
   private ending: Promise<void> = Promise.resolve();
   private controller = new AbortController();
   private membership: "in" | "leaving" | "out";
-  /** Why its program could not be started. */
+  /** The error that prevented the program from starting. */
   private failure: unknown;
-  /** How often its program has ended by itself. */
+  /** How often the program has exited by itself. */
   private endings = 0;
 
   constructor(options: RealMachineOptions) {
@@ -73,12 +73,12 @@ export class RealMachine {
     return join(this.options.folder, this.options.id);
   }
 
-  /** A number for each disk, so that a machine with a new one finds nothing. */
+  /** The folder of the current disk. Each disk has its own, so that a machine with a new disk finds no old files. */
   private get diskFolder(): string {
     return join(this.folder, `disk-${this.diskNumber}`);
   }
 
-  /** Prepares the disk, and opens the ways to the other machines. Call it once, before the first incarnation. */
+  /** Prepares the disk, the proxies and the control socket. Call it once, before the first incarnation. */
   async prepare(): Promise<void> {
     const sockets = () => this.env?.sockets ?? null;
     const { id, plan, programs, stepped, reaper } = this.options;
@@ -101,12 +101,12 @@ export class RealMachine {
     return this.process?.isRunning() === true;
   }
 
-  /** What clients use. Null while no program answers them. */
+  /** The function that performs client operations. Null while the program is not serving clients. */
   get clients(): Perform | null {
     return this.isUp ? this.perform : null;
   }
 
-  /** Whether the program has joined the cluster, and answers. */
+  /** Whether the program has joined the cluster, and serves clients. */
   get isIn(): boolean {
     return this.membership === "in" && this.clients !== null;
   }
@@ -119,7 +119,7 @@ export class RealMachine {
     this.env = env;
     this.controller = new AbortController();
     if (this.isOut) return;
-    // Whoever has crashed on the way out is back.
+    // A machine that crashed while it was leaving is a member again when it restarts.
     this.membership = "in";
     this.diskNumber = env.disk.number;
     const folder = this.diskFolder;
@@ -139,18 +139,18 @@ export class RealMachine {
     this.perform = null;
     const { process } = this;
     this.process = null;
-    // It may still be starting, and finds out by itself then that nobody wants it.
+    // A process that is still starting is not killed here: `start` notices the crash and kills it.
     if (process !== null) this.ending = Promise.all([this.ending, process.kill()]).then(() => undefined);
   }
 
-  /** Starts the program of a machine that is no member: it joins by itself. */
+  /** Starts the program of a machine that is not a member. The program joins the cluster by itself. */
   join(): void {
     if (!this.isOut) return;
     this.membership = "in";
     if (this.env !== null) this.begin(this.env);
   }
 
-  /** Has the program hand over what it holds, and end. */
+  /** Tells the program to hand over its data and exit. */
   leave(): void {
     if (this.membership !== "in" || this.clients === null) return;
     this.membership = "leaving";
@@ -168,7 +168,7 @@ export class RealMachine {
     this.process?.signal(isStopped ? "SIGSTOP" : "SIGCONT");
   }
 
-  /** Leaves no room on the disk, or makes room again. */
+  /** Fills the disk, or frees its space again. */
   fill(isFull: boolean): void {
     const { kernel } = this.options;
     this.disk?.fill(isFull).catch((error: unknown) => kernel.fail(error));
@@ -183,7 +183,7 @@ export class RealMachine {
       .catch((error: unknown) => kernel.fail(error));
   }
 
-  /** Resolves when the program answers clients. @throws Error with its last lines if it ends before */
+  /** Resolves when the program serves clients. @throws Error with its last output if it keeps exiting or starts too slowly */
   async ready(isLate: () => boolean): Promise<void> {
     const { id, kernel } = this.options;
     for (;;) {
@@ -199,7 +199,7 @@ export class RealMachine {
     }
   }
 
-  /** Does what a program does for the simulator. */
+  /** The commands that the simulator can send to the program over its control socket. */
   get inside(): Pick<ControlSocket, "remove" | "fail" | "calm"> {
     return this.link as ControlSocket;
   }
@@ -212,7 +212,7 @@ export class RealMachine {
     this.proxies?.close();
   }
 
-  /** The program has reached a hook point, or writes a note. A fault may begin here. */
+  /** Handles a hook point or journal entry that the program reports, which may trigger a fault. */
   private hear(message: FromInside): void {
     const { env, process } = this;
     const { kernel } = this.options;
@@ -259,7 +259,10 @@ export class RealMachine {
     void this.letClientsIn(started, isWanted);
   }
 
-  /** Clients go to other machines until the program answers, as after a refused connection. */
+  /**
+   * Waits until the program is ready, and then creates its clients. Until then they go to other machines, as after a refused
+   * connection.
+   */
   private async letClientsIn(started: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
     const { programs, plan } = this.options;
     while (isWanted() && !(await programs.isReady(started))) await sleep(LOOK_MS);
@@ -277,7 +280,7 @@ export class RealMachine {
   }
 
   private print(env: MachineEnv, cause: Cause, stream: "stdout" | "stderr", text: string): void {
-    // The places of an error tell less than its message.
+    // Omit blank lines and stack frames, which say less than the error's message.
     if (!/^\s*(at .*)?$/.test(text)) this.lastLines.push(text.trim());
     if (this.lastLines.length > LINES_MAX) this.lastLines.shift();
     this.act(cause, () => env.journal({ type: stream, operation: null, edge: null, data: { text } }));

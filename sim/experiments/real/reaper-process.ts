@@ -1,7 +1,7 @@
 /**
- * Ends the processes of a run when the simulator is gone, however it ended. It reads its orders from standard
- * input, one a line: `+PID` for a process that has started, `-PID` for one that has ended, and `folder PATH`
- * for the folder to remove. When the input ends, it kills all that are left, also those that are stopped.
+ * Kills the processes of a run when the simulator exits, however that happens. It reads one command per line from standard input:
+ * `+PID` for a process that has started, `-PID` for one that has ended, and `folder PATH` for a folder to remove. When the input
+ * ends, it kills all remaining processes, including stopped ones.
  */
 import { rmSync } from "node:fs";
 import process from "node:process";
@@ -11,7 +11,7 @@ import { killGroup } from "./kill-group.ts";
 const processes = new Set<number>();
 const folders = new Set<string>();
 
-// Ctrl-C in a terminal reaches all processes of a command. This one has to be the last.
+// Ignore these signals: Ctrl-C in a terminal reaches all processes of a command, and this one must exit last.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => {});
 
 createInterface({ input: process.stdin })

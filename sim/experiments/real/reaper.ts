@@ -4,9 +4,9 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { builtModule } from "../../engine/files/package-files.ts";
 
-/** Sees to it that nothing of a run outlives the simulator, even if that is killed. */
+/** Ensures that no process or folder of a run outlives the simulator, even if the simulator is killed. */
 export interface Reaper {
-  /** @param folder removed at the end */
+  /** Registers a folder to remove when the run ends. */
   keep(folder: string): void;
   started(id: number): void;
   ended(id: number): void;

@@ -10,28 +10,30 @@ import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { type PossiblePlan, possiblePlan } from "./possible-plan.ts";
 import { inProcesses } from "./real-host.ts";
 
-/** A plan that processes can run, and how. */
+/** A plan that real processes can run, with the functions that run it. */
 export interface RealRun extends PossiblePlan {
   /** Names of invariants that only the simulator can check. */
   readonly unchecked: readonly string[];
   /**
-   * Runs it once. Two runs are never equal.
+   * Runs the plan once with real processes. The result is not reproducible.
    *
    * @param isAborted called from time to time; if it returns true, the run rejects with an AbortedError
    */
   run(isAborted: () => boolean): Promise<Replay>;
-  /** Runs the same in the simulator, to compare. */
+  /** Runs the same plan in the simulator, for comparison. */
   simulate(): Promise<Outcome>;
 }
 
-/** Why a plan cannot be run with processes. The message is one sentence. */
+/** Thrown if a plan cannot be run with real processes. The message is one sentence. */
 export class NoProcessesError extends RangeError {
   override readonly name = "NoProcessesError";
 }
 
 /**
- * @param others replace the system's own programs, or parts of them
- * @throws NoProcessesError if the system has no programs for it
+ * Prepares a plan for a run with real processes.
+ *
+ * @param others replaces the system's own programs, or parts of them
+ * @throws NoProcessesError if the system has no programs that can run the plan
  */
 export function prepareRealRun(
   given: Plan,

@@ -15,7 +15,7 @@ const CODES: Readonly<Partial<Record<SocketProblem, number>>> = {
 };
 const FAILED = 1;
 
-/** Reads where a program wants to go. Null if it speaks something else, or ends the connection. */
+/** Reads a SOCKS5 CONNECT request, and returns its destination. Null if the program sends something else, or closes the connection. */
 export async function readSocksRequest(socket: Socket): Promise<SocketAddress | null> {
   const [version, ways = 0] = await take(socket, 2);
   if (version !== VERSION) return null;
@@ -28,7 +28,7 @@ export async function readSocksRequest(socket: Socket): Promise<SocketAddress | 
   return address === null ? null : { address, port: 256 * high + low };
 }
 
-/** @param problem null if the connection is there */
+/** Sends the SOCKS5 reply. `problem` is null if the connection was established. */
 export function answerSocksRequest(socket: Socket, problem: SocketProblem | null): void {
   const code = problem === null ? 0 : (CODES[problem] ?? FAILED);
   socket.write(Uint8Array.of(VERSION, code, 0, KIND.address4, 0, 0, 0, 0, 0, 0));
@@ -41,7 +41,7 @@ async function readAddress(socket: Socket, kind: number | undefined): Promise<st
   return Buffer.from(await take(socket, length)).toString();
 }
 
-/** Reads exactly so many bytes. None if the connection ends before. */
+/** Reads exactly `count` bytes. Returns no bytes if the connection ends first. */
 function take(socket: Socket, count: number): Promise<Uint8Array> {
   return new Promise((resolve) => {
     function settle(bytes: Uint8Array): void {

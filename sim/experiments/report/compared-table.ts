@@ -12,7 +12,7 @@ import { count, counted, exactSpan } from "../../campaign/report/text/units.ts";
 import { visible, visibleAtMost } from "../../campaign/report/text/visible.ts";
 import { INDENT, paragraph } from "../../campaign/report/text/wrap.ts";
 
-/** The others are in the table. */
+/** The maximum number of differences that are shown with an example. The others appear only in the table. */
 const EXAMPLES_MAX = 8;
 
 export interface ComparedOptions<J extends Job> {
@@ -22,7 +22,7 @@ export interface ComparedOptions<J extends Job> {
   readonly isPartial: boolean;
 }
 
-/** Which scenarios behave differently with another build, with an example of each. */
+/** Renders which scenarios behave differently with another build, with an example of each. */
 export function renderCompared<J extends Job>(
   rows: readonly ComparedRow<J>[],
   { commandOf, isPartial }: ComparedOptions<J>,

@@ -1,4 +1,4 @@
-/** The text of `cache-sim orders`. */
+/** Renders the text output of `cache-sim orders`. */
 import { isOrdered } from "../orders/ordered-run.ts";
 import type { Row } from "../orders/row.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
@@ -24,7 +24,7 @@ export function lineOf(row: Row): string {
   return `${visible(name).padEnd(NAME_WIDTH)} ${count(soFar().orders).padStart(9)}  ${extent.padEnd(4)}  ${names}`.trimEnd();
 }
 
-/** What the search has left out, although it had the time. */
+/** Describes the limits of the search that more time would not remove. */
 export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string[] {
   const among = (holds: (row: Row) => boolean, say: (some: string) => string): string[] => {
     const { length } = rows.filter(holds);
@@ -59,7 +59,7 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
   ];
 }
 
-/** Each client has one input for each kind of operation of a user's system. */
+/** Lists the inputs that were used for a user's system, since the search tries only one per client and kind of operation. */
 function inputsOf(rows: readonly Row[]): string[] {
   const own = rows.filter(({ plan }) => isSubjectFile(plan.system));
   const operations = own.flatMap(({ plan }) => plan.operations.filter(isOrdered));

@@ -1,4 +1,4 @@
-/** What runs of a plan with real processes print. */
+/** Renders the text output for runs of a plan with real processes. */
 import { namedLines } from "../../campaign/report/text/columns.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { estimate } from "../../engine/check/measures/measure.ts";
@@ -21,9 +21,9 @@ const FACT_WIDTH = 13;
 const SHOWN = ["read-p50", "read-p99", "write-p50", "write-p99"] as const;
 
 /**
- * What is about to run, and what of the plan cannot be done.
+ * Renders what is about to run, and which parts of the plan are omitted.
  *
- * @param programs the file of programs that take the place of the system's own
+ * @param programs the file with the programs that replace the system's own
  */
 export function renderRealIntro(
   { plan, leftOut, unchecked }: RealRun,
@@ -48,7 +48,7 @@ export function renderRealIntro(
   ];
 }
 
-/** One line for each run. */
+/** Renders the result of one run as one line. */
 export function renderRealResult(
   result: RealResult,
   { index, times }: { readonly index: number; readonly times: number },
@@ -70,7 +70,7 @@ export function renderRealResult(
   return `${name}${answers}; ${verdict}`;
 }
 
-/** How often what happened, with an example of each violation, and how fast the answers were. */
+/** Renders how often each invariant was violated, with an example of each, and the measured latencies. */
 export function renderRealSummary(
   results: readonly RealResult[],
   whyExpected: WhyExpected,
@@ -81,7 +81,7 @@ export function renderRealSummary(
   const examples = new Map<string, { readonly violation: Violation; readonly runs: number }>();
   for (const { violations } of outcomes) {
     const own = new Map(violations.map((violation) => [violation.invariant, violation]));
-    // An unexpected one is the better example.
+    // Prefer an unexpected violation as the example.
     for (const each of violations) if (whyExpected(each) === null) own.set(each.invariant, each);
     for (const [invariant, violation] of own) {
       const known = examples.get(invariant);

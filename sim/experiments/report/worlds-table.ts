@@ -6,7 +6,7 @@ import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 
-/** Runs of a scenario in the simulator, and with processes. */
+/** The runs of one scenario in the simulator, and with real processes. */
 export interface ComparedWorlds {
   readonly scenario: string;
   readonly simulated: readonly Outcome[];
@@ -15,7 +15,7 @@ export interface ComparedWorlds {
 
 const MEASURES = ["read-p50", "read-p99", "write-p50", "write-p99", "availability", "recovery"];
 
-/** Both worlds side by side, each value with its 95% interval. */
+/** Renders simulated and real measurements side by side, each value with its 95% confidence interval. */
 export function renderWorlds(rows: readonly ComparedWorlds[], page: Page): string[] {
   const lines = rows.flatMap(({ scenario, simulated, real }) =>
     MEASURES.flatMap((name, index) => {

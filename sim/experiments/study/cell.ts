@@ -30,7 +30,7 @@ import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
 
-/** A scenario under a policy, with some seeds. A worker runs one at a time. */
+/** A worker's task: run a range of seeds of one scenario under one policy. */
 export interface CellTask {
   readonly kind: "cell";
   readonly scenario: Scenario;
@@ -42,25 +42,24 @@ export interface CellTask {
 }
 
 export interface CellResult {
-  /** The promises of the policy in all of these runs. */
+  /** The guarantees that the policy gives in these runs. */
   readonly promises: readonly Promised[];
-  /** In the order of the seeds. */
+  /** The result of each run, in the order of the seeds. */
   readonly runs: readonly SeedResult[];
 }
 
-/** The result of one run. */
 export interface SeedResult {
   readonly seed: number;
-  /** One for each measure, in the same order. */
+  /** The run's figure for each of the task's measures, in the same order. */
   readonly figures: readonly Figure[];
-  /** The broken invariants. Promised ones come first. */
+  /** The violated invariants, with the guaranteed ones first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
-  /** Missing if the run could not be finished. */
+  /** The run's counts for each interval of time. Missing if the run could not be finished. */
   readonly timeCounts?: TimeCounts;
   /** The length of the measurement window. Missing if the run could not be finished. */
   readonly windowSeconds?: number;
-  /** Missing if the run could not be finished. */
+  /** How the system behaved near the end of the run. Missing if the run could not be finished. */
   readonly ending?: Ending;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
@@ -68,7 +67,7 @@ export interface SeedResult {
   readonly isOverBudget?: boolean;
   /** Why faults of the scenario are missing from the plan. */
   readonly dropReasons?: readonly string[];
-  /** Only if the network has regions. */
+  /** The latencies in each region. Set only if the network has regions. */
   readonly regions?: readonly RegionSamples[];
   /** Why the run could not be finished. Its figures are then meaningless. */
   readonly error: string | null;
@@ -81,13 +80,13 @@ export interface BrokenInvariant {
 
 /** Counts for the curves of a report. Those of several runs can be added up. */
 export interface Curves {
-  /** Hits by the time since the last write, in powers of two from 1 ms: all hits, and stale ones. */
+  /** A histogram of hits by the time since the last write, with bins at powers of two from 1 ms. `staleHits` has the same bins. */
   readonly hits: readonly number[];
   readonly staleHits: readonly number[];
-  /** Operations by their due time, in 40 equal parts of the run until everything has settled. */
+  /** A histogram of operations by due time, in 40 equal bins up to the end of the settle phase. */
   readonly called: readonly number[];
   readonly answered: readonly number[];
-  /** By the same parts: hits of keys that had been written, and the stale ones among them. */
+  /** The hits of keys that had been written, in the same time bins as `called`. `foundStale` counts the stale ones. */
   readonly found: readonly number[];
   readonly foundStale: readonly number[];
   readonly faulty: readonly number[];
@@ -166,7 +165,7 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: failed.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
-      // All seeds need the same intervals, however long each took to settle.
+      // Count with the planned phases, so that all seeds have the same intervals however long each took to settle.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       windowSeconds: windowOf(outcome.record).seconds,
       ending: endingOf(outcome),

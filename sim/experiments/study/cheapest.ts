@@ -12,12 +12,9 @@ export interface BoundVerdict {
   readonly cost: string;
   /** Null if no candidate both meets all bounds and has a cost. */
   readonly cheapest: string | null;
-  /** False if the recommendation is provisional. Older reports lack it. */
+  /** True if fresh seeds have confirmed the recommendation, and false if it is provisional. Older reports lack this field. */
   readonly isConfirmed?: boolean;
-  /**
-   * Bounds "= 0" that the cheapest candidate meets because no run showed anything. The true share may be
-   * above 0.
-   */
+  /** The "= 0" bounds that the cheapest candidate meets only because no run showed the event. Its true rate may be above 0. */
   readonly unseen: readonly Unseen[];
   readonly candidates: readonly JudgedCandidate[];
   /** Candidates that meet all bounds and are not significantly more expensive. Older reports lack it. */
@@ -27,25 +24,25 @@ export interface BoundVerdict {
 export interface Unseen {
   readonly bound: string;
   readonly measure: string;
-  /** The largest possible share with 95% confidence, in the condition with the fewest runs. */
+  /** The upper 95% confidence limit of the rate, in the condition where that is highest. */
   readonly atMost: number;
 }
 
 export interface Tie {
   readonly policy: string;
-  /** About how many seeds would separate it from the cheapest. Null if more seeds are unlikely to. */
+  /** About how many seeds would separate this policy's cost from the cheapest. Null if more seeds are unlikely to. */
   readonly seedsNeeded: number | null;
 }
 
 export interface JudgedCandidate {
   readonly policy: string;
-  /** The mean over the conditions. Null if it has no finite value in one of them. */
+  /** The mean cost over the conditions. Null if it is not finite in one of them. */
   readonly cost: number | null;
-  /** The first bound with the worst verdict. Null if it meets all. */
+  /** The bound with the worst verdict, which eliminates the candidate. Null if it meets all bounds. */
   readonly eliminatedBy: Elimination | null;
-  /** One for each bound, or none if the candidate is excluded. Older reports lack it. */
+  /** The verdict on each bound, or none if the candidate is excluded. Older reports lack this field. */
   readonly bounds?: readonly JudgedBound[];
-  /** Only for a candidate that was the cheapest to meet all bounds, and so was run again. */
+  /** The result on fresh seeds. Set only for a candidate that was the cheapest to meet all bounds. */
   readonly confirmation?: Confirmation;
 }
 
@@ -61,7 +58,7 @@ export interface Judgement {
   readonly bounds: readonly JudgedBound[];
 }
 
-/** A bound in the condition where the candidate does worst. */
+/** The verdict on one bound, in the condition where the candidate does worst. */
 export interface JudgedBound {
   readonly bound: string;
   readonly measure: string;
@@ -73,11 +70,11 @@ export interface JudgedBound {
 }
 
 export interface Elimination {
-  /** The text of the bound. Null if the candidate is excluded: it left runs unfinished, or see `unsupported` and `failure`. */
+  /** The text of the bound. Null if the candidate is excluded for unfinished runs, `unsupported` or `failure`. */
   readonly bound: string | null;
   readonly condition: string;
   readonly value: number | null;
-  /** The number of runs that exceed the bound because what is measured never ended, if there are any. */
+  /** The number of runs in which the measured interval, such as a recovery, never ended. Omitted if zero. */
   readonly endlessCount?: number;
   /** The operations of the workload that the policy does not support. */
   readonly unsupported?: readonly string[];
@@ -93,10 +90,10 @@ export type CostDifference = (policy: string, other: string) => Estimate;
 const WORST_FIRST: readonly Verdict[] = ["missed", "no-evidence", "undecided", "met"];
 
 /**
- * A candidate must meet each bound in every condition to which the bound applies and which has the faults or
- * operations that its measure needs.
+ * Finds the cheapest candidate that meets all bounds. Each bound must be met in every condition to which it applies, and which
+ * has the faults or operations that its measure needs.
  *
- * @param study with the number of seeds that ran
+ * @param study the study, with `seeds` set to the number of seeds that ran
  */
 export function searchCheapest(
   study: Study,
@@ -179,7 +176,7 @@ function exclusionOf(rows: readonly StudyRow[]): Elimination | null {
   return null;
 }
 
-/** The measurements of such a candidate are valid, so its bounds are still reported. */
+/** Eliminates a candidate that violated a guarantee or went untested. Its measurements are valid, so its bounds are still reported. */
 function failureIn(rows: readonly StudyRow[]): Elimination | null {
   const [first] = rows;
   const failure = first && failureOf(rows, first.policy);

@@ -25,7 +25,7 @@ export function composeConditions(
     }
   }
   const settings = entries(axes.settings);
-  // All combinations with one entry of each axis. The last axis varies fastest.
+  // Build all combinations of one entry from each axis. The last axis varies fastest.
   const combined = entries(axes.clusters)
     .flatMap((cluster) => entries(axes.networks).map((network) => ({ cluster, network })))
     .flatMap((chosen) => entries(axes.faults).map((faults) => ({ ...chosen, faults })))
@@ -40,7 +40,7 @@ export function composeConditions(
     for (const [setting, settingPart] of settings) {
       const unswept = {
         measure: true,
-        // Detours and missing faults would distort the costs of a policy.
+        // Turn off swarm testing and detours, because omitted faults and forced rare paths would distort a policy's costs.
         swarm: false,
         detours: { share: 0 },
         // Monitors that scan the store change no figure, and can take most of a run's time.
@@ -71,7 +71,7 @@ export function composeConditions(
   return { conditions, findings: [...findings.values()] };
 }
 
-/** A point of a sweep: its names, and what it changes, with the place of that in the file. */
+/** One point of a sweep: its names, and its changes to the scenario, each with its path in the study's file. */
 interface Swept {
   readonly parts: Pick<Condition, "sweep" | "point">;
   readonly layers: readonly { readonly path: Path; readonly changes: Fields }[];
@@ -90,15 +90,15 @@ function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
   );
 }
 
-/** Replaces single fields of sections, such as `workload.mix`, each as a whole. */
+/** Applies changes to a scenario. Sections are merged one level deep, so a field such as `workload.mix` is replaced as a whole. */
 function changed(scenario: Fields, changes: Fields): Fields {
   const sections = Object.entries(changes).map(([name, part]) => [name, mergedSection(scenario, name, part)]);
   return { ...scenario, ...Object.fromEntries(sections) };
 }
 
 /**
- * Lets a study compare memory with a journal under the same faults. Where `durability: memory` is stated, `disk: kept` keeps
- * nothing. Where it is only the default, the journal was probably forgotten, and that stays an error.
+ * Turns `disk: kept` into `disk: lost` where `durability: memory` is explicit, so that a study can compare memory with a journal
+ * under the same faults. If memory is only the default, the journal was probably forgotten, and that stays an error.
  */
 function withoutUnusedDisks(scenario: Fields): Fields {
   const { cluster, faults } = scenario;
@@ -138,7 +138,10 @@ function set(scenario: Fields, part: unknown): Fields {
   };
 }
 
-/** A calibration and assumed CPU costs replace each other. A configuration changes only the settings that it names. */
+/**
+ * Merges one section. A CPU calibration and assumed CPU costs replace each other, and a configuration changes only the settings
+ * it names.
+ */
 function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
   const base = scenario[name];
   if (name === "config" && base !== undefined) return [base, part].flat();
@@ -153,7 +156,7 @@ function merged(base: unknown, part: unknown): unknown {
   return isMapping(base) && isMapping(part) ? { ...base, ...part } : part;
 }
 
-/** For each axis, the entry that the scenario contains. */
+/** The entry of each axis from which a scenario was composed. */
 type Origins = Readonly<Record<"setting" | "cluster" | "network" | "faults" | "workload", Entry>>;
 
 /**
@@ -174,7 +177,7 @@ function pathInStudy([field, ...rest]: Path, origins: Origins): Path {
   return ["scenario", field, ...rest];
 }
 
-/** Whether a part has a value at the path, or something other than a mapping above it. */
+/** Whether a part of the study sets the value at a path, either directly or by replacing one of its parents. */
 function says(part: unknown, [name, ...rest]: Path): boolean {
   if (part === undefined || name === undefined) return part !== undefined;
   if (!isMapping(part)) return true;

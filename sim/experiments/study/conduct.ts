@@ -3,24 +3,24 @@ import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import type { StudyReport } from "./explore.ts";
 import type { Promised } from "./promised.ts";
 
-/** What a candidate promised over a whole study, whether it kept its promises, and what else it broke. */
+/** A candidate's guarantees over a whole study, whether it kept them, and which other invariants it violated. */
 export interface Conduct {
   readonly policy: string;
-  /** The runs that could be finished. */
+  /** The number of runs that finished. */
   readonly runCount: number;
-  /** Its promises, without those that others of them imply. */
+  /** The candidate's guarantees, without those that a stronger one implies. */
   readonly commitments: readonly Commitment[];
-  /** The invariants that it promised, or that no policy may break, and that it broke. */
+  /** The guaranteed or unconditional invariants that the candidate violated. */
   readonly breaches: readonly Broken[];
   /**
-   * Broken invariants without a promise: it never made one, a probe had ended it, or the network lost more
-   * messages than the policy tolerates.
+   * The violated invariants that were not guaranteed in that run: the policy never guarantees them, a probe had ended the
+   * guarantee, or the network lost more messages than the policy tolerates.
    */
   readonly others: readonly Broken[];
 }
 
 export interface Commitment extends Promised {
-  /** The conditions under which the promise is made. */
+  /** The conditions under which the guarantee is given. */
   readonly conditions: readonly string[];
   readonly isEverywhere: boolean;
   readonly isKept: boolean;
@@ -32,7 +32,7 @@ export interface Broken {
   readonly first: { readonly condition: string; readonly seed: number };
 }
 
-/** The conduct of every candidate, in the order of the study. */
+/** Summarizes the guarantees and violations of every candidate, in the order of the study. */
 export function conductsOf(report: StudyReport): Conduct[] {
   return report.policies.map((policy) => {
     const rows = report.rows.filter((row) => row.policy === policy);
@@ -67,21 +67,21 @@ export function conductsOf(report: StudyReport): Conduct[] {
   });
 }
 
-/** A promise that other candidates make and keep, and that this one does not, or not always. */
+/** A guarantee that other candidates give and keep, but that this one lacks, at least in some cases. */
 export interface Loss {
   readonly invariant: string;
-  /** Whether this candidate makes the promise too and breaks it. */
+  /** Whether this candidate gives the guarantee too, but violates it. */
   readonly isBroken: boolean;
-  /** Where this candidate does not make the promise. Empty if it makes it everywhere. */
+  /** The conditions under which this candidate does not give the guarantee. Empty if it gives it under all. */
   readonly under: readonly string[] | "everywhere";
-  /** The probes that end the promise of this candidate, if it makes one. */
+  /** The probes that end this candidate's guarantee, if it gives one. */
   readonly after: readonly string[];
 }
 
-/** The promises that users lose if they choose a candidate instead of the others. */
+/** The guarantees that users lose if they choose a candidate instead of the others. */
 export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): Loss[] {
   const losses = new Map<string, Loss>();
-  // The first promise of each candidate comes first.
+  // Sort by position, so that each candidate's strongest guarantee comes first.
   const all = others.flatMap((other) => other.commitments.map((theirs, place) => ({ theirs, place })));
   for (const { theirs } of all.sort((a, b) => a.place - b.place)) {
     const { invariant, conditions } = theirs;
@@ -99,8 +99,8 @@ export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): 
 }
 
 /**
- * Every guarantee that a candidate lacks, implied ones included: those that another candidate gives, and its own
- * that can end or that it broke. A guarantee that nobody gives counts if some run violated it.
+ * Lists every guarantee that a candidate lacks, including implied ones: those that another candidate gives, and its own that can
+ * end or that it violated. A guarantee that no candidate gives is included if some run violated it.
  */
 export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], policy: string): Loss[] {
   const own = rows.filter((row) => row.policy === policy);

@@ -1,4 +1,7 @@
-/** The cheapest of several candidates is often the one that was lucky with its seeds. So the winner is judged again on fresh ones. */
+/**
+ * Re-tests the winner of a study on fresh seeds, because the cheapest of several candidates is often the one with the luckiest
+ * seeds.
+ */
 import { meets } from "../../engine/check/measures/bounds.ts";
 import { boundedEstimates, type Confirmation, judgeCandidate } from "./cheapest.ts";
 import { SEEDS_ENOUGH, withFailures } from "./statistics.ts";
@@ -16,7 +19,8 @@ export function confirmationOf(
   if (judged.eliminatedBy === null)
     return { ...judged, result: seeds < SEEDS_ENOUGH ? "too-few-seeds" : "confirmed" };
   if (judged.eliminatedBy.isCertain) return { ...judged, result: "refuted" };
-  // One rare outage makes an interval too wide for "missed". It still refutes the winner if the value itself violates the bound.
+  // One rare outage makes the interval too wide for "missed". It still refutes the winner if the point estimate violates the
+  // bound.
   for (const bound of study.bounds) {
     for (const { condition, estimate } of boundedEstimates(study, bound, rows)) {
       const { value } = withFailures(estimate);

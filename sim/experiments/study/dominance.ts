@@ -10,7 +10,7 @@ export interface Dominance {
   readonly condition: string;
   readonly better: string;
   readonly worse: string;
-  /** The measures in which it is better. The intervals do not overlap, and the table shows no "=" for the pair. */
+  /** The measures in which the dominating policy is significantly better: the intervals do not overlap, and the table shows no "=". */
   readonly by: readonly string[];
 }
 
@@ -68,7 +68,7 @@ function compare(name: string, a: StudyRow, b: StudyRow, index: number): Compari
   if ((ours.endlessCount ?? 0) > (theirs.endlessCount ?? 0)) return "worse";
   if (theirs.value === null) return "equal";
   if (ours.value === null) return "worse";
-  // Two latencies that both read "failed" can hide very different shares of failures.
+  // If both latencies are "failed", compare the success rates, which may be very different.
   if (ours.value === Infinity)
     return theirs.value === Infinity && successShare(a) >= successShare(b) ? "equal" : "worse";
   if (areWithinError(ours, theirs)) return "equal";

@@ -1,4 +1,4 @@
-/** Finds measures that still change before the first fault. Their figures depend on the length of the run. */
+/** Detects measures that have not reached a steady state before the first fault. Their figures depend on the length of the run. */
 import type { TimeCounts } from "../../engine/check/measures/timeline.ts";
 import type { Rate } from "../../engine/contract/traffic.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -10,7 +10,7 @@ export interface Drift {
   readonly direction: "rises" | "falls";
 }
 
-/** A ratio of two sums over intervals. */
+/** A quantity that is checked for drift. Its value is the sum of `part` over some intervals, divided by the sum of `whole`. */
 interface Quantity {
   readonly name: string;
   /** Matches the names of the measures that depend on the quantity. */
@@ -52,9 +52,9 @@ const QUANTITIES: readonly Quantity[] = [
   },
 ];
 
-/** A change must be both large enough to matter and too large to be chance. */
+/** The thresholds for drift: a change must be both large enough to matter, and too large to be chance. */
 const CHANGE_MIN = { share: 0.1, standardErrors: 4 };
-/** Fewer intervals in each half, over all runs, give no estimate of the noise. */
+/** The minimum number of intervals in each half, over all runs, that is needed to estimate the noise. */
 const INTERVALS_MIN = 6;
 
 /** Compares the two halves of the measured time before each run's first fault or change of rate. */
@@ -62,7 +62,7 @@ export function findDrifts(runs: readonly TimeCounts[], measures: readonly strin
   const changeMs = rate?.changes?.[0]?.atMs ?? Infinity;
   const calm = runs.map(({ intervals, intervalMs }) => {
     const end = intervals.findIndex(({ hasFault }, index) => hasFault || (index + 1) * intervalMs > changeMs);
-    // Requests of the last interval before a fault may still be open when it begins.
+    // Drop the last interval before a fault, whose requests may still be in progress when the fault begins.
     return intervals.slice(0, end < 0 ? undefined : Math.max(0, end - 1)).filter(({ due }) => due > 0);
   });
   const early = calm.flatMap((own) => own.slice(0, Math.floor(own.length / 2)));
@@ -72,7 +72,8 @@ export function findDrifts(runs: readonly TimeCounts[], measures: readonly strin
     if (!measures.some((name) => quantity.measures.test(name))) return [];
     const [before, after] = [ratioOf(quantity, early), ratioOf(quantity, late)];
     const larger = Math.max(before.value, after.value);
-    // A cold start makes the early counts vary widely. So their noise is taken from the late half, and is at least Poisson's.
+    // A cold start makes the early counts vary widely, so estimate their variance from the late half, with the Poisson variance
+    // as a floor.
     const variance = quantity.isCount
       ? Math.max(
           2 * after.variance,

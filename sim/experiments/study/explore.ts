@@ -29,11 +29,11 @@ export interface StudyReport {
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
   readonly sweeps?: readonly Sweep[];
-  /** Only in a study with frequencies. */
+  /** The composition of a year from normal operation and incidents. Set only in a study with frequencies. */
   readonly years?: readonly Year[];
-  /** How the safe loads of the rows were searched for. */
+  /** The options of the safe-load search. */
   readonly safeLoad?: SafeLoadOptions;
-  /** By condition, and within each condition by candidate. */
+  /** The result rows, ordered by condition and then by candidate. */
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
   readonly search: BoundVerdict | null;
@@ -41,36 +41,36 @@ export interface StudyReport {
 
 export interface ReachedPrecision {
   readonly wanted: number;
-  /** The widest interval, as a share of its value to either side. */
+  /** The largest half-width of any confidence interval, as a fraction of its value. */
   readonly reached: number;
   readonly isReached: boolean;
-  /** Which value has that interval. */
+  /** Names the measure, policy and condition that have the widest interval. */
   readonly worst: string;
 }
 
 const FIRST_ROUND = 25;
 const SEEDS_PER_TASK = 5;
-/** A single seed gives no interval. */
+/** At least two seeds are needed for a confidence interval. */
 const SEEDS_MIN = 2;
 
 export interface ExploreOptions {
   readonly pool: WorkerThreads<CellTask, CellResult>;
   /** Called from time to time with the number of finished runs, and of those planned so far. */
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
-  /** The same for the safe-load searches, which follow the runs. */
+  /** Like `onProgress`, for the safe-load searches that follow the runs. */
   readonly onSearchProgress?: SearchContext["onProgress"];
   /** Ends the study with the seeds that every policy has finished. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Too few seeds were finished for any result. */
+/** Thrown if a study is stopped before enough seeds have finished for any result. */
 export class NothingToReportError extends Error {
   override readonly name = "NothingToReportError";
 }
 
 /**
- * Runs a study: all of its seeds, or with a precision as many as it needs. Each round then doubles their
- * number. The winner then runs again on fresh seeds.
+ * Runs a study. With a `precision`, it doubles the number of seeds in each round until that precision is reached. The winner is
+ * then run again on fresh seeds.
  *
  * @throws NothingToReportError if it was aborted too early
  */
@@ -155,7 +155,7 @@ function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOpt
   };
 }
 
-/** If fresh seeds refute the winner, the next cheapest candidate takes its place and must pass the same test. */
+/** Finds the winner and re-tests it on fresh seeds. If they refute it, the next cheapest candidate must pass the same test. */
 async function searchAndConfirm(
   study: Study,
   { rows, costDifference }: ReturnType<typeof tabulate>,
@@ -228,7 +228,7 @@ function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): R
       const { unit } = measureByName(study.measures[index] as string) as Measure;
       const least = unit === "share" ? SHARE_MIN : unit === "per thousand" ? SHARE_MIN * 1000 : 0;
       const size = Math.max(Math.abs(value), least);
-      // An interval that reaches from a latency to "failed" counts as wide as its value.
+      // An interval whose upper end is "failed" gets a half-width of 100% of its value.
       const half = high === Infinity ? 1 : (high - low) / 2 / (size === 0 ? 1 : size);
       if (half <= reached) continue;
       reached = half;

@@ -46,7 +46,10 @@ function entriesOf({ faults, workload, sweep, point }: Condition): string[] {
   return [faults, workload, sweep === undefined ? ONLY : `${sweep} ${point}`];
 }
 
-/** The one entry in which a condition differs from another. Incidents are assumed not to coincide. */
+/**
+ * The single entry in which two conditions differ, or undefined if they differ in several. Incidents are assumed never to
+ * coincide.
+ */
 function onlyDifference(condition: Condition, other: Condition): string | undefined {
   if (condition.cluster !== other.cluster || condition.network !== other.network) return undefined;
   const differences = entriesOf(condition).filter((name, axis) => name !== entriesOf(other)[axis]);

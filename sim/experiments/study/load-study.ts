@@ -62,7 +62,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
   const parsed = studySchema.safeParse(source.value);
   if (!parsed.success) return refused(findingsOf(studySchema, source.value, parsed.error.issues));
   const input = parsed.data;
-  // This comes before any combinations are created, because a few lines can ask for more than fits in memory.
+  // Check the size before creating any combinations, because a few lines can specify more than fit in memory.
   const tooMany = checkSize(input);
   if (tooMany.length > 0) return refused(tooMany);
   const { conditions, findings } = composeConditions(input, file, known);
@@ -280,7 +280,7 @@ function checkSize(input: StudyInput): ContentProblem[] {
 /** Values of the parameters of policies. A study runs every combination. */
 type Grid = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>;
 
-/** Every policy, and for those in the grid every combination of their parameters. Each occurs once. */
+/** Expands each policy in the grid to every combination of its parameters, and removes duplicates. */
 function expandPolicies(policies: readonly string[], grid: Grid): string[] {
   return [
     ...new Set(

@@ -1,12 +1,15 @@
-/** A simulated throughput is only as good as the CPU costs behind it. Its interval does not show that, since it is one over seeds. */
+/**
+ * Accounts for the error of the CPU cost model in simulated throughputs. Confidence intervals cover only the variation between
+ * seeds.
+ */
 import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { CpuModel, Estimate } from "./statistics.ts";
 
-/** With the same costs for all policies, ratios were wrong by up to this much: see `docs/decisions/0051-cpu-costs.md`. */
+/** The worst relative error of throughput ratios that was seen with assumed CPU costs: see `docs/decisions/0051-cpu-costs.md`. */
 const ASSUMED_ERROR = 2.6;
 
-/** What a measure rests on, if that is the CPU costs. The latency of clients that never pause is their number over the throughput. */
+/** The CPU cost model, if a measure depends on it. Throughput does, and so does the latency of clients that never pause. */
 export function cpuModelOf({ name, quantile }: Measure, { cpu, workload }: Scenario): CpuModel | undefined {
   const model = modelOf(cpu);
   const isUnderLoad = quantile !== undefined && workload.think?.max === 0 && model.cpu !== "none";
@@ -23,14 +26,14 @@ function modelOf(cpu: Scenario["cpu"]): CpuModel {
   return hasCosts ? { cpu: "assumed", error: ASSUMED_ERROR } : { cpu: "none", error: 0 };
 }
 
-/** Whether the model cannot say which of two is higher. */
+/** Whether two estimates are so close that the CPU model's error leaves their order open. */
 export function areWithinError(a: Estimate, b: Estimate): boolean {
   const error = Math.max(a.model?.error ?? 0, b.model?.error ?? 0);
   if (error === 0 || a.value === null || b.value === null) return false;
   return Math.max(a.value, b.value) <= Math.min(a.value, b.value) * (1 + error);
 }
 
-/** The interval with the error of a calibration. Assumed costs are the premise of a study, and so have none of their own. */
+/** Widens an interval by the calibration's error. Assumed costs add no error, because they are a premise of the study. */
 export function withCalibrationError(estimate: Estimate): Estimate {
   const { low, high, model } = estimate;
   const factor = 1 + (model?.valueError ?? 0);

@@ -2,16 +2,16 @@ import type { Invariant } from "../../engine/contract/invariant.ts";
 import { promisesOf } from "../../engine/contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../../engine/contract/system.ts";
 
-/** A promise of a policy for the runs of a scenario. */
+/** A guarantee that a policy gives for the runs of a scenario. */
 export interface Promised {
   readonly invariant: string;
-  /** The probes that end the promise in a run if they fire, such as that of a failover. Empty if none does. */
+  /** The probes that end the guarantee in a run if they fire, such as the probe for a failover. Empty if it is unconditional. */
   readonly until: readonly string[];
 }
 
 /**
- * The promises of a policy among the checked invariants, in the order of the checks. Unconditional invariants
- * are not included, because every policy must keep them.
+ * The guarantees of a policy among the checked invariants, in the order of the checks. Unconditional invariants are not included,
+ * because every policy must keep them.
  *
  * @param replication the number of replicas of each key
  */

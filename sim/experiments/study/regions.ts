@@ -6,14 +6,14 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 
-/** Of one run. */
+/** The latency samples of one region's clients in one run. */
 export interface RegionSamples {
   readonly region: string;
   readonly reads: Figure;
   readonly writes: Figure;
 }
 
-/** Medians of all runs together. Null if there was no such operation, or if most of them failed. */
+/** A region's median latencies over all runs. A median is null if there was no such operation, or if most of them failed. */
 export interface RegionLatency {
   readonly region: string;
   readonly readMs: number | null;

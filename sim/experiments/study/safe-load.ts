@@ -53,7 +53,7 @@ export const safeLoadSchema = z
 
 export type SafeLoadOptions = z.infer<typeof safeLoadSchema>;
 
-/** The limit lies between these rates, in requests per second. */
+/** The result of a search: the true limit lies between these two rates, in requests per second. */
 export interface RateLimit {
   /** The highest rate that passed. Null if none did. */
   readonly passed: number | null;
@@ -65,7 +65,7 @@ export interface RateLimit {
 
 export interface SafeLoad {
   readonly sustained: RateLimit;
-  /** Never above `sustained`. Null if the condition has no faults or rate changes. */
+  /** The highest rate from which the system recovers, never above `sustained`. Null if the condition has no faults or rate changes. */
   readonly safe: RateLimit | null;
 }
 
@@ -78,13 +78,13 @@ export interface SearchContext {
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
 }
 
-/** The results are in the order of the subjects. They are missing for searches that the signal stopped. */
+/** Searches the safe load of each subject. The results are in the same order, and are missing for searches that the signal stopped. */
 export function searchSafeLoads(
   subjects: readonly Subject[],
   options: SafeLoadOptions,
   { pool, signal, onProgress }: SearchContext,
 ): Promise<(SafeLoad | undefined)[]> {
-  /** Conditions that differ only in their faults share this search. */
+  /** Caches the search for the sustained rate, which is shared by conditions that differ only in their faults. */
   const sustainedBySubject = new Map<string, Promise<RateLimit>>();
   let doneCount = 0;
 
@@ -162,7 +162,10 @@ export async function bisectRate(
   return { passed, failed };
 }
 
-/** A search ends at the edge of what its seeds survive. This lowers its result step by step, until other seeds survive it too. */
+/**
+ * Lowers a safe rate step by step until it also passes with fresh seeds. Bisection ends at the very limit of what its own seeds
+ * survive.
+ */
 export async function confirmRate(
   { from, precision }: Pick<SafeLoadOptions, "from" | "precision">,
   found: RateLimit,
@@ -182,7 +185,7 @@ export async function confirmRate(
   return { ...found, passed, failed };
 }
 
-/** Smaller steps would take many runs, and only fit the rate to the fresh seeds. */
+/** The smallest relative step by which a rate is lowered. Smaller steps would take many runs, and only overfit the fresh seeds. */
 const STEP_MIN = 0.05;
 
 /** Sets the first rate of a scenario. Later rates keep their proportion to it. */

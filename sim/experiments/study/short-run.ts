@@ -1,4 +1,4 @@
-/** Finds figures that a longer run would make worse. Such a figure can miss a bound, but does not show that it is met. */
+/** Detects figures that a longer run would make worse. Such a figure can show that a bound is missed, but not that it is met. */
 import { windowOf } from "../../engine/check/measures/origin.ts";
 import { recoveryPeriods } from "../../engine/check/measures/triggers.ts";
 import {
@@ -14,13 +14,13 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { originCapacity } from "../../engine/world/origin/origin-settings.ts";
 
 export interface ShortRun {
-  /** A clause that follows "because", and then advice. */
+  /** The reason and some advice, worded to follow "because". */
   readonly reason: string;
   /** The highest value that a longer run could reach, if that is known. */
   readonly atMost?: number;
 }
 
-/** What a run did between its last trigger and the end of its traffic. */
+/** Statistics from the end of a run, between its last fault or rate change and the end of its traffic. */
 export interface Ending {
   readonly middleThird: Counts;
   readonly lastThird: Counts;
@@ -38,9 +38,9 @@ interface Counts {
   readonly waitedUs: number;
 }
 
-/** A count within this many standard deviations of its expected value is chance. */
+/** A count within this many standard deviations of its expected value is attributed to chance. */
 const DEVIATIONS = 3;
-/** A queue that grows steadily from empty is 5/3 as long in the last third as in the middle one. */
+/** The growth from the middle third to the last at which a queue counts as growing. Steady growth from empty gives a ratio of 5/3. */
 const GROWTH_MIN = 1.2;
 
 export function endingOf(outcome: Outcome): Ending {
@@ -84,7 +84,7 @@ function remainingStaleUs({ record }: Outcome): number {
   return oldestUs;
 }
 
-/** Undefined if nothing suggests that the runs of one candidate and condition ended too early for the measure. */
+/** Returns why the runs of one candidate and condition ended too early for a measure, or undefined if nothing suggests that. */
 export function shortRunOf(
   measure: string,
   scenario: Scenario,
@@ -121,14 +121,17 @@ function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readon
   );
 }
 
-/** A warm-up loads all values at about the same time, so a short window sees neither their loads nor their reloads. */
+/** Whether the window is too short to see warmed values expire. A warm-up loads all of them at about the same time. */
 function hidesExpiry({ application, workload }: Scenario, endings: readonly Ending[]): boolean {
   const { ttl = 0, warm = false, reads } = application ?? {};
   if (warm !== false || reads === "direct" || (workload.warmUpMs ?? 0) === 0) return false;
   return endings.some(({ windowMs }) => windowMs < ttl);
 }
 
-/** A recovery tolerates a few percent of failures. A year does not, if nothing shows that they stop. */
+/**
+ * Detects an elevated failure rate at the end of an incident's runs. That may still count as recovered, but would distort a
+ * yearly figure.
+ */
 export function lastingFailuresOf(
   incident: readonly Ending[],
   normal: readonly Ending[],

@@ -11,45 +11,48 @@ import { createDraw } from "../../engine/kernel/draw.ts";
 import type { ShortRun } from "./short-run.ts";
 import { SEEDS_MAX } from "./study.ts";
 
-/** A value with its 95% interval. Null if no run has a value. */
+/** A value with its 95% confidence interval. The value is null if no run has one. */
 export interface Estimate {
   readonly value: number | null;
   readonly low: number;
   readonly high: number;
-  /** For a quantile with too few samples: all of them may be below it, so it may be above `high`. */
+  /** Set for a quantile with so few samples that the true value may be above all of them, and so above `high`. */
   readonly isOpen?: true;
   /**
    * For a latency: the first of `low`, `value` and `high` that falls among the failed operations. JSON has no
    * infinity, so that field and the later ones hold no number: see `withFailures`.
    */
   readonly failedFrom?: "low" | "value" | "high";
-  /** The number of runs in which what is measured never ended, if there are any. There is then no value, except in older reports. */
+  /**
+   * The number of runs in which the measured interval, such as a recovery, never ended. If set, there is no value, except in
+   * older reports.
+   */
   readonly endlessCount?: number;
-  /** For a measure with one value for each run. Older reports lack it. */
+  /** The results of single runs, for a measure that has one value per run. Older reports lack this field. */
   readonly perRun?: PerRun;
-  /** Of a throughput, and of a latency of clients that never pause. */
+  /** The CPU cost model. Set for a throughput, and for the latency of clients that never pause. */
   readonly model?: CpuModel;
-  /** Of a difference between two of these: it is too small for the model to say which policy is ahead. */
+  /** Set on a difference between two estimates if it is too small for the CPU model to say which policy is ahead. */
   readonly isWithinError?: true;
-  /** Only if longer runs may give a worse figure. */
+  /** Set if longer runs may give a worse figure. */
   readonly shortRun?: ShortRun;
 }
 
 export interface PerRun {
   /** The number of runs that have a value or never ended. */
   readonly runCount: number;
-  /** The value is null if that run never ended. */
+  /** The run with the worst value. The value is null if the measured interval never ended in that run. */
   readonly worst: { readonly seed: number; readonly value: number | null };
-  /** By the text of each bound on the measure: the number of runs that fail it. */
+  /** The number of runs that fail each bound on the measure, keyed by the bound's text. */
   readonly failedCounts: Readonly<Record<string, number>>;
 }
 
 export interface CpuModel {
   /** Where the CPU costs come from. */
   readonly cpu: "calibrated" | "assumed" | "none";
-  /** The ratio between two policies may be wrong by this share. */
+  /** The relative error of the throughput ratio between two policies. */
   readonly error: number;
-  /** Of a calibration: the same of the value itself, and its file and computer in words. */
+  /** For a calibration: the relative error of the absolute value. `source` names the calibration's file and computer. */
   readonly valueError?: number;
   readonly source?: string;
 }
@@ -76,7 +79,7 @@ function withoutInfinity(value: number, { low, high }: Interval): Estimate {
 
 type Interval = Pick<Estimate, "low" | "high">;
 
-/** Fewer runs often lack the rare bad run that decides a result. */
+/** The number of seeds below which a result is provisional, because fewer runs often miss the rare bad run that decides it. */
 export const SEEDS_ENOUGH = 20;
 
 const RESAMPLES = 400;
@@ -102,7 +105,7 @@ export function createSampler(runCount: number): Sampler {
     return weights;
   });
 
-  /** Every policy is compared with the baseline, so its values are kept. */
+  /** Caches resampled values, because those of the baseline are needed for the comparison with every other policy. */
   const known = new WeakMap<readonly Figure[], Map<Measure, readonly (number | null)[]>>();
 
   function resampled(measure: Measure, figures: readonly Figure[]): readonly (number | null)[] {
@@ -117,7 +120,7 @@ export function createSampler(runCount: number): Sampler {
     if (!Number.isFinite(value) || pairs.flat(2).some(isEndless)) return NO_ESTIMATE;
     const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
     const { low, high } = widened(value, differences, runCount);
-    // An end that falls among failed operations is unknown.
+    // An end of the interval that falls among failed operations is unknown.
     return {
       value,
       low: Number.isFinite(low) ? low : Number.NaN,
@@ -129,7 +132,7 @@ export function createSampler(runCount: number): Sampler {
     estimate(measure, figures) {
       const value = estimate(measure, figures);
       const endlessCount = figures.filter(isEndless).length;
-      // The mean of the other runs would flatter the policy.
+      // Give no value, because the mean of the remaining runs would be too optimistic.
       if (endlessCount > 0) return { ...NO_ESTIMATE, endlessCount };
       if (value === null) return NO_ESTIMATE;
       const evidenceCount = figures.filter(hasEvidence).length;
@@ -140,7 +143,7 @@ export function createSampler(runCount: number): Sampler {
         low: Math.max(possible.low, Math.min(spread.low, rare?.low ?? Infinity)),
         high: Math.min(possible.high, Math.max(spread.high, rare?.high ?? 0)),
       };
-      // A single run says nothing about how runs differ.
+      // A single run with a value gives no estimate of the variation between runs, so leave the interval open.
       const isSingle = evidenceCount === 1 && runCount > 1 && rare === null;
       return {
         ...withoutInfinity(value, isSingle ? { ...interval, low: 0 } : interval),
@@ -169,7 +172,7 @@ function hasTooFew({ quantile = 0.5 }: Measure, figures: readonly Figure[]): boo
   return count > 0 && count * Math.log(quantile) > Math.log(TAIL);
 }
 
-/** The measure as a function of how often each run counts. */
+/** Returns a function that computes the measure for a bootstrap resample, given how often each run was picked. */
 function weigh(
   { quantile = 0.5, unit }: Measure,
   figures: readonly Figure[],
@@ -195,7 +198,7 @@ function valueOf(figure: Figure): number {
   return figure.kind === "value" ? (figure.value ?? 0) : 0;
 }
 
-/** Sorts all samples once. A resample then only counts up to the quantile. */
+/** Like `weigh`, for a quantile. It sorts all samples once, so that each resample only has to count up to the quantile. */
 function weighQuantile(
   quantile: number,
   figures: readonly Figure[],
@@ -227,7 +230,7 @@ function hasEvidence(figure: Figure): boolean {
   return figure.kind === "ratio" ? figure.whole > 0 : figure.value !== null;
 }
 
-/** A quantile lies among the samples, unless `hasTooFew`. */
+/** The range to which an interval is clamped: the range of the samples for a quantile, or else the natural range of the unit. */
 function possibleRange({ unit }: Measure, figures: readonly Figure[]): Interval {
   const runs = figures.flatMap((figure) => (figure.kind === "samples" ? [figure.values] : []));
   if (runs.length === 0)
@@ -275,39 +278,39 @@ function studentT(degrees: number): number {
   );
 }
 
-/** After `seeds` seeds, a 95% interval reaches `margin` from its value. It must reach less than `gap`. */
+/** An interval that is still too wide: after `seeds` seeds its half-width is `margin`, and that must fall below `gap`. */
 interface Shortfall {
   readonly gap: number;
   readonly margin: number;
   readonly seeds: number;
 }
 
-/** The number of seeds that shows a true difference of `gap` four times out of five. Null if no study can have that many. */
+/** The number of seeds that detects a true difference of `gap` with 80% power. Null if that exceeds the seed limit of a study. */
 export function seedsToSeparate({ gap, margin, seeds }: Shortfall): number | null {
   const ratio = ((Z_95 + Z_POWER_80) * margin) / studentT(seeds - 1) / gap;
-  // Two more seeds make up for the normal approximation.
+  // Add two seeds to correct for the normal approximation.
   return gap > 0 ? roundedSeeds(Math.max(seeds + 1, seeds * ratio * ratio + 2)) : null;
 }
 
-/** The same for an event that no run showed. Its limit falls with the number of seeds, not with the root. */
+/** Like `seedsToSeparate`, for an event that no run showed. Its upper limit falls as 1/n, not as 1/sqrt(n). */
 export function seedsToShrinkUnseen({ gap, margin, seeds }: Shortfall): number | null {
   return gap > 0 ? roundedSeeds((-Math.log(TAIL) * margin) / unseenOf(seeds) / gap) : null;
 }
 
-/** Rounds up to two digits. */
+/** Rounds a seed count up to two significant digits. Returns null if it exceeds the seed limit. */
 function roundedSeeds(seeds: number): number | null {
   if (Number.isNaN(seeds) || seeds > SEEDS_MAX) return null;
   const step = seeds < 100 ? 1 : seeds < 1000 ? 10 : seeds < 10_000 ? 100 : 1000;
   return Math.ceil(seeds / step) * step;
 }
 
-/** With fewer runs that show an event, the bootstrap underestimates how often it may occur. */
+/** If fewer runs than this show an event, the bootstrap underestimates how often it may occur. */
 const EVENT_RUNS_MIN = 5;
 
 /**
- * The interval of a share that is 0 or 1 in all runs, or in all but a few. Clopper and Pearson give the largest
- * share of runs that may differ without being seen. Each of these is assumed to be as bad as the worst of the
- * given runs. If none of them differs, operations are treated as independent. Null for other shares.
+ * The interval for a rate that is 0 or 1 in all or nearly all runs, or null for other rates. The Clopper-Pearson bound gives the
+ * largest fraction of runs that could differ without being seen, and each of those is assumed to be as bad as the worst observed
+ * run. If no run differs, operations are treated as independent.
  */
 function ofRareShare({ unit }: Measure, figures: readonly Figure[]): Interval | null {
   if (unit !== "share" && unit !== "per thousand") return null;
@@ -326,7 +329,7 @@ function ofRareShare({ unit }: Measure, figures: readonly Figure[]): Interval | 
   return { low: (isLow ? share : share - unseen) * scale, high: (isLow ? share + unseen : share) * scale };
 }
 
-/** The largest share that may have shown nothing in this many runs, with 97.5% confidence. */
+/** The 97.5% upper confidence limit for the probability of an event that never occurred in `count` trials. */
 export function unseenOf(count: number): number {
   return 1 - Math.exp(Math.log(TAIL) / count);
 }

@@ -14,18 +14,18 @@ export interface StudyRow {
   readonly parts: ConditionParts;
   /** The name of the candidate. */
   readonly policy: string;
-  /** How to name a run of it on the command line. */
+  /** The arguments that select this row's runs on the command line. */
   readonly ranAs: RanAs;
-  /** The strongest promise comes first. */
+  /** The candidate's guarantees, strongest first. */
   readonly promises: readonly Promised[];
-  /** One for each measure. */
+  /** The estimate of each measure, in the order of the report's `measures`. */
   readonly estimates: readonly Estimate[];
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
   readonly differences: readonly Estimate[];
-  /** By measure: availability over a year of this condition and its incidents. Only in a study with frequencies. */
+  /** The availability over a year of this condition and its incidents, by measure. Set only in a study with frequencies. */
   readonly yearly?: Readonly<Record<string, Estimate>>;
   readonly broken: readonly BrokenTally[];
-  /** What each guarantee was checked on. Older reports lack it. */
+  /** How much each guarantee was exercised. Older reports lack this field. */
   readonly evidence?: RunEvidence | undefined;
   /** The number of seeds that could not be finished, and why the first of them could not. */
   readonly failed: {
@@ -34,7 +34,7 @@ export interface StudyRow {
   };
   /** The operations of the workload that the policy rejected as not supported. Left out if there are none. */
   readonly unsupported?: readonly string[];
-  /** Older reports lack it. */
+  /** How the clients sent their operations. Older reports lack this field. */
   readonly arrivals?: Arrivals;
   /** How the checks of long runs were reduced, in a phrase each. Left out if they were complete. */
   readonly sampledChecks?: readonly string[];
@@ -47,13 +47,16 @@ export interface StudyRow {
   readonly curves: Curves;
   /** The time that `curves` cover. Older reports lack it. */
   readonly durationMs?: number;
-  /** Older reports lack it. */
+  /** The data for the plots over time. Older reports lack this field. */
   readonly timeline?: Timeline;
-  /** Only if the study searched for it under this condition. */
+  /** The result of the safe-load search, if the study ran one under this condition. */
   readonly safeLoad?: SafeLoad;
-  /** Only if the network has regions. */
+  /** The median latencies in each region. Set only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
-  /** Milliseconds at {@link LATENCY_QUANTILES}. Null if there was no operation, or if the quantile falls among the failures. */
+  /**
+   * The read latencies at {@link LATENCY_QUANTILES}. An entry is null if there was no read, or if the quantile falls among the
+   * failures.
+   */
   readonly readMs: readonly (number | null)[];
   readonly writeMs: readonly (number | null)[];
 }

@@ -12,7 +12,7 @@ import { type Sweep, sweepSchema } from "./sweep.ts";
  */
 
 export const SEEDS_MAX = 100_000;
-/** The most combinations. Each runs with every seed. */
+/** The maximum number of combinations of candidate and condition. Each runs with every seed. */
 export const CELLS_MAX = 2000;
 
 const axis = z.record(nameSchema, z.unknown()).optional();
@@ -140,7 +140,7 @@ export type StudyInput = z.infer<typeof studySchema>;
 
 /** What a study compares: a policy with settings. */
 export interface Candidate {
-  /** The name in reports. */
+  /** The candidate's name in reports. */
   readonly name: string;
   /** The policy with its parameters. */
   readonly policy: string;
@@ -154,14 +154,14 @@ export interface Condition {
   readonly network: string;
   readonly faults: string;
   readonly workload: string;
-  /** Only in a study with sweeps. */
+  /** The name of the sweep, in a study with sweeps. */
   readonly sweep?: string;
   readonly point?: string;
-  /** One for each setting, by its name. */
+  /** The scenario for each setting, by the setting's name. */
   readonly scenarios: ReadonlyMap<string, Scenario>;
 }
 
-/** A condition without triggers, and the conditions that interrupt it during a year. */
+/** The composition of a year: a condition without faults or rate changes, and the incidents that interrupt it. */
 export interface Year {
   readonly normal: string;
   readonly incidents: readonly { readonly condition: string; readonly perYear: number }[];
@@ -176,12 +176,12 @@ export interface Study {
   readonly sweeps?: readonly Sweep[];
   readonly safeLoad?: SafeLoadOptions | undefined;
   readonly measures: readonly string[];
-  /** The name of a candidate. */
+  /** The name of the candidate with which the others are compared. */
   readonly baseline: string;
   readonly seeds: number;
-  /** Default: as many as ran. */
+  /** The number of fresh seeds for confirming the winner. Default: as many as the study ran. */
   readonly confirmSeeds?: number | undefined;
-  /** Only in a study with frequencies. */
+  /** The composition of a year from normal operation and incidents. Set only in a study with frequencies. */
   readonly years?: readonly Year[];
   readonly precision: number | null;
   readonly cost: string;
@@ -204,7 +204,6 @@ export function conditionName(parts: ConditionParts): string {
   return scenarioName(ONLY, parts);
 }
 
-/** The name of a candidate. */
 export function candidateName(policy: string, setting: string): string {
   return setting === ONLY ? policy : `${policy} (${setting})`;
 }
@@ -245,7 +244,7 @@ function named(parts: readonly string[]): string {
   return own.length === 0 ? "all" : own.join(", ");
 }
 
-/** The names on an axis. */
+/** The names of the entries on an axis, or just `ONLY` if the study omits the axis. */
 export function namesOf(axis: Readonly<Record<string, unknown>> | undefined): string[] {
   return axis === undefined ? [ONLY] : Object.keys(axis);
 }

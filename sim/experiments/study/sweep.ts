@@ -33,7 +33,7 @@ export type SweepInput = z.infer<typeof sweepSchema>;
 export interface Sweep {
   readonly name: string;
   readonly label: string;
-  /** Names of measures. Without `x`, the points are on that axis. */
+  /** The measures to plot. Without `x`, the sweep's points are on the x axis. */
   readonly plots: readonly { readonly x?: string; readonly y: string }[];
 }
 
@@ -45,7 +45,10 @@ export function measuresOf({ plots }: Pick<Sweep, "plots">): string[] {
   return [...new Set(plots.flatMap(({ x, y }) => (x === undefined ? [y] : [x, y])))];
 }
 
-/** Numbers rise, since an object keeps whole ones before fractions. Other names keep their order. */
+/**
+ * The points of a sweep. Numeric names are sorted, because an object lists integer keys before fractional ones. Others keep their
+ * order.
+ */
 export function pointsOf({ points }: SweepInput): [name: string, changes: SweepInput["scenario"]][] {
   const entries = Object.entries(points);
   const areNumbers = entries.every(([name]) => Number.isFinite(Number(name)));

@@ -73,7 +73,7 @@ export function tabulate(
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
     ) as Cell;
-    /** Only the seeds that both have finished. */
+    /** The figures of `ours`, blanked for the seeds that `theirs` could not finish. */
     const paired = (ours: Cell, theirs: Cell, index: number): readonly Figure[] =>
       theirs.runs.every(({ error }) => error === null)
         ? figures(ours, index)
@@ -195,7 +195,7 @@ function tallyBroken(runs: readonly SeedResult[]): BrokenTally[] {
   const tallies = new Map<string, BrokenTally>();
   for (const { seed, broken } of runs) {
     for (const { name, isPromised } of broken) {
-      // Some promises hold only in some runs.
+      // Count guaranteed and waived violations separately, because some guarantees hold only in some runs.
       const tallied = `${name} ${isPromised}`;
       const { seedCount, firstSeed } = tallies.get(tallied) ?? { seedCount: 0, firstSeed: seed };
       tallies.set(tallied, { invariant: name, isPromised, seedCount: seedCount + 1, firstSeed });

@@ -7,7 +7,7 @@ import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } fro
 /** Only "met" can lead to a recommendation. */
 export type Verdict = "met" | "missed" | "undecided" | "no-evidence";
 
-/** Runs that ended too early can miss a bound, but meet it only if longer ones would too. */
+/** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */
 export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
   const verdict = measuredVerdict(bound, estimate);
   if (verdict !== "met" || estimate.shortRun === undefined) return verdict;
@@ -28,13 +28,13 @@ function measuredVerdict(bound: Bound, estimate: Estimate): Verdict {
   return meets(bound, bestOf(bound, value, low, highest)) ? "undecided" : "missed";
 }
 
-/** No number of runs proves "never" or "always". Such a bound is met until a run shows an exception. */
+/** Whether a bound means "never" or "always". No number of runs proves that, so it counts as met until a run shows an exception. */
 export function allowsNoException({ measure, operator, limit }: Bound): boolean {
   if (limit === 0) return operator === "=" || operator === "<=";
   return limit === 1 && measureByName(measure)?.unit === "share" && (operator === "=" || operator === ">=");
 }
 
-/** About how many seeds would decide an undecided bound. Null if the estimate does not tell. */
+/** About how many seeds would decide an undecided bound. Null if that cannot be estimated. */
 export function seedsToDecide({ measure, limit }: Bound, estimate: Estimate, seeds: number): number | null {
   const { value, low, high, isOpen, model } = withFailures(estimate);
   if (value === null || isOpen === true || estimate.shortRun !== undefined) return null;

@@ -1,6 +1,6 @@
 /**
- * Availability over a year that consists of the runs of each incident, as often as it occurs, and of normal operation in between.
- * A longer run only replaces normal operation with more of the same, so its length does not matter once the system has recovered.
+ * Computes availability over a year that consists of each incident's runs, as often as it occurs, and normal operation in
+ * between. The length of a run does not matter once the system has recovered, because the rest of it is like normal operation.
  */
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { ShortRun } from "./short-run.ts";
@@ -12,7 +12,7 @@ export const YEAR_SECONDS = 365 * 24 * 3600;
 /** One measure of one candidate under one condition. */
 export interface YearPart {
   readonly availability: Estimate;
-  /** The means of a run: its requests, and the length of its window. */
+  /** The mean number of requests in a run. `seconds` is the mean length of its measurement window. */
   readonly requestCount: number;
   readonly seconds: number;
 }
@@ -23,9 +23,9 @@ interface Incident extends YearPart {
   readonly lastingFailures: ShortRun | undefined;
 }
 
-/** The ends of the intervals are combined like the values, which errs on the wide side. */
+/** Combines the availabilities, weighted by requests. The interval ends are combined in the same way, which errs on the wide side. */
 export function yearlyAvailability(normal: YearPart, incidents: readonly Incident[]): Estimate {
-  // An outage that outlasts its run has an unknown length.
+  // Give no figure if an outage outlasts its run, because its length is unknown.
   const endlessCount = sumOf(incidents, ({ recovery }) => recovery.endlessCount ?? 0);
   if (endlessCount > 0) return { ...NO_ESTIMATE, endlessCount };
   const normalSeconds = YEAR_SECONDS - sumOf(incidents, ({ perYear, seconds }) => perYear * seconds);

@@ -4,23 +4,26 @@ import { AUDIT_SLACK_MS } from "../scenario/scenario-check.ts";
 
 /** The longest interval between two reads. */
 const STEP_MS_MAX = 50;
-/** If a client would have less time than this between two reads, it shares them with other clients... */
+/** If a client would have less time than this between two final reads, its reads are divided among several clients. */
 const ALONE_MS_MIN = 50;
-/** ...so that each client has this long, enough for one read to end before the next one starts. */
+/** When reads are divided, each client gets this long between reads, which is enough for one to end before the next starts. */
 const SHARED_MS = 250;
 
 export interface AuditOptions {
   readonly machines: readonly string[];
-  /** The largest number of clients. */
+  /** The maximum number of clients for the final reads. */
   readonly auditorsMax: number;
   readonly deadlineMs: number;
   readonly settleMs: number;
   readonly endMs: number;
-  /** Each key is read through only one machine, because terms have already read it back under several leaders. */
+  /**
+   * Reads each key through only one machine. Set for plans with leader terms, which have already read it back under several
+   * leaders.
+   */
   readonly readsOnce?: boolean;
 }
 
-/** Reads every key once through every machine, one after the other, when all must have recovered. */
+/** Plans the final reads: each key is read once through every machine, after the system must have recovered. */
 export function drawAudit(
   keys: readonly string[],
   f: string,

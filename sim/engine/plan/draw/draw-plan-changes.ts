@@ -7,8 +7,8 @@ import type { Round } from "../../contract/workload.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
 /**
- * The share of changes that begin just before all clients act. A change is often over within a few message delays, and
- * what it does wrong shows only in operations that are under way meanwhile.
+ * The fraction of membership changes that begin just before a burst of operations. A change often ends within a few message
+ * delays, and its bugs show only in operations that overlap it.
  */
 const AIMED_SHARE = 0.5;
 
@@ -41,7 +41,7 @@ export function drawChanges(
     else {
       const { min, max } = givesUp.after;
       const once = { ...repeated, givesUpMs: Math.max(1, Math.round(own.between("patience", min, max))) };
-      // Later changes may need those that this one would have added.
+      // Do not abandon this change if later changes need the members that it adds.
       const fewest = fewestMembers({ cluster, changes: [...drawn, once, ...changes.slice(index + 1)] });
       drawn.push(fewest < cluster.replication ? repeated : once);
     }

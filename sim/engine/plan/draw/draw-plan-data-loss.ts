@@ -2,7 +2,7 @@ import type { Plan } from "../../contract/plan.ts";
 import type { DataLoss, System } from "../../contract/system.ts";
 import { type Fault, kindOfFault } from "../../world/faults/index.ts";
 
-/** How a fault destroys synced data, as a scenario or a plan has it. Null if it does not. */
+/** Returns the way in which a fault of a scenario or a plan destroys synced data, or null if it does not. */
 export function dataLossOf(fault: {
   readonly kind: string;
   readonly disk?: string;
@@ -14,9 +14,9 @@ export function dataLossOf(fault: {
 }
 
 /**
- * Keeps synced data intact where the system does not survive its loss: the machine crashes all the same.
+ * Replaces data losses that the system does not survive by crashes that keep the disk.
  *
- * This comes after the fault budget, so the crashes stay as far apart as the scenario has them. A system that
+ * This runs after the fault budget is applied, so the crashes stay as far apart as the scenario requires. A system that
  * replicates in memory needs that, whatever happens to its disks.
  */
 export function withSurvivableFaults(plan: Plan, { survives }: Pick<System, "survives">): Plan {

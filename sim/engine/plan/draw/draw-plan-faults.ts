@@ -12,7 +12,7 @@ import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 import { hasOutsiders } from "../../contract/members.ts";
 
-/** A fault that the scenario asks for, and that a plan does not have. */
+/** A fault that was drawn from the scenario, but omitted from the plan. */
 export interface DroppedFault {
   readonly fault: Fault;
   readonly reason: "budget.forgetting" | "budget.clockSkew" | "already-down";
@@ -20,7 +20,7 @@ export interface DroppedFault {
 
 type OnDropped = ((dropped: DroppedFault) => void) | undefined;
 
-/** What drawing every fault needs. */
+/** The inputs that are shared by the draws of all faults. */
 export interface FaultDraws {
   readonly seed: number;
   readonly draw: Draw;
@@ -28,7 +28,7 @@ export interface FaultDraws {
   readonly swarm: Swarm | null;
   readonly crashpoints: readonly string[];
   readonly steps: StepNames;
-  /** Faults that wait for a step choose a moment within the budget themselves: see `forgettingMax` of a plan. */
+  /** True if faults that wait for a step are checked against the budget during the run instead: see the plan's `forgettingMax`. */
   readonly isGuarded: boolean;
   readonly onDropped?: OnDropped;
 }
@@ -60,7 +60,7 @@ export function drawFaults(
  * Removes the faults that would crash a machine that is down, or that exceed an enforced budget.
  *
  * @param faults in the order of their starts
- * @param isGuarded whether faults that wait for a step find a moment within the budget themselves
+ * @param isGuarded whether faults that wait for a step are checked against the budget during the run instead
  */
 export function withinLimits(
   faults: readonly Fault[],
@@ -85,14 +85,15 @@ export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
   withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
   if (Object.keys(overBudget).length === 0) return plan;
-  // Where not all machines are members, the run counts the losses again, so it must know of an unusual budget.
+  // If some machines are not members, the run recounts the losses, so the plan must record a budget that differs from the
+  // default.
   const { forgetting } = scenario.budget;
   const isUnusual = hasOutsiders(plan) && forgetting !== minorityOf(scenario.cluster.replication);
   return { ...plan, overBudget, ...(isUnusual && { forgettingMax: forgetting }) };
 }
 
 interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {
-  /** How much of the ranges of numbers, lengths and strengths to use. */
+  /** The swarm intensity: the fraction of the ranges of counts, lengths and strengths to use. */
   readonly share: number;
   readonly bursts: readonly Round[];
 }
@@ -113,7 +114,7 @@ function drawSpec(
   return Array.from({ length: count }, (_, i) => {
     const at = draw.at(i);
     const weakened = at.scaled(share);
-    // Without the step in its protocol, a system meets the fault at a random time.
+    // If the system's protocol lacks the awaited step, the fault happens at a random time.
     const awaited = spec.when === undefined ? null : drawStep(spec.when, steps, at.at("when"));
     const lastsMs = weakened.between("lasts", spec.lasts.min, spec.lasts.max);
     const lengthMs = wholeMicros(Math.min((awaited?.waitsMs ?? 0) + lastsMs, toMs - fromMs));
@@ -136,7 +137,7 @@ function drawSpec(
         leader: { key: scenario.workload.keys[0] ?? "", placeholder: targets[0] as string },
       };
     if (awaited === null) return fault;
-    // A partition cuts off the machines on its left, whose message is then the last one.
+    // For a partition, wait for a step on a machine of its left side, so that the machine is cut off right after that step.
     const hit = "left" in fault ? fault.left : kind.machines(fault);
     const ends = machinesAt(places, [spec.from ?? ANYWHERE, spec.to ?? ANYWHERE]);
     const machine = at.pick("when", hit.length > 0 ? hit : ends);
@@ -144,10 +145,7 @@ function drawSpec(
   });
 }
 
-/**
- * The share of faults that begin while all clients act. Systems often handle operations wrongly that are
- * under way at that moment.
- */
+/** The fraction of faults that begin during a burst of operations. Systems often mishandle operations that are in progress then. */
 const AIMED_SHARE = 0.5;
 
 function drawStartMs(draw: Draw, bursts: readonly Round[], fromMs: number, toMs: number): number {
@@ -225,8 +223,8 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnD
 }
 
 /**
- * Whether the `added` impairments never crash a machine that is down, and leave enough machines with their
- * memory.
+ * Whether the `added` impairments never crash a machine that is already down, and keep the number of machines without data within
+ * the budget.
  */
 function isBearable(all: readonly Impairment[], added: readonly Impairment[], forgetting: number): boolean {
   const isMet = ({ startMs, untilMs }: Impairment): boolean =>
@@ -246,18 +244,17 @@ function isBearable(all: readonly Impairment[], added: readonly Impairment[], fo
 /** The end of the first period of `catchUpMs` after a restart in which no fault disturbs the network. */
 function caughtUpAtMs(restartMs: number, catchUpMs: number, impairing: readonly Fault[]): number {
   let fromMs = restartMs;
-  // The faults are in the order of their starts, so one pass is enough: a fault that ended before `fromMs`
-  // cannot matter later.
+  // The faults are sorted by start time, so one pass is enough: a fault that ended before `fromMs` cannot matter later.
   for (const fault of impairing) {
     if (fault.startMs < fromMs + catchUpMs) fromMs = Math.max(fromMs, fault.endMs);
   }
   return fromMs + catchUpMs;
 }
 
-/** By kind of fault, in the order of the scenario: how much of it a seed uses, from 0 (none) to 1 (all). */
+/** A seed's intensity for each kind of fault, from 0 (off) to 1 (full), in the order of the scenario. */
 export type Swarm = ReadonlyMap<string, number>;
 
-/** The share of seeds that use every kind at full strength. */
+/** The fraction of seeds that use every kind of fault at full strength. */
 const WHOLE_SHARE = 0.25;
 const ON_SHARE = 0.5;
 const FULL_SHARE = 0.5;

@@ -8,8 +8,8 @@ import type { Popularity } from "../scenario/scenario-workload.ts";
 import type { TraceExcerpt, TraceRow } from "./draw-plan-recorded.ts";
 
 /**
- * Draws what the clients do. In each round each client performs one operation, at a moment of its own within
- * the round. With a rate, there are no rounds. With a recorded trace, its rows are dealt to the clients in turn.
+ * Draws the clients' operations. In each round, each client performs one operation at a random moment. With a rate, there are no
+ * rounds. With a recorded trace, its rows are assigned to the clients round-robin.
  */
 export function drawOperations(
   scenario: Scenario,
@@ -102,8 +102,8 @@ export function drawOperation(
 }
 
 /**
- * The time of the trace if it has one, or else a moment within the round. For clients that think, also the
- * time after their previous answer.
+ * Draws when an operation is sent: at its recorded time, or else at a random moment in the round. A closed-loop client gets a
+ * think time instead.
  */
 function drawTime(
   { think, beginsMs = 0 }: Words,
@@ -117,14 +117,17 @@ function drawTime(
     : { atMs: beginsMs, afterMs: wholeMicros(draw.between("think", think.min, think.max)) };
 }
 
-/** Mostly a small part of the usual time, so that some end at each step of the protocol. */
+/**
+ * Draws a short deadline for an impatient operation. It is skewed towards zero, so that timeouts fall on every step of the
+ * protocol.
+ */
 function drawDeadline({ deadlineMs, impatient }: Words, draw: Draw): Pick<PlanOperation, "deadlineMs"> {
   if (impatient === 0 || draw.uniform("is impatient") >= impatient) return {};
   const share = draw.between("patience", 0, 1);
   return { deadlineMs: Math.max(1, wholeMicros(deadlineMs * share * share * share * share)) };
 }
 
-/** Sorts by time, and simultaneous operations by client. A round has few operations and is almost sorted. */
+/** Sorts the operations from index `first` by time. Insertion sort is stable, and fast for a round's few, almost sorted operations. */
 function sortFrom(operations: PlanOperation[], first: number): void {
   for (let i = first + 1; i < operations.length; i++) {
     const operation = operations[i] as PlanOperation;

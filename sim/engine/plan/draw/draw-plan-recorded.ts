@@ -7,22 +7,22 @@ import { WORKLOAD_KINDS, type WorkloadKind } from "../workload-kinds.ts";
 /** One row of a recorded trace, for one operation. */
 export interface TraceRow {
   readonly key: string;
-  /** Undefined if the trace does not say. */
+  /** The kind of operation, or undefined if the trace has no such column. */
   readonly kind: WorkloadKind | undefined;
   readonly atMs: number | undefined;
 }
 
 /** The part of a recorded trace that a seed uses. */
 export interface TraceExcerpt {
-  /** Every key of this part once, in the order of appearance. */
+  /** The distinct keys of this excerpt, in the order of appearance. */
   readonly keys: readonly string[];
   /** @param place the index of the operation among all operations of the run */
   operationAt(place: number): TraceRow;
 }
 
 /**
- * Takes as many consecutive rows as the run has operations. The seed draws the first one. The times keep
- * their proportions and are stretched to the time in which clients act.
+ * Takes as many consecutive rows of the recorded trace as the run has operations, from a random start. Their times are scaled
+ * linearly to the period in which clients are active.
  *
  * @returns null if the workload has no recorded trace
  */
@@ -53,7 +53,10 @@ export function drawTraceExcerpt({ workload, phases }: Scenario, draw: Draw): Tr
   };
 }
 
-/** Null if the trace has no times. If all rows have the same time, the operations happen at once. */
+/**
+ * Returns a function that maps a row to its time in the run, or null if the trace has no times. Rows with equal times are
+ * simultaneous.
+ */
 function scaledTimes(
   { times }: RecordedTrace,
   first: number,

@@ -9,7 +9,10 @@ import type { Scenario } from "../scenario/scenario.ts";
  */
 const BURST_DELAYS = 4;
 
-/** In a hasty workload, the share of rounds that are short, and how many bursts such a round is long. */
+/**
+ * In a hasty workload, the fraction of rounds that are short. `SHORT_BURSTS` gives their length, as a multiple of a burst's
+ * length.
+ */
 const SHORT_SHARE = 0.7;
 const SHORT_BURSTS = { min: 0.5, max: 5 };
 
@@ -23,8 +26,7 @@ const SHORT_BURSTS = { min: 0.5, max: 5 };
 export function drawRounds({ workload, network, phases }: Scenario, draw: Draw): Round[] {
   if (workload.rate !== undefined) return [];
   const { operations, gap, bursts, beginsMs = 0 } = workload;
-  // Clients also act after the safety phase, so that they meet a recovering system. The rest of the time is
-  // quiet.
+  // Clients stay active for half of the settle phase, so that some operations reach a system that is still recovering.
   const activeMs = phases.safetyMs + phases.settleMs / 2 - beginsMs;
   const burstMs = Math.max(1, BURST_DELAYS * typicalDelayMs(network));
   const lengthsMs = workload.isHasty === true ? drawHasty(operations, activeMs, burstMs, draw) : [];
@@ -46,8 +48,8 @@ export function drawRounds({ workload, network, phases }: Scenario, draw: Draw):
 }
 
 /**
- * Most rounds follow each other at once, so that clients act while what others began before is still half done. The
- * others share the rest of the time.
+ * Draws round lengths for a hasty workload. Most rounds are very short, so that operations overlap unfinished earlier ones. The
+ * remaining rounds share the rest of the time.
  */
 function drawHasty(operations: number, activeMs: number, burstMs: number, draw: Draw): number[] {
   const { min, max } = SHORT_BURSTS;
@@ -57,12 +59,12 @@ function drawHasty(operations: number, activeMs: number, burstMs: number, draw: 
   const longCount = shortMs.filter((ms) => ms === 0).length;
   const leftMs = activeMs - shortMs.reduce((sum, ms) => sum + ms, 0);
   const evenMs = activeMs / operations;
-  // Where bursts are as long as the rounds would be, there is no time to be gained.
+  // Fall back to even rounds if the "short" rounds would be no shorter than even ones.
   if (longCount === 0 || leftMs < longCount * evenMs) return [];
   return shortMs.map((ms) => (ms === 0 ? leftMs / longCount : ms));
 }
 
-/** If some links are slower than others, a burst is as long as they need. */
+/** The typical one-way message delay on the slowest kind of link: within a zone, between zones, or between regions. */
 export function typicalDelayMs({ latency, crossZone, regions }: Scenario["network"]): number {
   const roundTripsMs = Object.values(regions?.roundTrips ?? {}).flatMap((row) => Object.values(row));
   const usualMs = Math.max(middleMs(latency), ...roundTripsMs.map((ms) => ms / 2));

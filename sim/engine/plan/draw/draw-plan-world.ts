@@ -8,37 +8,49 @@ import { checkMembersStay } from "../load/load-changes-check.ts";
 import { namesFrom } from "../scenario/scenario-names.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
-/** Each setting keeps its usual value in so many worlds: one defect needs a small page, another one a large one. */
+/** The probability that a setting keeps its default. Both values are needed: one bug takes a small page, another a large one. */
 const USUAL_SHARE = 0.5;
 const OPERATION_SHARE = 0.5;
 const FIXED_SHARE = 0.6;
-/** Of these, so many may have fewer machines than there are copies of a key elsewhere. One machine alone takes shortcuts. */
+/**
+ * The fraction of fixed-membership worlds that may have fewer machines than the replication factor. Tiny clusters take special
+ * code paths.
+ */
 const FEW_SHARE = 0.15;
-/** So many are one machine alone. They cost next to nothing, and their clock may be set back by any amount. */
+/**
+ * The fraction of fixed-membership worlds with a single machine. They are cheap to run, and their clock may be set back by any
+ * amount.
+ */
 const ALONE_SHARE = 0.2;
-/** So many times as often as the scenario says. */
+/** The largest factor by which a world multiplies an operation's weight in the scenario's mix. */
 const WEIGHT_FACTOR_MAX = 6;
-/** Milliseconds. A slow network has answers of former incarnations under way, and messages that arrive long after others. */
+/**
+ * The range of median latencies, in milliseconds. A slow network delivers responses from earlier incarnations, and reorders
+ * messages widely.
+ */
 const MEDIAN_RANGE = { min: 1, max: 15 };
 const TAIL_FACTOR_MAX = 20;
 const SLOWEST_MS = 50;
 const REPLICATION_MAX = 5;
-/** So many worlds have clients that act again while others are half done. */
+/** The fraction of worlds in which most rounds of operations follow each other without a pause. */
 const HASTY_SHARE = 0.4;
-/** In so many, all clients are on one machine or two, which answers some with what others asked for. */
+/** The fraction of worlds with all clients on one or two machines, which may then serve one request with the result of another. */
 const CROWDED_SHARE = 0.3;
-/** In so many, machines have clients before they are members: who reads there finds what they have taken over. */
+/**
+ * The fraction of worlds in which spare machines have clients too, whose reads check the data that a spare takes over when it
+ * joins.
+ */
 const SPARES_SHARE = 0.5;
-/** In so many, machines are in two zones or three, and each zone must have a copy of each key. */
+/** The fraction of worlds with two or three zones, each of which must hold a replica of every key. */
 const ZONES_SHARE = 0.3;
 const ZONES_MAX = 3;
-/** In so many, nothing goes wrong: then nothing may fail either. */
+/** The fraction of worlds without faults, in which no operation may fail. */
 const QUIET_SHARE = 0.15;
-/** In so many, values expire by monotonic clocks, if the system can do that. */
+/** The fraction of worlds that use relative TTLs on monotonic clocks, if the system supports them. */
 const RELATIVE_SHARE = 0.25;
-/** In so many, machines have names as people give them, and in so many keys have. */
+/** The fraction of worlds with realistic machine names. The same fraction, drawn independently, has realistic key names. */
 const NAMES_SHARE = 0.4;
-/** How many keys there are, with weights. Many keys take long to read at the end. */
+/** The possible numbers of keys, with their weights. Large numbers are rare, because their final reads take long. */
 const KEY_COUNTS = [
   { keys: 1, weight: 4 },
   { keys: 2, weight: 4 },
@@ -48,12 +60,11 @@ const KEY_COUNTS = [
 const USUAL_WEIGHT = 4;
 
 /**
- * Returns the scenario with a world of this seed: limits and periods of the system, copies of each key, and how
- * many keys there are. What the scenario itself sets stays.
+ * Draws a small world for one seed: the system's limits and intervals, the replication factor, and the number of keys. Timings
+ * and thresholds that the scenario sets are kept. FoundationDB randomizes its configuration in the same way (Zhou et al., SIGMOD
+ * 2021).
  *
- * @param suits whether the subject can have so many copies; if not, machines and copies stay as well
- *
- * FoundationDB does the same with its configuration and its knobs (Zhou et al., SIGMOD 2021).
+ * @param suits whether the subject supports a replication factor. If not, the scenario's machines and replication are kept
  */
 export function smallWorldOf(
   given: Scenario,
@@ -69,12 +80,12 @@ export function smallWorldOf(
       : [given, given.cluster.replication];
   const { cluster, budget, workload } = scenario;
   const forgetting = Math.min(budget.forgetting, minorityOf(replication));
-  // Nobody knows for how long a journal was without power.
+  // Relative TTLs need in-memory durability, because a restarted machine cannot tell how long it was down.
   const isRelative =
     hasRelativeTtl && cluster.durability === "memory" && draw.uniform("relative") < RELATIVE_SHARE;
   const isQuiet = draw.uniform("quiet") < QUIET_SHARE;
   const { changes } = scenario;
-  // One change after another hides what each of them does.
+  // Keep only the first few membership changes, because a later change can hide the bugs of an earlier one.
   const first = changes.slice(0, draw.int("changes", Math.min(1, changes.length), changes.length));
   const named = (label: string, others: readonly string[] = []): readonly string[] =>
     draw.at("names").uniform(label) < NAMES_SHARE ? others : [];
@@ -98,15 +109,18 @@ export function smallWorldOf(
   return withMachineNames(world, named("machines", names?.machines));
 }
 
-/** With discovery, machines are lost for good. A world must bear that as a scenario must. */
+/**
+ * Whether the changes leave enough members at this replication factor. This matters with discovery, where removed machines are
+ * destroyed.
+ */
 function mayChange(scenario: Scenario, replication: number, changes: Scenario["changes"]): boolean {
   const cluster = { ...scenario.cluster, replication };
   return cluster.discovery !== true || checkMembersStay(cluster, changes).length === 0;
 }
 
 /**
- * Most worlds have members that never change, and may have as few as replicas: then every operation concerns all
- * of them. Machines that the scenario names stay.
+ * In most worlds, drops the membership changes and shrinks the cluster, possibly until every machine holds every key. It does
+ * nothing if the scenario names particular machines.
  */
 function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
   const { cluster, network, faults } = scenario;
@@ -128,8 +142,8 @@ function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
 }
 
 /**
- * Without others, there is little that can go wrong but the clock, while values expire. Detours would let operations take
- * time, and what is being written when the clock is set back keeps the end that it was given.
+ * Adapts a single-machine world to test expiry under clock faults, which is about all that can go wrong there. Detours are off:
+ * they would slow writes down, and a write in progress during a backward clock step keeps its old expiry time.
  */
 function aloneWorldOf(scenario: Scenario): Scenario {
   const { workload, detours } = scenario;
@@ -137,7 +151,7 @@ function aloneWorldOf(scenario: Scenario): Scenario {
   return { ...scenario, workload: { ...workload, ttl }, swarm: false, detours: { ...detours, share: 0 } };
 }
 
-/** Never more than there are members at any time. */
+/** Draws a replication factor that never exceeds the number of members. */
 function drawReplication(scenario: Scenario, draw: Draw): number {
   const fewest = fewestMembers(scenario);
   if (draw.uniform("usual") < USUAL_SHARE) return Math.min(scenario.cluster.replication, fewest);
@@ -166,7 +180,7 @@ function drawWorkload(workload: Workload, draw: Draw): Workload {
   };
 }
 
-/** Some worlds do without some kinds of operations, as without some kinds of faults: see `draw-plan-swarm.ts`. */
+/** Applies swarm testing to the operation mix: each kind besides get and set is either omitted or given a higher weight. */
 function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
   const { get, set, ...others } = mix;
   const kept = Object.entries(others).map(([kind, weight = 0]) => [
@@ -176,7 +190,7 @@ function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
   return { get, set, ...Object.fromEntries(kept) } as Workload["mix"];
 }
 
-/** Small values are more likely than large ones. */
+/** Squaring a uniform draw makes small values more likely than large ones. */
 const squareOf = (value: number): number => value * value;
 
 function drawNetwork(network: Scenario["network"], draw: Draw): Scenario["network"] {
@@ -203,10 +217,10 @@ function drawSettings(ranges: Readonly<Record<string, Range>>, draw: Draw): Reco
 
 type Rename = (name: string) => string;
 
-/** As a scenario numbers them that names none itself. */
+/** Matches the default names of machines and keys, such as n1, s1 and k1. */
 const NUMBERED = { machines: /^[ns]\d+$/, keys: /^k\d+$/ };
 
-/** Gives numbered names others from the list, each once and as far as it goes. */
+/** Returns a function that replaces the default names by those in `others`, in order, for as long as that list lasts. */
 function renameOf(names: readonly string[], numbered: RegExp, others: readonly string[]): Rename {
   const found = new Map(
     names.filter((name) => numbered.test(name)).map((name, place) => [name, others[place]]),
@@ -218,7 +232,7 @@ function withKeyNames(keys: readonly string[], others: readonly string[]): strin
   return keys.map(renameOf(keys, NUMBERED.keys, others));
 }
 
-/** The same scenario with other names for its machines, wherever it names one. */
+/** Renames the machines everywhere in a scenario. */
 function withMachineNames(scenario: Scenario, others: readonly string[]): Scenario {
   const { cluster, network, changes, faults } = scenario;
   const rename = renameOf(cluster.machines, NUMBERED.machines, others);

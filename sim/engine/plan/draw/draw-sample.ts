@@ -1,4 +1,4 @@
-/** Turns a scenario with real numbers into a small one that simulates a sample of its keys. */
+/** Scales a production-size scenario down to a small one that simulates a sample of its keys. */
 import type { Plan } from "../../contract/plan.ts";
 import type { Sampling } from "../../contract/sampling.ts";
 import type { Rate } from "../../contract/traffic.ts";
@@ -21,7 +21,7 @@ export interface Sample {
 /** The thresholds that limit how much a machine stores. */
 const CAPACITIES: ReadonlySet<string> = new Set(["recordsMax", "bytesMax", "stubsMax", "hintsMax"]);
 
-/** @param machineOf the first machine that stores a key */
+/** @param machineOf returns the first machine that stores a key */
 export function drawSample(real: Scenario, machineOf: (key: string) => string, draw: Draw): Sample {
   const { workload, thresholds, application } = real;
   const { rate, popularity, mix } = workload;
@@ -58,7 +58,10 @@ export function drawSample(real: Scenario, machineOf: (key: string) => string, d
   };
 }
 
-/** @param extraKeys the keys that the smaller groups of hot keys add. They must not displace others */
+/**
+ * @param extraKeys how many keys the sample has gained by splitting hot groups. Capacity is added for them, so that they evict no
+ * others
+ */
 function scaledThresholds(
   { thresholds, cluster }: Scenario,
   factor: number,
@@ -72,7 +75,10 @@ function scaledThresholds(
   return scaled;
 }
 
-/** Arrivals are even, because their noise would be multiplied by the factor. The origin adds the real amount of it. */
+/**
+ * Scales the rate down, with evenly spaced arrivals: random noise would be magnified by the factor, so the origin adds the real
+ * noise itself.
+ */
 function scaledRate({ perSecond, changes = [] }: Rate, factor: number): Rate {
   return {
     perSecond: perSecond / factor,
@@ -81,7 +87,7 @@ function scaledRate({ perSecond, changes = [] }: Rate, factor: number): Rate {
   };
 }
 
-/** Delays each request by a random part of its interval. Exactly even requests would always meet periodic work in the same phase. */
+/** Delays each request by a random part of its interval. Exactly even requests would stay in phase with the system's periodic work. */
 export function withJitter(plan: Plan, draw: Draw): Plan {
   const operations = plan.operations.map((operation, index, all) => {
     const { atMs } = operation;
@@ -93,12 +99,12 @@ export function withJitter(plan: Plan, draw: Draw): Plan {
   return { ...plan, operations };
 }
 
-/** The groups whose keys are chosen by machine, and how many keys of each are considered. */
+/** How many of the most popular groups have their key chosen to balance the machines, and how many candidate keys each considers. */
 const BALANCED = { groups: 100, keys: 200 };
 
 /**
- * One key of each group. In the most popular groups, the key comes from the machine that is furthest below its real share of the
- * traffic, so that losing a machine affects as many requests as it really would.
+ * Picks one key from each group. For the most popular groups, the key comes from the machine that is furthest below its real
+ * share of the traffic, so that losing a machine affects as many requests as it really would.
  */
 function drawKeys(
   groups: readonly KeyGroup[],
@@ -128,7 +134,7 @@ function drawKeys(
 
 /** Multiples of these irrational numbers, modulo 1, cover the unit interval evenly. */
 const STEP = { key: (Math.sqrt(5) - 1) / 2, kind: Math.SQRT2 - 1 };
-/** The sequence only chooses a band of popularity, with this share of the traffic. The key within the band is random. */
+/** The low-discrepancy sequence picks only a popularity band with this share of the traffic. The key within the band is random. */
 const BAND_SHARE = 1 / 16;
 
 /** Stratified requests: every short period has nearly the right share of writes, and of popular and rare keys. */

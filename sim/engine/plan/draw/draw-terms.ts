@@ -7,11 +7,14 @@ import { drawOrder, isTerm, LINGER_MS, type TermFault, type TermSpec } from "../
 import type { Scenario } from "../scenario/scenario.ts";
 import { type Call, drawPatterns, type Keys, type Session } from "./term-patterns.ts";
 
-/** A write that only some replicas have lost shows when one of those leads. */
+/** The number of final terms that read all keys back. A write that only some replicas have lost is noticed when one of them leads. */
 const READ_BACK_TERMS = 2;
 /** Overwriting a key hides a lost write, but reveals a repeated or reordered one. This share of the seeds uses only one key. */
 const ONE_KEY_SHARE = 0.1;
-/** Some protocols elect only while a client waits. In others that client changes the new leader's log, so half of the seeds delay it. */
+/**
+ * Delays for the client that probes during an election. Some protocols elect only while a client waits, but in others it disturbs
+ * the new log.
+ */
 const PROBE_DELAYS_MS = [0, 1000];
 
 export function drawTerms(

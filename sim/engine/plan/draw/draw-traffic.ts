@@ -11,7 +11,10 @@ import { clientsOf, createKeyPicker, drawOperation } from "./draw-plan-operation
 
 const LISTED_MAX = 50_000;
 
-/** Undefined if the plan must list its operations: they are few, or something reads or rewrites them before the run. */
+/**
+ * Describes the workload as `traffic`. Returns undefined if its operations must be listed: they are few, or are needed before the
+ * run.
+ */
 export function trafficOf(scenario: Scenario, seed: number, asked: Workload): Traffic | undefined {
   const { workload, cluster, strategy } = scenario;
   const { rate, keys, popularity, ttl, valueLength, loads, waitForOthersMs, impatient } = workload;
@@ -35,7 +38,7 @@ export function trafficOf(scenario: Scenario, seed: number, asked: Workload): Tr
   });
 }
 
-/** By client: the operations of the plan's traffic, in time order. */
+/** Returns a generator for each client, which draws its operations of the plan's `traffic` in time order. */
 export function drawTraffic(
   { traffic, deadlineMs }: Plan,
   asked: Workload,
@@ -57,9 +60,9 @@ export function drawTraffic(
 }
 
 /**
- * The same plan with its traffic as a list, for code that edits operations.
+ * Returns the plan with its `traffic` expanded into listed operations, for code that edits operations.
  *
- * @param limits leave out later operations
+ * @param limits omit operations after this time, or beyond this number per client
  */
 export function withTrafficListed(
   given: Plan,

@@ -8,9 +8,9 @@ import { keyShares } from "./draw-plan-operations.ts";
 import { applicationOf } from "./plan-application.ts";
 import { drawSteadyState, type KeyRates, type Retention } from "./steady-state.ts";
 
-/** A rate that starts at zero counts as very low, so values without a TTL are still stored. */
+/** The lowest assumed request rate. A rate that starts at zero is raised to it, so that values without a TTL are still pre-warmed. */
 const PER_MS_MIN = 1e-9;
-/** The typical length of a value without padding, and the quotes around a stored value. */
+/** Estimates for the size of a stored value: its typical length without padding, and the quotes around it. */
 const VALUE_BYTES = { unpadded: 9, quotes: 2 };
 
 /**
@@ -89,7 +89,7 @@ function keyRatesOf(
   }));
 }
 
-/** The rate of a closed loop depends on the latency, which is assumed to be a millisecond. */
+/** Estimates the initial request rate. In a closed loop it depends on the latency, which is assumed to be one millisecond. */
 function requestsPerMs(
   { rate, think, clients, beginsMs = 0 }: Scenario["workload"],
   operations: readonly PlanOperation[],

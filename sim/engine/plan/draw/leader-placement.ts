@@ -2,12 +2,15 @@ import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import type { System } from "../../contract/system.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 
-/** A name suits one machine in n, so this many tries for each machine practically never all fail. */
+/**
+ * Limits the search for a key with a given primary. Each name succeeds with probability 1/n, so this many tries per machine
+ * suffice.
+ */
 const TRIES_PER_MACHINE = 50;
 
 type PlacingSystem = Pick<System, "name" | "workload" | "primaries"> & Partial<Pick<System, "owners">>;
 
-/** The key, with a suffix if it needs one to have its primary on one of the machines. Null if the system has no such key. */
+/** Appends a suffix to the key, if needed, so that its primary is one of `machines`. Returns null if the system has no such key. */
 export function keyLedBy(
   key: string,
   machines: readonly string[],
@@ -24,14 +27,15 @@ export function keyLedBy(
 }
 
 /**
- * Puts the first leaders of all keys in one place, without any setting in the system. Primaries follow from the hash of a key,
- * so keys are renamed. Elections are won by the first machine that needs a leader, so it reads a key before the clients begin.
+ * Places the initial leaders of all keys on the given machine or zone, without configuring the system. A primary follows from the
+ * key's hash, so keys are renamed. The first machine that needs a leader wins the election, so it reads a key before the clients
+ * begin.
  */
 export function withLeaderAt(plan: Plan, place: string | undefined, system: PlacingSystem): Plan {
   if (place === undefined) return plan;
   const machines = machinesAt(createPlaces(plan.cluster.machines, plan.cluster.zones), [place]);
   const keys = new Set(plan.operations.map(({ key }) => key));
-  // A machine that is still booting would leave the election to the others.
+  // Read halfway to the first operation, not at time zero: a machine that is still booting would lose the election.
   const atMs = Math.floor(
     plan.operations.reduce((first, each) => Math.min(first, each.atMs), plan.measuredFromMs ?? Infinity) / 2,
   );

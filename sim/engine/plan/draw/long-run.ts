@@ -23,7 +23,7 @@ export function skipsCostlyMonitors(scenario: Scenario): boolean {
   return scenario.monitors !== "all" && isLongMeasurement(scenario);
 }
 
-/** The scenario with which a long measurement is checked for determinism. Null if the whole run is repeated. */
+/** Shortens a long measurement for the rerun that checks determinism. Returns null if the whole run should be repeated. */
 export function shortenedForRerun(scenario: Scenario): Scenario | null {
   if (!skipsCostlyMonitors(scenario)) return null;
   const { workload } = scenario;
@@ -39,11 +39,11 @@ function samplesKeys(scenario: Scenario, keyCount: number): boolean {
   return scenario.workload.rate !== undefined || isLongMeasurement(scenario);
 }
 
-/** How the checks of a scenario are reduced, in phrases for reports. */
+/** Describes for reports each way in which the checks of a scenario are reduced. */
 export function sampledChecksOf(scenario: Scenario): string[] {
   const { trace } = scenario.workload;
   const [factor, keyCount] = [samplingFactorOf(scenario), realKeyCountOf(scenario)];
-  // Each seed takes another part of a trace, with its own number of keys.
+  // The report cannot give the key count of a recorded trace, because each seed uses a different excerpt.
   const condition = trace === undefined ? "" : ` where a run had over ${ALL_KEYS_MAX.measurement}`;
   return [
     ...(factor > 1
@@ -58,7 +58,10 @@ export function sampledChecksOf(scenario: Scenario): string[] {
   ];
 }
 
-/** The first keys, which are the most popular, and one from each equal part of the others. Undefined if all keys are checked. */
+/**
+ * Samples the keys to check: the most popular ones, and one from each equal slice of the rest. Returns undefined if all keys are
+ * checked.
+ */
 export function drawKeySample(scenario: Scenario, keys: readonly string[], draw: Draw): Plan["keySample"] {
   if (!samplesKeys(scenario, keys.length)) return undefined;
   const startOf = (part: number): number =>

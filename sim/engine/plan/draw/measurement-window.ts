@@ -1,4 +1,4 @@
-/** When a measurement begins. This depends only on the scenario, so all policies get the same window. */
+/** Computes when the measurement window begins. This depends only on the scenario, so all policies get the same window. */
 import type { Scenario } from "../scenario/scenario.ts";
 import { typicalDelayMs } from "./draw-plan-rounds.ts";
 
@@ -8,15 +8,18 @@ const BOOT = { msMin: 1000, delays: 12 };
 export function windowStartMs({ cluster, workload, network, phases, faults }: Scenario): number {
   const { beginsMs = 0 } = workload;
   if (beginsMs > 0) return beginsMs;
-  // A chosen leader gets the same time again for its election.
+  // If the scenario places the leader, allow twice the time, for its election.
   const bootMs =
     (cluster.leader === undefined ? 1 : 2) * Math.max(BOOT.msMin, BOOT.delays * typicalDelayMs(network));
-  // The boot must not use up a short run, or hide a fault that is meant to come early.
+  // The boot time must not use up a short run, or exclude an early fault from the window.
   const endsMs = faults.map(({ between }) => between?.max ?? Infinity);
   return Math.floor(Math.min(bootMs, Math.min(phases.safetyMs, ...endsMs) / 2));
 }
 
-/** Lets the clients begin with the window. If their operations would not fit then, the first ones are a warm-up. */
+/**
+ * Makes the clients start when the measurement window does. If their operations would not fit then, the first ones become a
+ * warm-up.
+ */
 export function withClientsAfterBoot(scenario: Scenario): Scenario {
   const { workload, phases } = scenario;
   const neededMs = workload.operations * ((workload.gap ?? workload.think)?.max ?? 0);

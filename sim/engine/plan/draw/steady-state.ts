@@ -12,11 +12,11 @@ export interface KeyRates {
 }
 
 export interface Retention {
-  /** Infinity if values do not expire. */
+  /** The TTL of a value, or Infinity if values do not expire. */
   readonly ttlMs: number;
   /** How long a value is kept after its TTL. */
   readonly staleMs: number;
-  /** How many values fit. May be Infinity. */
+  /** How many values the store can hold. May be Infinity. */
   readonly capacity: number;
   /** Whether a full store evicts the least recently used value. Otherwise it rejects new ones. */
   readonly evicts: boolean;
@@ -24,7 +24,7 @@ export interface Retention {
 
 export interface StoredValue {
   readonly key: string;
-  /** The rest of the TTL. Negative for a stale value. */
+  /** The remaining TTL. Negative for a stale value. */
   readonly remainingMs: number;
   readonly idleMs: number;
 }
@@ -72,8 +72,8 @@ function drawValue(
 }
 
 /**
- * The rest of a key's TTL at a random moment without eviction, or -Infinity if it has no value. The key alternates between having
- * a value, until the TTL or a write ends it, and waiting for the next read.
+ * Draws a key's remaining TTL at a random moment without eviction, or -Infinity if it has no value. The key alternates between
+ * having a value, until the TTL or a write ends it, and waiting for the next read.
  */
 function drawRemainingMs({ readsPerMs, writesPerMs }: KeyRates, ttlMs: number, draw: Draw): number {
   if (writesPerMs === 0 && ttlMs === Infinity) return Infinity;

@@ -1,6 +1,6 @@
 /**
- * The patterns of a term. Each combines faults with the operations that can reveal their damage, which independent draws seldom do.
- * A pattern names only roles, so it suits any protocol.
+ * Patterns for leader terms. Each combines faults with the operations that can reveal their damage, which independent draws
+ * seldom do. A pattern names only roles, so it suits any protocol.
  */
 import type { Turn } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
@@ -9,7 +9,7 @@ import { type During, LINGER_MS, type SequenceName, type TermFault } from "../..
 export interface Call {
   readonly at: During["at"];
   readonly key: string;
-  /** Drawn from the scenario's mix. Any other call is a read. */
+  /** True if the operation is drawn from the scenario's mix. Otherwise the call is a read. */
   readonly isDrawn?: boolean;
   readonly scope?: Turn["scope"];
   readonly afterMs?: number;
@@ -18,7 +18,7 @@ export interface Call {
 /** The calls of one client, in order. */
 export type Session = readonly [During["stage"], ...Call[]];
 
-/** Hands out the keys in turn. */
+/** Supplies the workload's keys in rotation. */
 export interface Keys {
   next(): string;
   /** The last keys that were handed out, newest first. */
@@ -28,13 +28,16 @@ export interface Keys {
 interface Pattern {
   readonly fault: TermFault;
   readonly sessions: readonly Session[];
-  /** Where clients wait for a leader from the start of the term. By default, the seed decides. */
+  /**
+   * The roles at which clients wait for a leader from the start of the term. Default: the peer, after a delay that the seed
+   * decides.
+   */
   readonly waiting?: readonly During["at"][];
 }
 
 type DrawPattern = (drawn: TermFault, keys: Keys, draw: Draw) => Pattern;
 
-/** More messages than an operation should need. */
+/** A message limit so high that an operation should complete before it is reached. */
 const UNTIL_RESPONSE = 80;
 
 const write = (at: During["at"], keys: Keys): Call => ({ at, key: keys.next(), isDrawn: true });
@@ -58,7 +61,10 @@ function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFau
   };
 }
 
-/** The fault stays as it was drawn. Old and new leaders both get writes, and each is asked for what the other may have written. */
+/**
+ * Keeps the term as it was drawn. The old and the new leader both get writes, and each gets reads of keys that the other may have
+ * written.
+ */
 const mixed: DrawPattern = (fault, keys, draw) => {
   const sessions: Session[] = [];
   const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
@@ -91,7 +97,7 @@ const diverging: DrawPattern = (drawn, keys, draw) => ({
   ],
 });
 
-/** The new leader is interrupted at its first response, which may rest on what it has inherited. */
+/** The new leader is interrupted at its first response, which may depend on uncommitted entries from earlier terms. */
 const firstResponse: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), responses: 1 },
   sessions:
@@ -100,13 +106,13 @@ const firstResponse: DrawPattern = (drawn, keys, draw) => ({
       : [["elected", write("leader", keys)]],
 });
 
-/** The leader acknowledges several writes, and is interrupted before it can follow them up. */
+/** The leader acknowledges several writes, and is interrupted before it can send any further messages about them. */
 const acknowledged: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), ...(draw.uniform("heals") < 0.6 && { heals: true }) },
   sessions: [["elected", ...writes(draw.pick("count", [1, 3]), keys)]],
 });
 
-/** Like `acknowledged`, for a leader that has been in office for a while and may use a fast path. */
+/** Like `acknowledged`, but for an established leader, which may use a fast path. */
 const burst: DrawPattern = (drawn, keys, draw) => {
   const count = draw.pick("count", [2, 3]);
   const { cut: _cut, ...fault } = failover(drawn);
@@ -139,7 +145,10 @@ const unsynced: DrawPattern = (drawn, keys, draw) => {
   };
 };
 
-/** The deposed leader was idle, so it may not have noticed anything. It reaches the voters again, but not its successor. */
+/**
+ * Two leaders compete: the deposed one, which may not know that it was replaced, can reach the voters again, but not its
+ * successor.
+ */
 const competing: DrawPattern = (drawn, keys, draw) => {
   const [writer, reader] =
     draw.uniform("writer") < 0.7 ? (["deposed", "leader"] as const) : (["leader", "deposed"] as const);
@@ -150,7 +159,7 @@ const competing: DrawPattern = (drawn, keys, draw) => {
   };
 };
 
-/** Completes a write, and leaves the leader idle. */
+/** The new leader completes a write, and then stays idle for a while. */
 const calm: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), heals: true, lingerMs: LINGER_MS },
   sessions: [["elected", write("leader", keys)]],
@@ -163,13 +172,13 @@ const hurried: DrawPattern = (drawn, keys) => ({
   waiting: ["peer"],
 });
 
-/** The new leader completes a write, of which the deposed leader learns nothing. */
+/** The new leader completes a write while the deposed leader is still cut off. */
 const replacing: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), lingerMs: LINGER_MS },
   sessions: [["elected", write("leader", keys)]],
 });
 
-/** The deposed leader returns, and gets operations before anybody has told it of a later term. */
+/** The deposed leader is reconnected, and gets operations before it has learned of a later term. */
 const returning: DrawPattern = (drawn, keys) => ({
   fault: failover(drawn),
   sessions: [...reads("start", "deposed", keys.latest(1)), ["elected", write("leader", keys)]],
@@ -181,7 +190,7 @@ const unheard: DrawPattern = (drawn, keys) => ({
   sessions: [["elected", write("leader", keys)]],
 });
 
-/** The leader stays in office, and gets a write of which only a few messages arrive, or none. */
+/** The leader stays, and gets a write. The term ends after only a few of that write's messages have arrived, or none. */
 const unfinished =
   (counts: readonly number[]): DrawPattern =>
   (drawn, keys, draw) => ({
@@ -196,7 +205,10 @@ const unfinished =
     waiting: [],
   });
 
-/** The new leader reads and overwrites the latest key, for which the client of its predecessor may still wait. */
+/**
+ * The new leader reads and overwrites the latest key, while a client of the previous leader may still be waiting for its write to
+ * that key.
+ */
 const overwriting: DrawPattern = (drawn, keys) => {
   const [key = keys.next()] = keys.latest(1);
   const read: Call = { at: "leader", key };
@@ -234,7 +246,7 @@ const overtaken: DrawPattern = (drawn, keys) => {
   };
 };
 
-/** Two candidates that cannot reach each other ask the same voter. */
+/** Two candidates that cannot reach each other request the vote of the same machine. */
 const rivals: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), cut: "bridge" },
   sessions: [

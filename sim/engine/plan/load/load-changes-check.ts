@@ -7,7 +7,7 @@ import { changeOf, fewestMembers, membersAtFirst, type Moves } from "../../contr
 import type { Plan } from "../../contract/plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
-/** Finds problems in the changes of members of a plan. */
+/** Finds problems in the membership changes of a plan. */
 export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined): ContentProblem[] {
   const { changes = [], phases } = plan;
   const late = changes.flatMap(({ atMs }, index): ContentProblem[] => {
@@ -26,7 +26,7 @@ export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined):
   return [...late, ...asked, ...awaited, ...(moves.length > 0 ? moves : checkGivenUp(plan))];
 }
 
-/** The same for a scenario. */
+/** Finds problems in the membership changes of a scenario. */
 export function checkScenarioChanges(
   { cluster, changes, phases }: Scenario,
   steps: Partial<StepNames> | undefined,
@@ -45,13 +45,16 @@ export function checkScenarioChanges(
   return [...late, ...checkAsked(cluster, changes), ...awaited, ...checkMembersStay(cluster, changes)];
 }
 
-/** Whether enough members stay through all changes of a scenario. */
+/** Checks that enough members remain throughout the changes of a scenario. */
 export function checkMembersStay(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   const moves = checkMoves(cluster, changes);
   return moves.length > 0 ? moves : checkLostMachines(cluster, changes);
 }
 
-/** With discovery, a machine that is removed is lost at once with its disk, and new ones know the addresses of the first members. */
+/**
+ * Checks changes under discovery, where a removed machine is destroyed with its disk, and new machines know only the initial
+ * members.
+ */
 function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   if (cluster.discovery !== true) return [];
   const most = minorityOf(cluster.replication);
@@ -79,7 +82,7 @@ function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"
   return [...found, problem(["changes"], message)];
 }
 
-/** The operator repeats each change until it is made, so of two at once that name one machine, either may have the last word. */
+/** Rejects overlapping changes that name the same machine. Each is retried until it succeeds, so either one could take effect last. */
 function checkOverlaps(changes: Scenario["changes"]): ContentProblem[] {
   let underWay: readonly string[] = [];
   return changes.flatMap((change, index) => {
@@ -99,7 +102,7 @@ function checkAsked({ machines }: Plan["cluster"], changes: readonly Moves[]): C
   );
 }
 
-/** A new member must not be there yet, a member that leaves must be there, and enough must stay. */
+/** Checks that added machines are not yet members, that leaving machines are members, and that enough members remain. */
 function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
   const members = new Set(membersAtFirst({ cluster }));
   return changes.flatMap((moves, index): ContentProblem[] => {
@@ -131,12 +134,15 @@ function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): Conten
   });
 }
 
-/** Machines that find each other keep the place of one that has left until it is back, or another one comes. */
+/**
+ * The fewest members allowed between two changes. With discovery a majority suffices, as a departed member's place is kept until
+ * it is filled.
+ */
 function leastMembers({ discovery = false, replication }: Plan["cluster"]): number {
   return discovery ? replication - minorityOf(replication) : replication;
 }
 
-/** A change that is given up may never be made, and then a later one must not leave too few members. */
+/** Checks that enough members remain even if the changes that the operator abandons never take effect. */
 function checkGivenUp({ cluster, changes = [] }: Plan): ContentProblem[] {
   const fewest = fewestMembers({ cluster, changes });
   if (fewest >= cluster.replication || changes.every(({ givesUpMs }) => givesUpMs === undefined)) return [];

@@ -48,7 +48,7 @@ export function readTextFile(file: string, kind: FileKind): Loaded<string> {
 
 const CHUNK_BYTES = 65_536;
 
-/** Returns null if there are more bytes. The size of pipes and devices is not known before. */
+/** Reads a file in chunks, since the size of a pipe or device is unknown in advance. Returns null if it exceeds `bytesMax`. */
 function readAtMost(file: string, bytesMax: number): Uint8Array | null {
   const descriptor = openSync(file, "r");
   try {
@@ -68,7 +68,7 @@ function readAtMost(file: string, bytesMax: number): Uint8Array | null {
   }
 }
 
-/** @param what what was expected, such as "a scenario" */
+/** Explains why a file could not be read. `what` is the kind of file that was expected, such as "a scenario". */
 export function whyUnreadable(
   file: string,
   error: { readonly code?: string | undefined; readonly message: string },

@@ -2,7 +2,7 @@ import type { z } from "zod";
 import { alternatives, didYouMean } from "../../text/suggest.ts";
 import { type ContentProblem, type Path, shown } from "./load-problem.ts";
 
-/** More would fill the screen. */
+/** An error message lists at most this many valid names, so that it does not fill the screen. */
 const NAMES_LISTED_MAX = 100;
 
 /**
@@ -50,7 +50,7 @@ function unknownKey(path: Path, key: string, known: readonly string[], owner: un
 
 /** The alternative of a union that the author most likely meant, or null if that is not clear. */
 function likeliestBranch({ errors, message }: z.core.$ZodIssueInvalidUnion): Issue[] | null {
-  // If only one alternative fits on the outside and is wrong inside, it is the right one.
+  // Prefer an alternative whose outer shape matches the value, so that all of its errors are in nested fields.
   const inside = errors.find((branch) => branch.every((inner) => inner.path.length > 0));
   if (inside !== undefined) return inside;
   if (message !== "Invalid input") return null;
@@ -115,7 +115,7 @@ function meantBy(issue: Issue, value: unknown): string {
   return "";
 }
 
-/** Follows a path through a value and the schema for it. */
+/** Returns the part of a value at a path, or undefined if there is none. */
 
 export function valueAt(root: unknown, path: Path): unknown {
   let value = root;
@@ -150,8 +150,8 @@ function partOf(def: Definition, part: string | number | undefined): z.core.$Zod
 }
 
 /**
- * The object, list or plain schema inside wrappers. For a union, the member that the value most likely stands
- * for.
+ * Removes wrappers such as `optional` and `default` from a schema. For a union, it picks the member that the value most likely
+ * means.
  */
 function unwrap(schema: z.core.$ZodType, value: unknown): z.core.$ZodType {
   const def = definition(schema);

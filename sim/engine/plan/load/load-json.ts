@@ -7,21 +7,21 @@ import type { Path, Position, Source } from "./load-problem.ts";
 
 interface Frame {
   readonly isList: boolean;
-  /** The names so far, or null in a list. */
+  /** The keys seen so far in this object, or null for an array. */
   readonly names: Set<string> | null;
-  /** The part that is being read: its name or its index. */
+  /** The key or index of the member that is being read. */
   part: string | number;
   partOffset: number;
 }
 
-/** A feature of valid JSON that files of cache-sim must not have. */
+/** A construct that is valid JSON, but is not allowed in cache-sim's files, such as a duplicate key. */
 export interface JsonFlaw {
   readonly path: Path;
   readonly offset: number;
   readonly message: string;
 }
 
-/** No file of cache-sim is nested more deeply. */
+/** The maximum nesting depth of an input file. */
 export const DEPTH_MAX = 50;
 export const FLAWS = {
   duplicate: "is given twice: keep one",
@@ -44,7 +44,7 @@ export function jsonSource(text: string, value: unknown): Source {
   };
 }
 
-/** Finds the first feature that JSON allows and cache-sim does not. */
+/** Finds the first duplicate key, `__proto__` key or excessive nesting in a valid JSON text. */
 export function jsonFlaw(text: string): JsonFlaw | null {
   let flaw: JsonFlaw | null = null;
   scan(text, {
@@ -85,7 +85,7 @@ function findPart(text: string, path: Path): { partOffset: number; valueOffset: 
       found = { partOffset: isList ? valueOffset : partOffset, valueOffset };
       return true;
     },
-    // The part does not exist, and the mapping or list that should contain it ends here.
+    // Stop at the end of the object or array that should have contained the missing member.
     close: (frames) => frames.every(({ part }, depth) => depth === frames.length - 1 || part === path[depth]),
   });
   return found;

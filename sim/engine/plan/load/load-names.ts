@@ -20,22 +20,22 @@ export interface KnownNames {
   readonly planSchema?: typeof planSchema | undefined;
   readonly systems: readonly string[];
   readonly policies: readonly string[];
-  /** The subjects with parameters. */
+  /** The declarations of the subjects, for checking their parameters. */
   readonly cards?: readonly SubjectGuarantees[];
   readonly invariants: readonly string[];
-  /** Whether `invariants` has all of the system under test. If not, names are not checked. Default: see `withoutOwn`. */
+  /** Whether `invariants` is complete for the system under test. If false, invariant names are not checked: see `withoutOwn`. */
   readonly hasAllInvariants?: boolean;
   /** Crash points in the code of the systems. Not checked if undefined. */
   readonly crashpoints?: readonly string[];
   readonly detours?: readonly string[];
   readonly processes?: readonly string[];
   readonly messages?: readonly string[] | undefined;
-  /** What a fault can wait for. */
+  /** The protocol steps that a fault can wait for. */
   readonly steps?: Partial<StepNames>;
   readonly timings?: readonly string[];
   readonly thresholds?: readonly string[];
   readonly protocols?: readonly string[];
-  /** What clients do, by the name of the system. */
+  /** The workload of each system, by system name. */
   readonly workloads?: ReadonlyMap<string, Workload>;
   /** Says what is wrong with one of a scenario's expectations. Null if it is valid. */
   readonly expectationProblem?: (text: string, scenario: Scenario) => string | null;
@@ -53,7 +53,7 @@ export type Configurator = (
   folder: string,
 ) => Pick<ScenarioConfiguration, "options" | "notes"> & {
   readonly policy: string | undefined;
-  /** By section of a scenario file: values for the fields that the scenario leaves out. */
+  /** Default values for the fields that the scenario omits, by section of the scenario file. */
   readonly defaults: Readonly<Record<string, object>>;
   /** Decides the settings that depend on the rest of the scenario. */
   complete(
@@ -62,15 +62,15 @@ export type Configurator = (
 };
 
 /**
- * The names without those that a system's file has and that is not loaded yet: its hook points, messages,
- * states and invariants.
+ * Disables the checks of names that only a system file can define, for use before that file is loaded: its crash points,
+ * messages, states and invariants.
  */
 export function withoutOwn<Names extends Partial<KnownNames>>(known: Names): Names {
   const { steps: _steps, messages: _messages, crashpoints: _crashpoints, ...others } = known;
   return { hasAllInvariants: false, ...others } as Names;
 }
 
-/** Replaces the message kinds. With undefined, any name is accepted as one. */
+/** Replaces the known message kinds. With undefined, any name is accepted as a message kind. */
 export function withMessages(known: KnownNames, messages: readonly string[] | undefined): KnownNames {
   const { sends: _sends, receives: _receives, ...others } = known.steps ?? {};
   return {
@@ -169,7 +169,7 @@ export function firstWith(seen: Map<string, number>, name: string, index: number
   return null;
 }
 
-/** Finer times would be rounded without notice. */
+/** Rejects a time that is finer than a microsecond, which would otherwise be rounded silently. */
 export function checkMicros(path: ContentProblem["path"], ms: number): ContentProblem[] {
   return wholeMicros(ms) === ms
     ? []

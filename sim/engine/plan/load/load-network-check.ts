@@ -52,7 +52,7 @@ function checkPlace(path: Path, name: string, { machines, zones = {} }: ZonedClu
   return checkName(path, "machines and zones", name, [...Object.keys(zones), ...machines]);
 }
 
-/** Checks one name, several or none. */
+/** Checks an optional name, or list of names, of machines or zones. */
 export function checkPlaces(
   path: Path,
   names: string | readonly string[] | undefined,

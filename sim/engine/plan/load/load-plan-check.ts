@@ -77,7 +77,10 @@ function checkOrigin({ origin, application, measurement }: Plan): ContentProblem
   return origin === undefined ? [] : checkPlanLatency(["origin", "serviceTime"], origin.serviceTime);
 }
 
-/** What the file of a system contains is checked when it is loaded. */
+/**
+ * Checks the system's name. For a system file it only checks that the policy is one of its variants, since the file is not loaded
+ * yet.
+ */
 function checkSystem({ system, policy }: Plan, { systems }: KnownNames): ContentProblem[] {
   if (!isSubjectFile(system)) return checkName(["system"], "systems", system, systems);
   const file = systemFileOf(subjectBaseName(policy));
@@ -105,7 +108,7 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
     ...checkCrashes(plan),
     ...checkTermIds(plan),
   ];
-  // What a fault destroys is only clear if the fault itself is valid.
+  // Check the data loss budget only if all faults are valid, because it depends on what each one destroys.
   return found.length > 0 ? found : checkForgetting(plan);
 }
 
@@ -272,7 +275,7 @@ function placeOf(fault: Fault, machine: string, isSecond: boolean): (string | nu
   return places[isSecond ? 1 : 0] ?? [];
 }
 
-/** A machine that is down cannot crash. */
+/** Rejects faults that crash a machine which is already down. */
 function checkCrashes(plan: Plan): ContentProblem[] {
   const crashes = certainOutages(plan);
   const last = new Map<string, (typeof crashes)[number]>();
@@ -288,7 +291,7 @@ function checkCrashes(plan: Plan): ContentProblem[] {
   });
 }
 
-/** The outages of the faults that happen at any rate, in time order. */
+/** The outages of the faults that are certain to happen, in time order. */
 function certainOutages(plan: Plan): (Outage & { readonly index: number; readonly isForgetting: boolean })[] {
   const cluster = clusterOf(plan);
   const certain = new Set(certainFaults(plan));

@@ -38,7 +38,7 @@ type Parsed =
   | { readonly plan: Plan; readonly pathOf: (path: Path) => Path }
   | { readonly findings: readonly ContentProblem[] };
 
-/** Converts a plan of any version to the present one. */
+/** Parses a plan of any format version, and converts it to the current one. */
 function parsePlan(value: unknown, present = planSchema): Parsed {
   const isFormer = valueAt(value, ["version"]) === 1;
   const schema = isFormer ? present.extend(formerShape) : present;
@@ -59,7 +59,7 @@ function withAdvice(finding: ContentProblem): ContentProblem {
   return { ...finding, message };
 }
 
-/** Reports a single problem if the file is something else or has another version. */
+/** Returns a problem if the file is not a plan, or has an unsupported version. */
 function checkFormat(value: unknown): ContentProblem | null {
   const format = valueAt(value, ["format"]);
   if (format === undefined && valueAt(value, ["story"]) !== undefined) {

@@ -7,7 +7,7 @@ export type { Position };
 
 export interface Problem {
   readonly file: string;
-  /** Null if the problem is the file itself: it does not exist, is a directory, or is too large. */
+  /** The line and column, or null if the problem is the file itself: it does not exist, is a directory, or is too large. */
   readonly position: Position | null;
   /** The path within the content, such as `network.latency.kind`. Empty for the file as a whole. */
   readonly path: string;
@@ -21,11 +21,11 @@ export interface ContentProblem {
   /** Whether the key at that path is wrong, or its value. */
   readonly at: "key" | "value";
   readonly message: string;
-  /** True if a run would say nothing about the system, because it names something unknown or cannot start. */
+  /** True if the problem makes a run meaningless, because the plan names something unknown or cannot start. */
   readonly isVoid?: true;
 }
 
-/** The content of a text, and its positions. */
+/** The parsed content of a file, with a way to find the position of each part. */
 export interface Source {
   readonly value: unknown;
   /** The position of a part of the content. If it does not exist, that of the nearest part around it. */
@@ -33,16 +33,17 @@ export interface Source {
 }
 
 export type Loaded<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problems: readonly Problem[] };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly problems: readonly Problem[] };
 
-/** More lines would only push the first ones off the screen. */
+/** Limits the problems reported per file, so that the first ones do not scroll off the screen. */
 const PROBLEMS_SHOWN_MAX = 20;
 
 export function failed(problems: readonly Problem[]): Loaded<never> {
   return { ok: false, problems };
 }
 
-/** In the order of the text, so that a reader goes through the file once. */
+/** Adds positions to the findings, and sorts them in the order of the file. */
 export function problemsOf(file: string, source: Source, findings: readonly ContentProblem[]): Problem[] {
   const problems: Problem[] = findings
     .slice(0, PROBLEMS_SHOWN_MAX)
@@ -54,7 +55,7 @@ export function problemsOf(file: string, source: Source, findings: readonly Cont
   return problems;
 }
 
-/** For example `faults[0].lasts`. */
+/** Formats a path, for example as `faults[0].lasts`. */
 export function pathText(path: Path): string {
   return path.reduce<string>((text, part) => {
     if (typeof part === "number") return `${text}[${part}]`;
@@ -62,16 +63,13 @@ export function pathText(path: Path): string {
   }, "");
 }
 
-/**
- * For example `partition.yaml:5:11 network.latency.kind: expected constant or uniform, got "uniforn"; did you
- * mean ...`.
- */
+/** Formats a problem as one line, such as `partition.yaml:5:11 network.latency.kind: expected constant or uniform, got "uniforn"`. */
 export function renderProblem({ file, position, path, message }: Problem): string {
   const place = position === null ? file : `${file}:${position.line}:${position.column}`;
   return path === "" ? `${place}: ${message}` : `${place} ${path}: ${message}`;
 }
 
-/** Formats a value of a file for a message. */
+/** Formats a value from a file for an error message. */
 export function shown(value: unknown): string {
   if (value === null || value === undefined) return "nothing";
   if (typeof value === "string")

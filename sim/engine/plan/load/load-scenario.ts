@@ -13,10 +13,10 @@ export const scenarioFile: FileKind = {
 };
 
 /**
- * Reads a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
- * with it. It reads no file but the one that `config` names.
+ * Parses a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong with it. The only
+ * file that it reads is the one that `config` names.
  *
- * @param file the name for messages
+ * @param file the file name for error messages
  */
 export function loadScenario(
   text: string,

@@ -2,7 +2,7 @@ import { CALLS } from "../../contract/plan.ts";
 import { checkKey, checkName, type KnownNames } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
-/** Checks intervals and durations of the system, by its own names for them. */
+/** Checks the names and values of the `timing` section. */
 export function checkTiming(
   timing: Readonly<Record<string, number>> = {},
   { timings }: Pick<KnownNames, "timings">,
@@ -16,7 +16,7 @@ export function checkTiming(
   });
 }
 
-/** Checks thresholds of the system, by its own names for them. */
+/** Checks the names in the `thresholds` section. */
 export function checkThresholds(
   given: Readonly<Record<string, number>> = {},
   { thresholds }: Pick<KnownNames, "thresholds">,
@@ -25,7 +25,7 @@ export function checkThresholds(
   return Object.keys(given).flatMap((name) => checkKey(["thresholds", name], "thresholds", name, thresholds));
 }
 
-/** Checks the protocol of clients, which must be one of the system's own. */
+/** Checks that the system supports the client protocol. */
 export function checkProtocol(
   path: Path,
   protocol: string = CALLS,
@@ -34,13 +34,13 @@ export function checkProtocol(
   return protocols === undefined ? [] : checkName(path, "protocols", protocol, [CALLS, ...protocols]);
 }
 
-/** Timers cannot wait longer. */
+/** The longest delay that a JavaScript timer supports. */
 const TIMING_MS_MAX = 2_147_483_647;
 
-/** The fields of faults with names from the system's own code, and the kind of each name. */
+/** Maps each fault field that names something in the system's code to the list of valid names. */
 const NAMED = { point: "crashpoints", process: "processes" } as const;
 
-/** Stands for any process. */
+/** The wildcard for any crash point or process. */
 const ANY = "any";
 
 /** Finds unknown names. A fault at an unknown crash point would never happen, and nobody would notice. */
@@ -53,7 +53,7 @@ export function checkHookNames(path: Path, fault: object, known: Partial<KnownNa
   });
 }
 
-/** Finds a name that no system has. Returns nothing if the names are not known. */
+/** Reports a crash point, detour or process that no system has. Nothing is checked if the valid names are unknown. */
 export function checkHook(
   path: Path,
   what: "crashpoints" | "detours" | "processes",

@@ -5,7 +5,7 @@ import { readYaml } from "./load-yaml.ts";
 
 /** Describes the kind of file that is being read, for messages. */
 export interface FileKind {
-  /** For example "a scenario". */
+  /** The kind of file with its article, such as "a scenario". */
   readonly what: string;
   readonly bytesMax: number;
   /** What to do if the file is empty. */
@@ -14,7 +14,7 @@ export interface FileKind {
 
 type Read = { readonly source: Source } | { readonly problems: readonly Problem[] };
 
-/** A YAML parser takes about a second and 200 MB of memory for this much. */
+/** The size limit for YAML. The parser needs about a second and 200 MB of memory for a file of this size. */
 export const YAML_BYTES_MAX = 1_048_576;
 
 /** Converts text to content with positions. JSON is parsed as JSON, and everything else as YAML. */

@@ -13,7 +13,7 @@ export interface SyntaxProblem {
 
 type Read = { readonly source: Source } | { readonly problems: readonly SyntaxProblem[] };
 
-/** Enough for every file that people write, and too few for an attack with nested references. */
+/** The alias limit: enough for hand-written files, but too low for a "billion laughs" attack with nested aliases. */
 const ALIASES_MAX = 100;
 
 /** Reads YAML 1.2, which includes JSON, and keeps all positions. */
@@ -32,7 +32,7 @@ export function readYaml(text: string): Read {
   }
 }
 
-/** A message may quote the text at its position, which in an inline configuration can be a password. */
+/** Replaces a syntax error's message if it might quote a password or secret from an inline configuration. */
 function withoutSecret(problem: SyntaxProblem, line: string): SyntaxProblem {
   if (!/(?:password|secret)["']?\s*:/i.test(line.slice(0, problem.position.column))) return problem;
   return { ...problem, message: "invalid YAML in or after a secret: put its value in single quotes" };
@@ -42,7 +42,7 @@ const start = { position: { line: 1, column: 1 }, path: "", offset: 0 };
 
 function read(text: string): Read {
   const lineCounter = new LineCounter();
-  // The code below finds repeated keys. The parser would compare every key with every other one.
+  // Turn off the parser's check for duplicate keys, which takes quadratic time. `inspect` finds them instead.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const positionOf = (offset: number): Position => {
     const { line, col } = lineCounter.linePos(offset);

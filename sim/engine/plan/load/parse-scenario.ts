@@ -17,11 +17,11 @@ interface ParsedScenario {
   readonly problems: ContentProblem[];
 }
 
-/** @param file the path of a `config` file is relative to it */
+/** @param file the scenario's path, to which the path of a `config` file is relative */
 export function parseScenario(content: unknown, file: string, known: Known): ParsedScenario {
   const parsed = parseConfigured(content, file, known);
   if (parsed.scenario === undefined || parsed.problems.length > 0) return parsed;
-  // The size of a sample depends on the configured limits.
+  // Check sampling last, because the size of a sample depends on the configured limits.
   return { ...parsed, problems: checkSampling(parsed.scenario) };
 }
 

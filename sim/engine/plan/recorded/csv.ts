@@ -14,7 +14,7 @@ export interface CsvReader {
   end(): CsvRecord[];
 }
 
-/** A longer record most likely has an unclosed quote. The reader gives it up at the end of its line. */
+/** The maximum length of a record. A longer one probably has an unclosed quote, so the reader skips to the end of the line. */
 const CHARACTERS_MAX = 65_536;
 
 type State = "start" | "plain" | "quoted" | "closed" | "padded" | "lost";
@@ -58,7 +58,7 @@ export function createCsvReader(delimiter = ","): CsvReader {
     const isAfterCr = isAfterReturn;
     isAfterReturn = character === "\r";
     if (character === "\n" && isAfterCr) {
-      // This is the second half of a line end, which has been handled already.
+      // This is the LF of a CRLF, and the line end was already handled at the CR.
       if (state === "quoted") field += character;
       return [];
     }
@@ -109,7 +109,7 @@ export function createCsvReader(delimiter = ","): CsvReader {
       if (piece !== "") isFirst = false;
       const records: CsvRecord[] = [];
       for (let at = 0; at < text.length; at++) {
-        // If a record has been given up, only its end matters.
+        // Skip to the end of the line if the record is already known to be invalid.
         if (state === "lost") at = lineEndFrom(text, at);
         if (at < text.length) records.push(...read(text[at] as string));
       }

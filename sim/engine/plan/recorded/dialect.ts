@@ -6,7 +6,7 @@ import { createCsvReader, type CsvRecord } from "./csv.ts";
 import { RecordingError } from "./recording.ts";
 import { dateOf, numberOf } from "./time-text.ts";
 
-/** How a CSV file is written. No part of the file states this reliably. */
+/** The layout of a CSV file. It has to be detected, because no part of the file states it reliably. */
 export interface CsvDialect {
   readonly delimiter: string;
   /** The number of the line with the column names, or 0 if there is none. Earlier lines are no data either. */
@@ -43,10 +43,10 @@ export function dialectOf(file: string, beginning: string, spec: ScenarioTrace):
   return hasNames ? byNames(file, tables, spec) : byNumbers(file, tables, spec);
 }
 
-/** The first line by which some files tell Excel their delimiter. */
+/** Matches the `sep=` first line with which some files declare their delimiter to Excel. */
 const SEPARATOR_LINE = /^"?sep=([^"\n])"?(?=\n|$)/i;
 
-/** Replaces that line by an empty one, so that all others keep their numbers. */
+/** Blanks the `sep=` line, so that all other lines keep their numbers. */
 export function withoutSeparatorLine(text: string): string {
   return text.replace(SEPARATOR_LINE, "");
 }
@@ -107,7 +107,7 @@ function placeOf(column: string | number | undefined, names: readonly string[]):
   return place < 0 ? null : place;
 }
 
-/** Removes differences that are invisible to a reader. */
+/** Normalizes a name for comparison, ignoring case, surrounding spaces and Unicode variants. */
 export function plainName(name: string): string {
   return name.trim().normalize("NFKC").toLowerCase();
 }
@@ -146,7 +146,7 @@ function tableOf(file: string, tables: readonly Table[], columnCountMin: number)
   const regular = others.filter(isRegular);
   const [other] = regular;
   if (other === undefined || (isRegular(usual) && !usual.rows.every(hasCommasInNumbersOnly))) return usual;
-  // A key may contain a semicolon or a bar, but hardly a tab.
+  // With a single column, only a tab is a certain delimiter, because a key may itself contain a semicolon or a bar.
   const isCertain = columnCountMin > 1 || other.delimiter === "\t";
   if (isCertain && regular.length === 1 && !isRegular(usual)) return other;
   const { line, fields } = other.rows[0] as CsvRecord;
@@ -184,7 +184,7 @@ function isHeader({ fields }: CsvRecord, others: readonly CsvRecord[]): boolean 
   });
 }
 
-/** True in any of the formats that times may have. */
+/** Whether the text is a number or a date, in any of the formats that times may have. */
 function isNumberOrDate(text = ""): boolean {
   const values = [
     numberOf(text, "."),

@@ -4,7 +4,7 @@ import type { CsvRecord } from "./csv.ts";
 import { RecordingError } from "./recording.ts";
 import { type DateOrder, dateOf, type Decimal, numberOf } from "./time-text.ts";
 
-/** Converts a text to a time in the unit of the trace. Returns NaN if it is none. */
+/** Parses a time in the unit of the trace. Returns NaN if the text is not a time. */
 export type ReadTime = (text: string) => number;
 
 interface Reading {
@@ -22,7 +22,7 @@ const READINGS: readonly Reading[] = [
   }),
 ];
 
-/** A format is rejected if it fits a smaller share of the texts. */
+/** A time format is rejected if it fits less than this fraction of the rows. */
 const FITTING_SHARE_MIN = 0.9;
 
 /**
@@ -52,7 +52,7 @@ export function timeReader(
   const fitting = possible.filter((reading) => reading.fittingCount >= texts.length * FITTING_SHARE_MIN);
   const [first] = fitting;
   if (first === undefined) {
-    // Single rows are refused later, with their lines, by the format that fits most of them.
+    // No format fits well, so use the best one. The rows that it cannot read are reported later, with their line numbers.
     const best = possible.reduce((best, next) => (next.fittingCount > best.fittingCount ? next : best));
     return best.fittingCount === 0 ? (text) => numberOf(text, given.decimal ?? ".") : best.read;
   }
@@ -72,7 +72,7 @@ export function timeReader(
   throw new RecordingError(`${file}:${line}: ${shown(text)} may ${doubt}: say ${ways} in the trace`);
 }
 
-/** How many texts are times that do not decrease. */
+/** Counts the times that are valid and do not go backwards. */
 function fittingCount(times: readonly number[]): number {
   let count = 0;
   let before = Number.NEGATIVE_INFINITY;

@@ -27,13 +27,13 @@ export interface Recorder {
 
 const KEY_LENGTH_MAX = 1024;
 const PROBLEMS_SHOWN = 3;
-/** If more rows than this are unusable, the columns are probably wrong. */
+/** If more than this fraction of the rows is unusable, the wrong columns are probably selected. */
 const SKIPPED_SHARE_MAX = 0.1;
 
-/** How spreadsheets write a long number: `1.7000E+09`. */
+/** Matches a long number that a spreadsheet has rounded, such as `1.7000E+09`. */
 const ROUNDED = /^\d(?:[.,]\d{1,5})?E\+\d\d$/;
 
-/** What spreadsheets show in place of a value. */
+/** Matches the error markers that spreadsheets show in place of a value. */
 const SHEET_ERROR = /^#(?:N\/A|NAME\?|REF!|VALUE!|DIV\/0!|NUM!|NULL!|#+)$/;
 
 const NAMES_USUAL: Readonly<Record<string, WorkloadKind>> = {
@@ -64,7 +64,7 @@ export function createRecorder(
   const keyOf: number[] = [];
   const kindOf: number[] = [];
   const times: number[] = [];
-  /** Only for the first few rows, because writing a good message takes longer than finding the problem. */
+  /** Messages for the first few unusable rows only, because building a good message is slower than detecting the problem. */
   const problems: string[] = [];
   let readCount = 0;
 

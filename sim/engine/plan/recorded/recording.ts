@@ -2,7 +2,7 @@
 export interface RecordedTrace {
   /** The number of rows. */
   readonly count: number;
-  /** Every key once. */
+  /** The distinct keys. */
   readonly keys: readonly string[];
   /** For each row, the index of its key. */
   readonly keyOf: Uint32Array;
@@ -15,7 +15,7 @@ export interface RecordedTrace {
   readonly times: Float64Array | null;
 }
 
-/** A recorded trace that cannot be used. */
+/** Thrown if a recorded trace cannot be used. */
 export class RecordingError extends Error {
   override readonly name = "RecordingError";
 }

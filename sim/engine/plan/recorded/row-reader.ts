@@ -18,7 +18,7 @@ export interface RowReader {
 /** How much text to read before detecting the format of the file. */
 const BEGINNING_LENGTH = 65_536;
 
-/** @param file the name for messages */
+/** @param file the file name for error messages */
 export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
   let beginning: string | null = "";
   let csv: CsvReader;
@@ -26,8 +26,8 @@ export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
   let recorder: Recorder | null = null;
   let isDone = false;
   /**
-   * Records that wait until the format of times is known. It depends on all of them, because dates of a
-   * single day may leave open which number is the month.
+   * Records buffered until the time format is known. Detecting it needs all of them, because the dates of a single day may not
+   * show which number is the month.
    */
   const waiting: CsvRecord[] = [];
 

@@ -1,15 +1,12 @@
 /**
- * Parses times as programs and spreadsheets write them. Each function returns seconds or the unit of the
- * trace, or NaN if the text is no time.
+ * Parses times as programs and spreadsheets write them. Each function returns seconds or the unit of the trace, or NaN if the
+ * text is not a time.
  */
 
 export type Decimal = "." | ",";
 export type DateOrder = "day-first" | "month-first";
 
-/**
- * A number. Thousands may be separated by spaces, apostrophes, or whichever of point and comma is not the
- * decimal mark.
- */
+/** Parses a number. Thousands may be separated by spaces, apostrophes, or whichever of point and comma is not the decimal mark. */
 export function numberOf(text: string, decimal: Decimal): number {
   const trimmed = text.trim();
   const grouped = decimal === "." ? POINT_GROUPED : COMMA_GROUPED;
@@ -25,9 +22,8 @@ const POINT_GROUPED = /^[+-]?[1-9]\d{0,2}(?:[\s'’,]\d{3})+(?:\.\d+)?$/;
 const COMMA_GROUPED = /^[+-]?[1-9]\d{0,2}(?:[\s'’.]\d{3})+(?:,\d+)?$/;
 
 /**
- * A date, a time of day, or both, in seconds. This accepts ISO 8601 and the formats of common logs and
- * spreadsheets. If a date consists only of numbers with slashes or dashes, `order` says which one is the
- * month.
+ * Parses a date, a time of day, or both, into seconds. It accepts ISO 8601 and the formats of common logs and spreadsheets. If a
+ * date consists only of numbers with slashes or dashes, `order` says which one is the month.
  */
 export function dateOf(text: string, order: DateOrder): number {
   const plain = text
@@ -51,9 +47,9 @@ export function dateOf(text: string, order: DateOrder): number {
   return days * 86_400 + hour * 3600 + Number(minutes) * 60 + Number(`${seconds}.${fraction}`) - offset;
 }
 
-/** `20240131101503` and `20240131T101503Z` */
+/** Matches compact timestamps such as `20240131101503` and `20240131T101503Z`. */
 const COMPACT = /^((?:19|20)\d\d)(\d\d)(\d\d)[T ]?(\d\d)(\d\d)(\d\d)(?=$|[.,Z+-])/;
-/** `1:15:03 PM` without a date */
+/** Matches a 12-hour time without a date, such as `1:15:03 PM`. */
 const TWELVE_HOURS = /^\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)? ?[AP]\.?M\.?$/i;
 const DURATION = /^(?:\d+:)?\d+:\d\d(?:[.,]\d+)?$/;
 const DAY_AND_TIME =
@@ -61,7 +57,7 @@ const DAY_AND_TIME =
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/** Days since 1970. */
+/** Parses a date into days since 1970. */
 function dayOf(text: string, order: DateOrder): number {
   const yearFirst = /^(\d{4})([-/.])(\d\d?)\2(\d\d?)$/.exec(text);
   if (yearFirst !== null) return daysOf(yearFirst[1], yearFirst[3], yearFirst[4]);
@@ -91,7 +87,7 @@ function daysOf(yearText = "", monthText: string | number = "", dayText = ""): n
 }
 
 export function daysSince1970(year: number, month: number, day: number): number {
-  // If years begin in March, the leap day is at their end.
+  // Count years from March, so that the leap day is the last day of a year.
   const years = month > 2 ? year : year - 1;
   const dayOfYear = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
   const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);

@@ -11,14 +11,14 @@ const error = z.strictObject({ mean: z.number().min(0), p90: z.number().min(0) }
 export const calibrationSchema = z.strictObject({
   format: z.literal(CALIBRATION_FORMAT),
   version: z.literal(1),
-  /** In words. */
+  /** A description of the computer that was measured. */
   computer: z.string().max(500),
-  /** Of predicted throughput, in conditions that were not used for the costs. */
+  /** The relative error of predicted throughput, under conditions that were not used to fit the costs. */
   error: z.strictObject({
-    /** Of the ratio between two policies, and how many were compared. */
+    /** The error of the throughput ratio between two policies. `pairs` is the number of ratios that were compared. */
     ratios: error,
     pairs: z.int().min(1),
-    /** Of the throughput itself. */
+    /** The error of the absolute throughput. */
     values: error,
   }),
   system: systemCostsSchema,
@@ -27,12 +27,15 @@ export const calibrationSchema = z.strictObject({
 
 export type Calibration = z.infer<typeof calibrationSchema>;
 
-/** A policy that is a file has the name of that file, since its path depends on where a command starts. */
+/**
+ * The name under which a policy's costs are stored. A policy file goes by its base name, since its path depends on the working
+ * directory.
+ */
 export function calibratedName(policy: string): string {
   return isSubjectFile(subjectBaseName(policy)) ? policy.replace(/^.*[/\\]/, "") : policy;
 }
 
-/** The costs of the policy with its parameters, or else without them. */
+/** Looks up a policy's CPU costs, first by its name with parameters and then without them. */
 export function handlersOf(
   { policies }: Pick<Calibration, "policies">,
   policy: string,

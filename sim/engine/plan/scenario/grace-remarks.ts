@@ -9,8 +9,8 @@ interface GracefulRestart extends FaultSpec {
 }
 
 /**
- * A line for each rolling restart that the fault budget leaves out because of its `grace`. This is no mistake in the
- * file: the other faults still happen, and services keep their disks, so the same scenario suits them.
+ * Returns a note for each rolling restart that the fault budget drops because of its `grace`. This is not an error: the other
+ * faults still happen, and services keep their disks, so the same scenario suits them.
  */
 export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario): string[] {
   // A small world draws its own machines and budget.
@@ -21,7 +21,7 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
     const { grace, down, lasts, among } = spec;
     const count = machinesAt(createPlaces(cluster.machines, cluster.zones), among).length;
     if (count <= forgetting) return [];
-    // A machine must have caught up before `forgetting` more have had their turn.
+    // Each machine must catch up before `forgetting` more machines have been restarted.
     const needMs = (downMs: number): number => (count * (grace + downMs + catchUpMs)) / forgetting;
     const isNever = lasts.max <= needMs(down.min);
     if (!isNever && lasts.min >= needMs(down.max)) return [];
@@ -34,7 +34,10 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
   });
 }
 
-/** A fault that waits for a step has its own length, and may find its own moment within the budget. */
+/**
+ * Whether a fault is a rolling restart that loses disks and has a grace period. One with `when` is excluded, as it is budgeted
+ * during the run.
+ */
 function isForgetfulWithGrace(spec: FaultSpec): spec is GracefulRestart {
   const { kind, count, when, grace, disk } = spec as FaultSpec & { grace?: number; disk?: string };
   return (

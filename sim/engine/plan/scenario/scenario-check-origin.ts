@@ -8,7 +8,7 @@ import type { Scenario } from "./scenario.ts";
 const NO_ORIGIN = "needs an origin: add one, such as origin: { concurrency: 10, serviceTime: 10ms }";
 const REQUESTS: ReadonlySet<string> = new Set(["get", "set", "delete"]);
 
-/** Finds settings that need an origin and have none, or that an origin would leave without effect. */
+/** Finds settings that need an origin but have none, and settings that have no effect with an origin. */
 export function checkOrigin({ origin, application, workload, faults, measure }: Scenario): ContentProblem[] {
   const found: ContentProblem[] = [];
   const at = (path: Path, message: string): void => void found.push(problem(path, message));

@@ -38,7 +38,10 @@ export function checkSampling(scenario: Scenario): ContentProblem[] {
   return [...messages, ...sizeProblems(scenario, count, instead)].map((message) => problem(path, message));
 }
 
-/** The limits among these would meet only a fraction of their real load, and so would never be reached. */
+/**
+ * Lists the fields that prevent sampling. The limits among them would see only a fraction of their real load, and never be
+ * reached.
+ */
 function unscalableFields(scenario: Scenario): string[] {
   const { workload, cluster, network, disk, cpu, faults, thresholds, configuration, strategy, worlds } =
     scenario;

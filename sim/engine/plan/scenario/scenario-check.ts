@@ -327,7 +327,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   const problems = kind.checkSpec?.(spec, setting) ?? [];
   for (const { field, message } of problems) at(field, message);
   if (spec.count.max === 0 || problems.length > 0) return found;
-  // What a kind destroys is only known for a single fault, so this draws one.
+  // Draw a sample fault, because only a concrete fault shows which data it destroys.
   const targets = machinesAt(places, named.among);
   const context = { ...setting, targets, crashpoints: [], draw: createDraw(0), startMs: 0, endMs: 1 };
   const sample = kind.draw(spec, context);
@@ -402,7 +402,7 @@ function checkFaultCount({ faults }: Scenario): ContentProblem[] {
     : [problem(["faults"], `expected at most ${FAULTS_MAX} faults together, got up to ${total}`)];
 }
 
-/** A fault drawn from the entry, for one of its machines. */
+/** A sample fault drawn from a scenario's fault entry, with the number of machines that the entry may target. */
 interface Sample {
   readonly kind: AnyFaultKind;
   readonly fault: FaultWindow;

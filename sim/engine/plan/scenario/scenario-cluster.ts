@@ -8,7 +8,7 @@ import { nameList, namesFrom, wrongCount } from "./scenario-names.ts";
 export const MACHINES_MAX = 1000;
 const REPLICATION_USUAL = 3;
 
-/** Leaves room for the names of clients, which contain that of the machine. */
+/** Machine names are kept short because they become part of the names of clients. */
 const MACHINE_NAME_MAX = 50;
 
 const machineName = nameSchema.max(MACHINE_NAME_MAX);
@@ -94,7 +94,7 @@ export const scenarioCluster = z
     };
   });
 
-/** If there are more zones than machines, some zones are empty. This is refused later. */
+/** Assigns machines to zones. If there are more zones than machines, one zone is left empty, which a later check rejects. */
 function zonesFrom(
   input: number | Record<string, string[]>,
   machines: readonly string[],

@@ -24,7 +24,10 @@ export const configurationFields = {
 
 export type ConfigurationFields = { readonly [Field in keyof typeof configurationFields]?: unknown };
 
-/** What a loaded scenario keeps of its configuration, besides the fields that it has filled in. It holds no secrets. */
+/**
+ * The parts of a deployed configuration that a loaded scenario keeps, besides the fields that it has filled in. It holds no
+ * secrets.
+ */
 export interface ScenarioConfiguration {
   /** The options of each node, for a script that runs with this scenario. */
   readonly options: object;
@@ -44,7 +47,7 @@ export class ConfigurationError extends RangeError {
   }
 }
 
-/** Tells the user which parts of a scenario's configuration its plans do not test. */
+/** Returns notes for the user about the parts of a scenario's configuration that its plans do not test. */
 export function configurationRemarks(scenario: {
   readonly name: string;
   readonly configuration?: ScenarioConfiguration | undefined;

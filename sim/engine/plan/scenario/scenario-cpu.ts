@@ -5,7 +5,7 @@ import { duration } from "../../world/quantities/quantity.ts";
 import { type Calibration, handlersOf } from "./calibration.ts";
 
 export interface ScenarioCpu extends CpuCosts {
-  /** The content is there once the file has been read. */
+  /** The calibration file. `content` is set once the file has been read. */
   readonly calibration?: { readonly file: string; readonly content?: Calibration };
 }
 

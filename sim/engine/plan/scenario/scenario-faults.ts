@@ -40,21 +40,21 @@ function faultSpecSchema(kind: AnyFaultKind) {
 export interface FaultSpec {
   readonly kind: string;
   readonly count: Range;
-  /** In milliseconds. */
+  /** How long the fault lasts, in milliseconds. */
   readonly lasts: Range;
-  /** In milliseconds since the start of the run. */
+  /** The period in which the fault may happen, in milliseconds since the start of the run. */
   readonly between?: Range | undefined;
   /** When the fault begins, in milliseconds since the start of the run. */
   readonly at?: Range | undefined;
-  /** For faults that wait for a step of the protocol. */
+  /** The protocol step that the fault waits for. */
   readonly when?: WhenSpec | undefined;
-  /** Names of machines and zones, for kinds that have this field. */
+  /** The machines and zones that the fault may hit, for the kinds that have this field. */
   readonly among?: readonly string[] | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /** The two sides of a partition. */
   readonly sides?: readonly (readonly string[])[] | undefined;
-  /** For kinds that can start machines with another release. */
+  /** The release with which machines restart, for the kinds that support that. */
   readonly release?: string | undefined;
 }
 

@@ -89,7 +89,7 @@ export const scenarioNetwork = z
     }),
   }));
 
-/** Leaves out fields that are not set, so that they do not appear in the plan. */
+/** Converts link overrides to their plan form, omitting the fields that are not set. */
 function exact({ latency, loss, duplicate, reorder, ...rest }: ValuesOf<typeof overrides>) {
   return {
     ...(latency !== undefined && { latency }),

@@ -8,13 +8,13 @@ const RATE = /^\s*(\d+(?:\.\d+)?)\s*(k?)\s*(?:(?:ops)?\s*\/\s*s)?\s*$/;
 const EXPECTED = "expected operations per second, above 0, such as 200/s or 1.5k/s";
 const EXPECTED_STEPS = "expected steps such as [{ rate: 200/s }, { at: 60s, rate: 1k/s, ramp: 10s }]";
 
-/** NaN if the text is not a rate. */
+/** Parses a rate such as `1.5k/s`. Returns NaN if the text is not a rate. */
 function perSecondOf(given: number | string): number {
   const [, digits, thousands] = RATE.exec(String(given)) ?? [];
   return Number(digits) * (thousands === "k" ? 1000 : 1);
 }
 
-// The metadata in this file tells editors what the transform below checks with better messages.
+// The JSON Schema metadata in this file is for editors. The transform below enforces the same rules with better messages.
 const POSITIVE_NUMBER = { type: "number", exclusiveMinimum: 0 };
 const POSITIVE_TEXT = { type: "string", pattern: `^(?=.*[1-9])${RATE.source.slice(1)}` };
 

@@ -1,4 +1,7 @@
-/** Regions are zones with a matrix of round-trip times. A plan has only the zones and links that follow from it. */
+/**
+ * Regions are zones with a matrix of round-trip times. A plan contains only the zones and link rules that are derived from the
+ * matrix.
+ */
 import { z } from "zod";
 import { nameSchema } from "../../contract/plan.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
@@ -28,7 +31,7 @@ export type Regions = z.infer<typeof scenarioRegions>;
 
 export type RegionalNetwork = Omit<NetworkOptions, "zones"> & { readonly regions?: Regions };
 
-/** In the order in which the matrix first names them. */
+/** The names of the regions, in the order in which the matrix first mentions them. */
 export function regionNames({ roundTrips }: Regions): string[] {
   return [...new Set(Object.entries(roundTrips).flatMap(([from, row]) => [from, ...Object.keys(row)]))];
 }
@@ -53,7 +56,7 @@ export function inRegions<Cluster extends { machines: string[]; zones?: Record<s
   return { ...cluster, zones: Object.fromEntries(zones) };
 }
 
-/** The network of a plan. The scenario's own links come last, so they win. */
+/** Converts regions to link rules for a plan. The scenario's own link rules come last, so they take precedence. */
 export function withRegionLinks({ regions, ...network }: RegionalNetwork): Omit<NetworkOptions, "zones"> {
   if (regions === undefined) return network;
   const names = regionNames(regions);

@@ -57,7 +57,7 @@ export interface WorkloadProfile {
 
 const SOURCE = "twitter/";
 
-/** For example "twitter/cluster52". */
+/** Looks up a production workload by a name such as "twitter/cluster52". */
 function workloadProfile(name: string): WorkloadProfile | undefined {
   const cluster = name.startsWith(SOURCE) ? name.slice(SOURCE.length) : "";
   if (!Object.hasOwn(TWITTER_CLUSTERS, cluster)) return undefined;
@@ -78,7 +78,7 @@ function profileProblem(name: string): Mistake | null {
 
 const CLIENTS_MAX = 9000;
 const VALUE_LENGTH_MAX = 10_000;
-/** The least deadline of the operation `model`. */
+/** The minimum deadline that the operation `model` needs. */
 export const MODEL_DEADLINE_MS = 300_000;
 
 const weight = z.number().min(0).max(1_000_000);
@@ -118,7 +118,8 @@ const mix = z.strictObject({
     .default(0)
     .describe("Subscribes to changes, and compares the notifications with the actual changes."),
   crowd: weight.default(0).describe("Writes many keys that expire at the same time."),
-  // A default would change the digest of every scenario, and hunts of earlier releases could not go on.
+  // The following weights have no default, which would change every scenario's digest and keep hunts of earlier releases from
+  // resuming.
   own: weight
     .optional()
     .describe(
@@ -266,7 +267,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
   const trace: ScenarioTrace | undefined = input.trace;
   return {
     clients: input.clients,
-    /** For each client. With a rate, this is only an upper limit. */
+    /** The number of operations per client. With a rate, this is only an upper limit. */
     operations:
       input.operations ??
       (input.rate === undefined || trace !== undefined ? OPERATIONS_USUAL : OPERATIONS_MAX),
@@ -276,13 +277,13 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     ...(input.from !== undefined && { from: input.from }),
     ...keysOf(input),
     ...operationsOf(input),
-    /** Milliseconds from an answer to the client's next operation. Undefined if clients act at given times. */
+    /** Milliseconds from a response to the client's next operation. Undefined if clients act at fixed times. */
     think: input.think,
     /** The recorded trace that clients repeat. Its rows are read from the file before a plan is drawn. */
     trace,
     /** Milliseconds between rounds. Undefined if the rounds are spread evenly. */
     gap: input.gap,
-    /** Whether most rounds follow each other at once, if they have no `gap`. Small worlds draw it. */
+    /** Whether most rounds follow each other without a pause. Only small worlds set it, and `gap` overrides it. */
     isHasty: undefined as boolean | undefined,
     /** How many members have clients. Undefined if all do. */
     clientMachines: undefined as number | undefined,
@@ -302,7 +303,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
 }
 
 interface WorkloadKeys {
-  /** With `sample`, only the first key. Each seed draws its own. */
+  /** The keys of the workload. With `sample`, this is only a placeholder, because each seed draws its own keys. */
   keys: string[];
   sample?: { readonly share: number | "auto"; readonly realKeys: number };
 }

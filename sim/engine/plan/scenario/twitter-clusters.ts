@@ -1,6 +1,6 @@
 /** The published properties of a cluster's operations. */
 export interface TwitterCluster {
-  /** In percent. `gets` counts as get; add, prepend and incr count as set; cas counts as compareAndSet. */
+  /** The operation mix in percent. `gets` counts as get; add, prepend and incr count as set; cas counts as compareAndSet. */
   readonly mix: Readonly<Partial<Record<"get" | "set" | "delete" | "compareAndSet", number>>>;
   /** The exponent of Zipf's law, fitted to the popularity of the keys. Null if none was published. */
   readonly exponent: number | null;

@@ -1,16 +1,15 @@
 /**
- * The strategy `guided` also runs variations of earlier plans. The seed of a variation consists of the seed of
- * the plan with which it began, and of a number for each variation of it, one upon the other. So a seed alone
- * is enough to draw any plan again.
+ * The strategy `guided` also runs variations of earlier plans. A variation's seed encodes the seed of the original plan, and one
+ * number for each successive variation. So the seed alone is enough to draw any plan again.
  */
 export interface SeedParts {
-  /** The seed of a plan that is no variation. */
+  /** The seed of the original plan. */
   readonly first: number;
-  /** From 1 to 127 each, in the order in which the variations were made. */
+  /** The number of each variation, from 1 to 127, in the order in which they are applied. */
   readonly variations: readonly number[];
 }
 
-/** Seeds below this stand for plans that are no variations. Random ranges of seeds stay below it. */
+/** Seeds below this value are original plans, not variations. Random seed ranges stay below it. */
 export const FIRST_COUNT = 1_073_741_824;
 const NUMBER_COUNT = 128;
 const VARIATIONS_MAX = 3;
@@ -26,10 +25,10 @@ export function partsOf(seed: number): SeedParts {
 }
 
 /**
- * The seed of a variation of the seed's plan. If that one has as many variations as fit, this takes the place
- * of the latest.
+ * Returns the seed of a variation of the given seed's plan. If that plan already has the maximum number of variations, the new
+ * one replaces the last.
  *
- * @param share chooses among the variations, from 0 to below 1
+ * @param share a number in [0, 1) that selects the variation
  */
 export function variedSeed(seed: number, share: number): number {
   const { first, variations } = partsOf(seed);

@@ -6,7 +6,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 import { FIRST_COUNT, partsOf } from "./varied-seed.ts";
 
 /**
- * Draws the plan of a seed that may stand for a variation: see `varied-seed.ts`. What is new in a variation comes from
+ * Draws the plan of a seed that may encode variations: see `varied-seed.ts`. A variation takes its new operations or faults from
  * another plan of the same world, and stays within the fault budget.
  *
  * @param world the scenario, with the sizes that the first seed has drawn for it
@@ -39,21 +39,21 @@ function vary(plan: Plan, world: Scenario, source: Source): Plan {
   return { ...plan, ...varied, faults: withinLimits(faults, world, plan.forgettingMax !== undefined) };
 }
 
-/** Where a variation gets what is new. */
+/** The sources from which a variation takes new operations and faults. */
 interface Source {
   readonly draw: Draw;
   /** A plan with the same cluster and clients, and with other operations and faults. */
   readonly other: () => Plan;
-  /** The same with more clients. */
+  /** Like `other`, but with more clients. */
   readonly crowded: () => Plan;
 }
 
 type Varied = Partial<Pick<Plan, "clients" | "operations" | "faults">>;
 
-/** How many operations move to the key of another one. */
+/** How many operations `sameKey` moves to another operation's key. */
 const MOVED = 3;
 
-/** Operations at about the same time work on the same key. */
+/** Picks an operation, and moves the operations nearest in time to its key, so that they conflict. */
 function sameKey(plan: Plan, { draw }: Source): Varied {
   const acting = beforeAudit(plan);
   if (acting.length === 0) return {};
@@ -63,7 +63,7 @@ function sameKey(plan: Plan, { draw }: Source): Varied {
   return { operations: plan.operations.map((each) => (moved.has(each) ? { ...each, key } : each)) };
 }
 
-/** A new client works on the key of another one, at about the same time. No other operation has to wait for it. */
+/** Adds an operation on the key of the one nearest in time. It gets a new client, so that no other operation has to wait for it. */
 function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   const { clients, operations } = plan;
   if (clients.length >= CLIENTS_MAX) return {};
@@ -77,7 +77,7 @@ function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   return { clients: [...clients, client], operations: operations.toSpliced(place, 0, { ...added, key }) };
 }
 
-/** A fault of the other plan happens as well. A term replaces the one with the same id. */
+/** Adds a fault from the other plan. A leader term replaces the term with the same id. */
 function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   const others = other().faults;
   if (others.length === 0) return {};
@@ -86,7 +86,10 @@ function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   return { faults: place < 0 ? [...faults, added] : faults.with(place, added) };
 }
 
-/** A fault that waits for a step gives way to one of the other plan that may wait then. Without such a pair, one is added. */
+/**
+ * Replaces a fault that waits for a step by a fault of the other plan, at the same step. If none fits in time, it adds a fault
+ * instead.
+ */
 function otherFaultAtStep(plan: Plan, source: Source): Varied {
   const others = source.other().faults;
   const pairs = plan.faults.flatMap(({ when: step, startMs }, place) =>
@@ -102,18 +105,18 @@ function otherFaultAtStep(plan: Plan, source: Source): Varied {
   return { faults: plan.faults.with(place, fault) };
 }
 
-/** Two plans crossed: the operations of one meet the faults of the other. */
+/** Crosses two plans: keeps the operations of this one, and takes the faults of the other. */
 function otherFaults(_plan: Plan, { other }: Source): Varied {
   return { faults: other().faults };
 }
 
 function otherOperations(plan: Plan, { other }: Source): Varied {
   const { clients, operations } = other();
-  // Terms bring their own clients.
+  // Leader terms have their own clients, so take the other plan's clients too.
   return plan.faults.some(isTerm) ? { clients, operations } : { operations };
 }
 
-/** The same happens, and only messages take other times. */
+/** Keeps the operations and faults. The variation's new seed still changes the message delays. */
 function otherDelays(): Varied {
   return {};
 }

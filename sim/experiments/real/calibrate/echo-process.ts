@@ -1,4 +1,4 @@
-/** Sends back what it receives, until its standard input ends. It prints its port. */
+/** A TCP echo server. It prints its port, and runs until its standard input ends. */
 import { type AddressInfo, createServer } from "node:net";
 import process from "node:process";
 

@@ -1,17 +1,17 @@
-/** Finds what each kind of work costs, from samples that count the work and time all of it together. */
+/** Estimates the cost of each kind of work by linear regression, from samples that each have counts of work and one total time. */
 
-/** The normal equations of some samples, by the names of the work. They are small, and can be added. */
+/** The normal equations of a set of samples, indexed like `names`. They are small, and those of several sets can be added. */
 export interface Sums {
   readonly names: readonly string[];
-  /** Of the amounts of two kinds of work. */
+  /** For each pair of kinds of work, the weighted sum of the products of their amounts. */
   readonly products: readonly (readonly number[])[];
-  /** Of an amount and the time. */
+  /** For each kind of work, the weighted sum of the products of its amount and the sample's time. */
   readonly withTime: readonly number[];
   readonly totals: readonly number[];
 }
 
 export interface Sample {
-  /** By the place of the name. */
+  /** The amount of each kind of work, keyed by its index in `names`. */
   readonly amounts: ReadonlyMap<number, number>;
   readonly us: number;
   readonly weight: number;
@@ -30,7 +30,7 @@ export function sumsOf(names: readonly string[], samples: Iterable<Sample>): Sum
   return { names, products, withTime, totals };
 }
 
-/** Work of the same name is the same, also within one of the parts. */
+/** Adds several sets of normal equations. Kinds of work with the same name are merged, even within one set. */
 export function joined(parts: readonly Sums[]): Sums {
   const names = [...new Set(parts.flatMap((part) => part.names))];
   const zeros = (): number[] => names.map(() => 0);

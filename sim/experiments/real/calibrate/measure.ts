@@ -1,4 +1,4 @@
-/** Measures what a scenario calls latencies on this computer. */
+/** Measures the network, disk and timer latencies of this computer, for use in scenarios. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, open, rm } from "node:fs/promises";
@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { builtModule } from "../../../engine/files/package-files.ts";
 
 const MESSAGES = 2000;
-/** The first ones also measure how long the programs take to warm up. */
+/** The number of initial round trips to discard, because they include the programs' warm-up. */
 const WARM_UP = 200;
 const MESSAGE_BYTES = 200;
 const SYNCS = 200;
@@ -20,7 +20,7 @@ const SYNC_BYTES = 4096;
 const TIMERS = 200;
 const TIMER_MS = 5;
 
-/** Half of the time that a message between two programs takes there and back, in milliseconds. */
+/** Measures the one-way latency between two processes, as half of each round trip, in milliseconds. */
 export async function measureNetwork(): Promise<number[]> {
   const echo = spawn(process.execPath, [fileURLToPath(builtModule("echo"))], {
     stdio: ["pipe", "pipe", "inherit"],
@@ -47,7 +47,7 @@ export async function measureNetwork(): Promise<number[]> {
   }
 }
 
-/** How long it takes until a small write is safe on the disk, in milliseconds. */
+/** Measures how long a small write and its sync take, in milliseconds. */
 export async function measureDisk(folder: string = tmpdir()): Promise<number[]> {
   const own = await mkdtemp(join(folder, "cache-sim-"));
   try {
@@ -67,7 +67,7 @@ export async function measureDisk(folder: string = tmpdir()): Promise<number[]> 
   }
 }
 
-/** By how much timers are late, in milliseconds. */
+/** Measures how late timers fire, in milliseconds. */
 export async function measureTimers(): Promise<number[]> {
   const measured: number[] = [];
   for (let index = 0; index < TIMERS; index++) {

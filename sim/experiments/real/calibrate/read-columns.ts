@@ -2,19 +2,22 @@ import { createCsvReader, type CsvRecord } from "../../../engine/plan/recorded/c
 import { isBlank, withoutSeparatorLine } from "../../../engine/plan/recorded/dialect.ts";
 
 export interface Column {
-  /** Empty if the table has no header. */
+  /** The column's name, or an empty string if the table has no header. */
   readonly name: string;
-  /** From 1. */
+  /** The column's number, counted from 1. */
   readonly place: number;
-  /** Those with a text. */
+  /** The column's non-empty cells. */
   readonly cells: readonly { readonly line: number; readonly text: string }[];
 }
 
-/** A comma comes last, because it may also be a decimal mark. The last one is for a single column. */
+/**
+ * The delimiters to try. The comma comes late, because it may also be a decimal mark. NUL never matches, and gives a single
+ * column.
+ */
 const DELIMITERS = [";", "\t", "|", ",", "\0"];
 const REGULAR_SHARE_MIN = 0.8;
 
-/** Reads a small table with or without a header, whatever stands between its columns. */
+/** Reads a small table with or without a header, and detects its delimiter. */
 export function readColumns(text: string): Column[] {
   const given = /^"?sep=([^"\n])"?(?=\n|$)/i.exec(text)?.[1];
   const plain = withoutSeparatorLine(text.normalize("NFKC"));
@@ -38,11 +41,11 @@ export function readColumns(text: string): Column[] {
   }));
 }
 
-/** How many rows stand above the values: names, perhaps with units below them or a title above. */
+/** Counts the header rows: the column names, perhaps with units below them or a title above. */
 function headCount(table: readonly CsvRecord[]): number {
   const firstValue = table.findIndex(({ fields }) => fields.some(isValue));
   const above = table.slice(0, firstValue < 0 ? table.length : firstValue);
-  // A value that nobody can read, such as "about 3", is not part of the names above it.
+  // A row with an unreadable value, such as "about 3", is data and not part of the header.
   const names = above.findLastIndex(({ fields }) => fields.every((field) => !/\d/.test(field)));
   return names < 0 ? above.length : names + 1;
 }
@@ -50,7 +53,7 @@ function headCount(table: readonly CsvRecord[]): number {
 function rowsOf(text: string, delimiter: string): CsvRecord[] {
   const reader = createCsvReader(delimiter);
   return [...reader.push(text), ...reader.end()].filter(
-    // Some programs begin a file with remarks.
+    // Skip comment lines, with which some programs begin a file.
     (record) => !isBlank(record) && !/^\s*#\s/.test(record.fields[0] ?? ""),
   );
 }
@@ -71,7 +74,7 @@ function usualWidth(rows: readonly CsvRecord[]): number {
   return [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0])[0];
 }
 
-/** Whether a cell has a number, perhaps with a unit, or what programs write in place of one. */
+/** Whether a cell holds a number, perhaps with a unit, or a placeholder such as NaN or N/A. */
 function isValue(text: string): boolean {
   return /^\s*(?:p?\s?\d|(?:nan|[+-]?inf(?:inity)?|n\/?a|null|#\S+)\s*$)/i.test(text);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads measured latencies from a table, as monitoring and spreadsheets save it: a column of delays, or one of
- * percentiles with one of their delays.
+ * Reads measured latencies from a table, as monitoring tools and spreadsheets save it: either a column of samples, or a column of
+ * percentiles with a column of their latencies.
  */
 import { decodeText, TextError } from "@phyxius/text";
 import { shown } from "../../../engine/plan/load/load-problem.ts";
@@ -16,7 +16,7 @@ export interface TableOptions {
   readonly decimal?: Decimal | undefined;
 }
 
-/** A table that cannot be used. The message names file and line, and what to do. */
+/** Thrown if a table cannot be used. The message gives the file and line, and says what to do. */
 export class TableError extends Error {
   override readonly name = "TableError";
 }
@@ -43,7 +43,7 @@ const PERCENTILE = /^(p|perc(ent(ile)?)?|quantile|share)\b|^%$/i;
 const ROUND_TRIP = /rtt|round.?trip|ping/i;
 const DELAY = /latency|delay|duration|took|time|rtt|round.?trip|ping|fsync|sync/i;
 
-/** @throws TableError */
+/** Parses a table of latencies into a distribution. Round-trip times are halved. @throws TableError */
 export function readLatencies(file: string, bytes: Uint8Array, options: TableOptions): LatencyPoints {
   const columns = readColumns(textOf(file, bytes));
   const delays = delaysIn(file, columns, options.column);
@@ -101,7 +101,7 @@ function unitOf(name: string): Unit | undefined {
   return UNIT_WORDS[UNIT_AT_END.exec(name)?.[1]?.toLowerCase() ?? ""];
 }
 
-/** Both marks may fit, as in `1,234`. Then only the user knows. */
+/** Detects a column's decimal mark. Throws if both marks fit and give different numbers, as in `1,234`. */
 function decimalOf(file: string, { cells }: Column): Decimal {
   const numbers = cells.map(({ line, text }) => ({
     line,

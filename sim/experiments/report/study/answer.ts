@@ -16,7 +16,7 @@ import { baselineComparisonText, endlessTexts } from "./baseline-comparison.ts";
 import { endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 
-/** The sentences with which every format of a report begins. */
+/** The conclusion of a study, with which its report begins in every format. */
 export interface StudyConclusion {
   readonly headline: string;
   /** The deciding numbers, and what the recommended policy gives up. */
@@ -63,7 +63,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
 
 const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
 
-/** Without bounds there is no winner, so the answer is how each policy differs from the baseline. */
+/** The conclusion of a study without bounds. It has no winner, so it says how each policy differs from the baseline. */
 function withoutBounds(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
   const { policies, rows, baseline, seeds } = report;
   const others = policies.flatMap((policy) => {
@@ -150,7 +150,7 @@ function metText({ bound, measure, condition, estimate }: JudgedBound): string {
   return `"${bound}" is met: at worst ${measured(measure, worst.value)} (${condition}). It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }
 
-/** For older reports, which have no verdict for each bound. */
+/** Describes the met bounds of an older report, which has no verdict for each bound. */
 function unseenTexts({ unseen }: BoundVerdict): string[] {
   return unseen.map(
     ({ bound, measure, atMost }) => `"${bound}" is met: none seen, at most ${measured(measure, atMost)}.`,

@@ -36,7 +36,7 @@ export function baselineComparisonText(report: StudyReport, policy: string): str
   return `${policy} ${verdict}${unpaired.length === 0 ? "" : ` (${listed(unpaired)} could not be compared)`}.`;
 }
 
-/** Runs that never recovered have no value, so the differences do not show them. */
+/** Reports the runs that never recovered. They have no measured value, so the paired differences do not show them. */
 export function endlessTexts({ rows, measures }: StudyReport): string[] {
   return [...groupBy(rows, ({ policy }) => policy)].flatMap(([policy, own]) =>
     measures.flatMap((name, index) => {

@@ -6,7 +6,7 @@ import { type Chart, chartFigure } from "../../../campaign/report/html/charts/dr
 import { timePlotsOf } from "./plots.ts";
 import { percent } from "./figures.ts";
 
-/** The charts of one condition. */
+/** Renders the charts of one condition as HTML. */
 export function chartsOf(report: StudyReport, condition: string): string {
   const rows = report.rows.filter((row) => row.condition === condition);
   return [
@@ -32,7 +32,7 @@ function latencyChart(
   );
   const low = Math.floor(Math.min(0, ...all));
   const high = Math.max(low + 1, Math.ceil(Math.max(0, ...all)));
-  // What takes no time at all, as on the client's own machine, is drawn on the floor.
+  // Zero latency, as on the client's own machine, has no logarithm, so it is drawn at the bottom of the axis.
   const place = (ms: number): number => Math.max(0, (Math.log10(ms) - low) / (high - low));
   const last = LATENCY_QUANTILES.length - 1;
   return {
@@ -51,7 +51,7 @@ function latencyChart(
   };
 }
 
-/** The share of hits that were right, by the time since the last write of their key. */
+/** Charts the fraction of hits that were fresh, by the time since the last write of their key. */
 function visibilityChart(rows: readonly StudyRow[]): Chart {
   return {
     title: "Fresh hits by time since the last write",
@@ -68,7 +68,7 @@ function visibilityChart(rows: readonly StudyRow[]): Chart {
   };
 }
 
-/** What happened by when in the run it was called; behind it when faults were. */
+/** Charts the ratio `part` / `whole` by the time of the call within the run, with the periods of faults shaded behind it. */
 function shareDuringRun(
   title: string,
   rows: readonly StudyRow[],
@@ -104,7 +104,7 @@ function shareDuringRun(
   };
 }
 
-/** The end of an axis for shares, none of which is beyond it. */
+/** Picks a round upper limit for an axis of fractions, at or above the largest one. */
 function roundAbove(share: number): number {
   return [0.01, 0.02, 0.04, 0.1, 0.2, 0.4, 0.6].find((end) => share <= end) ?? 1;
 }

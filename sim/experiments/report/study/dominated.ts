@@ -5,23 +5,23 @@ import { type Dominance, dominancesOf } from "../../study/dominance.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { lossText } from "./promises.ts";
 
-/** Some policies beat others by what was measured, all of them alike. */
+/** A group of policies that all beat another group in the measurements, in the same way. */
 interface Beaten {
   readonly better: readonly string[];
   readonly worse: readonly string[];
-  /** The measures, for each pair and condition. */
+  /** The measures in which the better policy wins, for each pair of policies and each condition. */
   readonly by: readonly (readonly string[])[];
   readonly conditions: readonly string[];
-  /** What the better ones do not promise, but the worse ones do; empty for nothing. */
+  /** The guarantees that only the worse policies have, in words. Empty if there are none. */
   readonly loss: string;
 }
 
-/** What the better one gives up. */
+/** Describes the guarantees that the better policy of a pair lacks. */
 type LossOf = (pair: Pick<Dominance, "better" | "worse">) => string;
 
 /**
- * Which policies need no further thought, since another one is better and promises as much. Who is better and promises
- * less dominates nobody: it is listed with what that gives up.
+ * Describes which policies are dominated, because another one measures better and guarantees as much. A policy that measures
+ * better but guarantees less dominates nothing, and is listed with the guarantees that it gives up.
  */
 export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]): string[] {
   if (report.policies.length < 2) return [];
@@ -58,7 +58,7 @@ function beatenText({ better, worse, loss }: Beaten, by: string, where: string):
         `${by}, and not significantly worse in any measure, ${where}.`;
 }
 
-/** Without those that follow from others: who is dominated need not be named as better where whoever dominates it is. */
+/** Removes redundant pairs: "B beats C" is omitted if some policy A dominates B and also beats C. */
 function withoutFollowing(dominances: readonly Dominance[], lossOf: LossOf): Dominance[] {
   return dominances.filter(({ better, worse, condition }) => {
     const same = dominances.filter((each) => each.condition === condition);
@@ -67,7 +67,7 @@ function withoutFollowing(dominances: readonly Dominance[], lossOf: LossOf): Dom
   });
 }
 
-/** One better and one worse policy each, with all conditions under which that is so. */
+/** Groups the results by pair of policies, each with all the conditions under which the better one wins. */
 function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
   return [...groupBy(dominances, ({ better, worse }) => JSON.stringify([better, worse])).values()].map(
     (own) => ({
@@ -80,7 +80,7 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
   );
 }
 
-/** The measures that hold in each case. Where there is none, it says that they differ. */
+/** Lists the measures in which the better policies always win. If there are none, it says "one or more of" the others. */
 function measuresText(measures: readonly string[], { by }: Beaten): string {
   const common = measures.filter((name) => by.every((own) => own.includes(name)));
   return common.length > 0
@@ -88,7 +88,7 @@ function measuresText(measures: readonly string[], { by }: Beaten): string {
     : `one or more of ${listed(measures.filter((name) => by.flat().includes(name)))}`;
 }
 
-/** Those that fit in one sentence: first all that beat the same policy, then all that the same ones beat. */
+/** Merges pairs that fit in one sentence: first the winners over the same policy, then the policies that lose to the same winners. */
 function merged(pairs: readonly Beaten[]): Beaten[] {
   const join = (all: readonly Beaten[], same: "better" | "worse", other: "better" | "worse"): Beaten[] => {
     const groups = groupBy(all, (each) => JSON.stringify([each[same], each.conditions, each.loss]));

@@ -126,13 +126,13 @@ function markdownCells(report: StudyReport, row: StudyRow): string[] {
   return [row.policy, ...figures, broken.join(", ")];
 }
 
-/** One line for each measure of each policy under each condition: for spreadsheets and notebooks. */
+/** Renders a study as CSV, with one line for each measure, policy and condition. */
 export function studyCsv(report: StudyReport): string {
   const field = (value: string | number | null): string => {
     const text = value === null || Number.isNaN(value) ? "" : String(value);
     return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   };
-  // Other studies keep the columns that programs know.
+  // Add the model columns only for calibrated studies, so that other studies keep the columns that existing programs expect.
   const hasModels = report.rows.some(({ estimates }) =>
     estimates.some(({ model }) => model?.cpu === "calibrated"),
   );
@@ -173,7 +173,7 @@ export function studyCsv(report: StudyReport): string {
   return `${[header, ...lines].join("\n")}\n`;
 }
 
-/** Everything, for programs. */
+/** Renders the whole study report as JSON. */
 export function studyJson(report: StudyReport): string {
   return `${JSON.stringify({ format: "cache-sim/study-report", version: 1, ...report }, null, 1)}\n`;
 }

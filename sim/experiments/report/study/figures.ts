@@ -12,7 +12,7 @@ export function measured(name: string, value: number | null): string {
   return unit === "ms" ? `${digits(value)}ms` : digits(value);
 }
 
-/** Nearly all is not all: 99.96 % keeps as many digits as it takes to say so. */
+/** Formats a percentage with three digits, or with more if a value below 100%, such as 99.96%, would round to 100. */
 function percentDigits(share: number): string {
   const rounded = digits(share * 100);
   if (share >= 1 || rounded !== "100") return rounded;
@@ -20,7 +20,7 @@ function percentDigits(share: number): string {
   return String(Number((100 - missing).toFixed(10)));
 }
 
-/** What no run showed, or every run: "none" or "all". Null for everything else. */
+/** Returns "none" for a rate whose event never occurred, "all" for one whose event always did, and otherwise null. */
 export function extremeOf(name: string, { value, low, high }: Estimate): "none" | "all" | null {
   const unit = measureByName(name)?.unit;
   if (unit !== "share" && unit !== "per thousand") return null;
@@ -29,7 +29,7 @@ export function extremeOf(name: string, { value, low, high }: Estimate): "none" 
   return value === (unit === "share" ? 1 : 1000) ? "all" : null;
 }
 
-/** The value; of what no run showed, or every run, with how much there may be all the same: `0%, at most 1.8%`. */
+/** Formats an estimate. A rate of 0% or 100% also gets its confidence bound, as in `0%, at most 1.8%`. */
 export function valueText(name: string, estimate: Estimate): string {
   if (estimate.endlessCount !== undefined) return endlessText(estimate);
   const value = measured(name, withFailures(estimate).value);
@@ -40,7 +40,7 @@ export function valueText(name: string, estimate: Estimate): string {
     : `${value}, at least ${measured(name, estimate.low)}`;
 }
 
-/** The value and how far its 95% interval reaches: `12.3ms [11.9ms, 12.8ms]`. */
+/** Formats an estimate with its 95% confidence interval, as in `12.3ms [11.9ms, 12.8ms]`. */
 export function withInterval(name: string, estimate: Estimate): string {
   const { value, low, high, isOpen, endlessCount, perRun } = withFailures(estimate);
   const text = valueText(name, estimate);
@@ -52,7 +52,7 @@ export function withInterval(name: string, estimate: Estimate): string {
   return [`${text} ${interval}`, worst, modelText(name, estimate) ?? []].flat().join(", ");
 }
 
-/** What a throughput rests on. Null for other measures. */
+/** Describes the CPU cost model behind a throughput figure. Returns null for other measures. */
 export function modelText(name: string, { model }: Estimate): string | null {
   if (model === undefined || name !== "throughput") return null;
   const { cpu, error, valueError = 0 } = model;
@@ -60,20 +60,20 @@ export function modelText(name: string, { model }: Estimate): string | null {
   return cpu === "none" ? "no CPU costs" : `not calibrated, error of ratios ${percent(error)}`;
 }
 
-/** Says in how many runs what is measured never ended. */
+/** Says in how many runs the measured interval, such as a recovery, never ended. */
 export function endlessText({ endlessCount = 0, perRun }: Pick<Estimate, "endlessCount" | "perRun">): string {
   return perRun === undefined
     ? `no end in ${counted(endlessCount, "run")}`
     : `no end in ${endlessCount} of ${counted(perRun.runCount, "run")}`;
 }
 
-/** A difference, with its sign; "=" where its interval includes zero, or the model's error does. */
+/** Formats a difference with its sign, or as "=" if its interval includes zero or it is within the model's error. */
 export function difference(name: string, estimate: Estimate): string {
   if (estimate.value === null) return "-";
   return isSignificant(estimate) ? signed(name, estimate.value) : "=";
 }
 
-/** The same with its interval: `+1.2ms [0.8ms, 1.6ms]`. */
+/** Formats a difference with its confidence interval, as in `+1.2ms [0.8ms, 1.6ms]`. */
 export function differenceWithInterval(name: string, estimate: Estimate): string {
   const { value, low, high, isWithinError } = estimate;
   if (value === null || isWithinError === true || (low === 0 && high === 0))
@@ -81,7 +81,7 @@ export function differenceWithInterval(name: string, estimate: Estimate): string
   return `${difference(name, estimate)} [${signed(name, low)}, ${signed(name, high)}]`;
 }
 
-/** Shares differ by percentage points, which are no per cent of anything. */
+/** Formats a value with its sign. A difference between percentages is given in percentage points. */
 function signed(name: string, value: number): string {
   if (!Number.isFinite(value)) return "-";
   const sign = value > 0 ? "+" : "";

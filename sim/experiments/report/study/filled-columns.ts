@@ -1,6 +1,6 @@
 import type { StudyReport } from "../../study/explore.ts";
 
-/** The measures that some policy has a figure of under a condition, each with its place among the estimates. */
+/** The measures for which at least one policy has a value under a condition, each with its index in the estimates. */
 export function measuresUnder(report: StudyReport, condition: string): { name: string; index: number }[] {
   const rows = report.rows.filter((row) => row.condition === condition);
   const isMeasured = (index: number): boolean =>
@@ -11,7 +11,7 @@ export function measuresUnder(report: StudyReport, condition: string): { name: s
   return report.measures.map((name, index) => ({ name, index })).filter(({ index }) => isMeasured(index));
 }
 
-/** A table without the columns in which no row has anything. */
+/** Removes the columns of a table that are empty in every row. */
 export function withoutEmptyColumns<Column, Cell extends string | { readonly html: string }>(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],

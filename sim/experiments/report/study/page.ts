@@ -19,15 +19,18 @@ import { basisOf, summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 
-/** How the runs that break something can be seen again. */
+/** The information that the page needs to link to, or replay, the runs with violations. */
 export interface ShownRuns {
   /** The study's file, as commands name it. */
   readonly studyFile: string;
-  /** The page of a run, from beside this one; null where none was written. */
+  /** The path of a run's HTML page, relative to the study's page. Null if none was written. */
   readonly pageOf: (run: BrokenRun) => string | null;
 }
 
-/** A study as a page: every figure is in its tables; the script sorts them, and draws one measure against another. */
+/**
+ * Renders a study as an HTML page. Every figure is in a static table. The script only sorts them, and plots one measure against
+ * another.
+ */
 export function studyPage(report: StudyReport, shown: ShownRuns): string {
   const conducts = conductsOf(report);
   const conclusions = listHtml(summaryOf(report, conducts));
@@ -88,7 +91,7 @@ function frontSection({ measures, conditions }: StudyReport): string {
 <div id="front"></div><p class="quiet" id="front-text" role="status"></p></section>`;
 }
 
-/** What each policy promises, whether it kept it, and what it broke besides. */
+/** Renders each policy's guarantees, whether it kept them, and which other invariants it violated. */
 function promisesSection(conducts: readonly Conduct[]): string {
   const { title, lines, remarks } = promiseTexts(conducts);
   const table = htmlTable({
@@ -108,7 +111,7 @@ ${table}
 ${remarks.map((remark) => `<p class="quiet">${withCode(escapeHtml(remark))}</p>`).join("")}</section>`;
 }
 
-/** What stands between backticks, as code. */
+/** Turns text between backticks into `<code>` elements. */
 function withCode(html: string): string {
   return html.replaceAll(/`([^`]*)`/g, "<code>$1</code>");
 }
@@ -136,7 +139,7 @@ function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
     const [estimate, paired] = [row.estimates[index], row.differences[index]];
     if (estimate === undefined || paired === undefined) return { html: "" };
     const isBase = row.policy === report.baseline;
-    // The value, how far it reaches, and what it differs by: below each other where there is no room beside.
+    // Split the value from its interval, so that value, interval and difference can be stacked in a narrow cell.
     const [, value = "", reach = ""] = /^(no end|\S*) ?(.*)$/.exec(withInterval(name, estimate)) ?? [];
     const behind = isBase || paired.value === null ? "" : differenceWithInterval(name, paired);
     const parts = [reach, behind].filter((part) => part !== "");
@@ -157,7 +160,7 @@ function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
   return [{ html: nameHtml(row.policy) }, ...cells, { html: broken.join("<br>") }];
 }
 
-/** What each policy breaks under which conditions, with the line that shows it and, where there is one, its page. */
+/** Renders each policy's violations by condition, each with its replay command and, if there is one, a link to the run's page. */
 function brokenSection(report: StudyReport, { studyFile, pageOf }: ShownRuns): string {
   const rows = report.policies.flatMap((policy) =>
     report.rows
@@ -186,7 +189,7 @@ function brokenSection(report: StudyReport, { studyFile, pageOf }: ShownRuns): s
   return `<section class="card" id="broken"><h2>What breaks</h2>${rows.length === 0 ? nothing : table}</section>`;
 }
 
-/** What the script draws from. */
+/** The data from which the page's script draws the trade-off plot. */
 function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): unknown {
   const promises = new Map(conducts.map((conduct) => [conduct.policy, shortPromise(conduct)]));
   return {

@@ -1,4 +1,4 @@
-/** The plots that are also written as files. A series has lines if its points are numbers or a measure is on both axes, otherwise bars. */
+/** Builds the plots that are also written as SVG files. A plot has lines if its x axis is numeric or a measure, and bars otherwise. */
 import type { Chart, Point } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -7,11 +7,11 @@ import { scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { modelsText, type Series } from "./series.ts";
 
 export interface Plot extends Chart {
-  /** The name of its SVG file. */
+  /** The name of the plot's SVG file. */
   readonly file: string;
 }
 
-/** How much of its room a group of bars fills, and a bar of its own. */
+/** The fraction of the available width that a group of bars fills, and likewise each bar within its group. */
 const FILLED = 0.8;
 
 export function plotsOf(series: Series): Plot[] {
@@ -29,7 +29,7 @@ export function timePlotsOf({ rows }: StudyReport, condition: string): Plot[] {
   }));
 }
 
-/** The plots over time that Markdown shows. The many points of a sweep have theirs only on the page. */
+/** The plots over time that the Markdown report links to. A study with sweeps has too many, so only its HTML page shows them. */
 export function linkedTimePlotsOf(report: StudyReport, condition: string): Plot[] {
   return report.sweeps === undefined ? timePlotsOf(report, condition) : [];
 }

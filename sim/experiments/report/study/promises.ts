@@ -4,25 +4,25 @@ import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { eventsText } from "./risks.ts";
 
-/** The title of what a policy broke where no promise of it held. */
+/** The heading for violations of invariants that the policy did not guarantee in that run. */
 export const OUTSIDE = "violated where not guaranteed";
 
-/** What a study says first: what each policy promises, whether it kept it, and what it broke besides. */
+/** The texts of a study's guarantee section: what each policy guarantees, whether it kept that, and what else it violated. */
 export interface PromiseTexts {
   readonly title: string;
   readonly lines: readonly PromiseLine[];
-  /** What several promise alike, and what the names mean. */
+  /** Footnotes on the guarantees that all policies share, and on the meaning of the names. */
   readonly remarks: readonly string[];
 }
 
 export interface PromiseLine {
   readonly policy: string;
-  /** Without what the remarks say of several; empty when that is all there is. */
+  /** The policy's guarantees, without the shared ones that `remarks` lists. Empty if it has no others. */
   readonly promises: string;
-  /** Empty where nothing was promised, or broken. */
+  /** Says whether the guarantees were kept. Empty if the policy has none, and violated no unconditional invariant. */
   readonly verdict: string;
   readonly isBroken: boolean;
-  /** What it broke where no promise of it held; empty for nothing. */
+  /** The invariants that the policy violated without guaranteeing them. Empty if there are none. */
   readonly others: string;
 }
 
@@ -72,7 +72,7 @@ function verdictText({ commitments, breaches }: Conduct): string {
   return `BROKEN: ${brokenText(breaches)}; see seed ${seed} under ${condition}`;
 }
 
-/** "linearizable in 12 runs, regular in 3" */
+/** Lists violations with their counts, for example as "linearizable in 12 runs, regular in 3". */
 function brokenText(all: readonly Broken[]): string {
   const texts = all.map(
     ({ invariant, runCount }, place) =>
@@ -81,18 +81,18 @@ function brokenText(all: readonly Broken[]): string {
   return texts.join(", ");
 }
 
-/** The most that a policy promises, in a few words. */
+/** The strongest guarantee of a policy, in a few words. */
 export function shortPromise({ commitments }: Conduct): string {
   const [first] = commitments;
   return first === undefined ? "nothing" : promisesText([first]);
 }
 
-/** "linearizable and acknowledged-writes-survive until a failover; no-expired-hit" */
+/** Lists guarantees, for example as "linearizable and acknowledged-writes-survive until a failover; and no-expired-hit". */
 function promisesText(commitments: readonly Commitment[]): string {
   return grouped(commitments, limitsOf);
 }
 
-/** "until a failover or data loss on a replica", "under five-copies"; empty for what holds always and everywhere. */
+/** Describes the limits of a guarantee, such as "until a failover" or "under five-copies". Empty if it is unconditional. */
 function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
   return [
     ...(until.length === 0 ? [] : [`until ${eventsText(until)}`]),
@@ -100,7 +100,7 @@ function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
   ].join(" ");
 }
 
-/** What is given up, to follow "gives up"; empty for nothing. */
+/** Lists the lost guarantees, as a phrase that follows "gives up". Empty if there are none. */
 export function lossText(losses: readonly Loss[]): string {
   return grouped(losses, ({ isBroken, under, after }) => {
     if (isBroken) return "(promised, but broken)";
@@ -109,7 +109,7 @@ export function lossText(losses: readonly Loss[]): string {
   });
 }
 
-/** The invariants, those of the same limits together: "a and b until c; d". */
+/** Lists invariants, grouping those that have the same limits, as in "a and b until c; and d". */
 function grouped<Each extends { readonly invariant: string }>(
   all: readonly Each[],
   limits: (each: Each) => string,

@@ -5,7 +5,7 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives } from "../../../engine/text/suggest.ts";
 import type { Loss } from "../../study/conduct.ts";
 
-/** What can happen without each guarantee, most serious first. Other guarantees are given by name. */
+/** The risk of lacking each guarantee, most serious first. Guarantees that are not in this map are reported by name. */
 const RISKS: ReadonlyMap<string, string> = new Map([
   ["acknowledged-writes-survive", "lose acknowledged writes"],
   ["regular", "return stale values"],
@@ -33,12 +33,13 @@ export function eventsText(probes: readonly string[]): string {
   return alternatives(probes.map((probe) => EVENTS.get(probe)?.name ?? probe));
 }
 
-/** For example "It can lose acknowledged writes at a failover." Empty if there is no loss. */
+/** Describes the risks of lost guarantees, such as "It can lose acknowledged writes at a failover." Empty if none is lost. */
 export function riskText(losses: readonly Loss[]): string {
   return [...groupBy(losses, circumstances)]
     .map(([when, own]) => {
       const names = own.map(({ invariant }) => invariant);
-      // "Stale values" says more than its special cases, and than the loss of linearizability.
+      // Omit redundant risks: "stale values" (the loss of `regular`) already covers its special cases, and the loss of
+      // linearizability.
       const isCovered = (name: string): boolean =>
         name === "linearizable"
           ? names.includes("regular")

@@ -1,4 +1,4 @@
-/** The results of the safe-load search, for all formats. */
+/** Builds the tables for the results of the safe-load search, which all report formats share. */
 import type { StudyReport } from "../../study/explore.ts";
 import type { RateLimit } from "../../study/safe-load.ts";
 import { SEEDS_ENOUGH } from "../../study/statistics.ts";

@@ -1,4 +1,7 @@
-/** Figures of each policy along one axis: the points of a sweep, or the regions of a network. All formats show them. */
+/**
+ * Arranges each policy's figures along one axis, which is the points of a sweep or the regions of a network, for all report
+ * formats.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, NO_ESTIMATE } from "../../study/statistics.ts";
@@ -19,7 +22,7 @@ export function seriesOf(report: StudyReport): Series[] {
   ];
 }
 
-/** One for each combination of the study's other axes. */
+/** Builds one series along the sweep for each combination of the study's other axes. */
 function alongSweep({ rows, policies, measures }: StudyReport, sweep: Sweep): Series[] {
   const swept = rows.filter(({ parts }) => parts.sweep === sweep.name);
   return [...groupBy(swept, ({ parts }) => conditionName({ ...parts, point: "" }).trimEnd())].map(
@@ -63,7 +66,7 @@ export interface NotedTable extends SeriesTable {
   readonly notes: readonly string[];
 }
 
-/** One for each measure that is plotted. */
+/** Builds one table for each measure that the series plots. */
 export function tablesOf(series: Series): SeriesTable[] {
   const { label, policies, points, at } = series;
   return measuresOf(series).map((measure) => ({
@@ -76,7 +79,7 @@ export function tablesOf(series: Series): SeriesTable[] {
   }));
 }
 
-/** What the throughputs of a series rest on, in parentheses. Empty for other measures. */
+/** Describes the CPU cost model behind a series' throughputs, in parentheses. Empty for other measures. */
 export function modelsText({ policies, points, at }: Series, measure: string): string {
   const estimates = policies.flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []));
   const texts = new Set(estimates.flatMap((estimate) => modelText(measure, estimate) ?? []));
@@ -89,7 +92,7 @@ function cellText(measure: string, estimate: Estimate | undefined): string {
 
 const SATURATED = 0.9;
 
-/** Where each policy saturates, if the series plots something against throughput. */
+/** Describes where each policy's throughput saturates, if the series plots something against throughput. */
 export function saturationTexts(series: Series): string[] {
   const { name, label, plots, policies, points, at } = series;
   if (points.length < 2 || !plots.some(({ x }) => x === "throughput")) return [];

@@ -14,7 +14,7 @@ import { dominatedTexts } from "./dominated.ts";
 import { percent } from "./figures.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
 
-/** How the figures were measured, and how far they can be relied on. Reports show this right below the answer. */
+/** Describes how the figures were measured, and how reliable they are. Reports show this right below the conclusion. */
 export function basisOf(report: StudyReport): string[] {
   return [
     ...interruptedText(report),

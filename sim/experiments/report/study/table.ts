@@ -17,7 +17,7 @@ import { basisOf, summaryOf } from "./summary.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
 
 /**
- * A study on a terminal: the answer, the guarantees, a table for each condition, then further conclusions.
+ * Renders a study for the terminal: the conclusion, the guarantees, a table for each condition, and then further findings.
  *
  * @param studyFile the study's file, as commands name it
  */
@@ -81,7 +81,7 @@ function seriesLines(series: Series, { style, width }: Page): string[] {
   });
 }
 
-/** Each policy with what is said of it behind its name, or below where names are long. */
+/** Renders each policy's guarantees beside its name, or below it if the names are long. */
 function promiseLines({ title, lines, remarks }: PromiseTexts, { style, width }: Page): string[] {
   const names = lines.map(({ policy }) => visible(policy));
   const longest = Math.max(...names.map((name) => name.length));
@@ -106,8 +106,8 @@ function promiseLines({ title, lines, remarks }: PromiseTexts, { style, width }:
 }
 
 /**
- * A row for each policy, a column for each measure: the value, and the difference to the baseline. Measures that do
- * not fit beside each other come below, and last of all what is broken.
+ * Renders a table with a row for each policy and a column for each measure, which shows the value and its difference from the
+ * baseline. Measures that do not fit the width continue in further tables, and violations are listed last.
  */
 function conditionTable(report: StudyReport, condition: string, page: Page): string[] {
   const { style } = page;
@@ -150,7 +150,7 @@ function conditionTable(report: StudyReport, condition: string, page: Page): str
   ];
 }
 
-/** As many measures in each table as its width allows, but at least one. */
+/** Splits the columns of the measures into tables that fit the width, each with at least one measure. */
 function beside(nameWidth: number, measures: readonly Cell[][][], width: number): Cell[][][][] {
   const tables: Cell[][][][] = [];
   let left = 0;
@@ -170,7 +170,7 @@ function widthOf(column: readonly Cell[]): number {
   return Math.max(...column.map(({ text }) => text.length));
 }
 
-/** Without an interval if all runs agree. */
+/** Formats an estimate, omitting the interval if all runs gave the same value. */
 function estimateText(name: string, row: StudyRow, index: number): string {
   const estimate = row.estimates[index];
   if (estimate === undefined) return "-";
@@ -235,7 +235,7 @@ export function legend(report: StudyReport): string {
   ].join(" ");
 }
 
-/** What is meant by the values of what no run showed, and of what every run did: the first of each, in words. */
+/** Explains the notation for rates of 0% and of 100%, using the first example of each in the report. */
 function extremesTexts({ rows, measures, seeds }: StudyReport): string[] {
   const found = new Map<string, string>();
   for (const { estimates } of rows) {

@@ -2,33 +2,30 @@ import type { StudyReport } from "../../study/explore.ts";
 import type { BrokenTally, StudyRow } from "../../study/study-row.ts";
 import { replayCommand, underFlag } from "../../../campaign/report/text/command-line.ts";
 
-/** A run that shows what a policy breaks under a condition. */
+/** Identifies a run that shows a policy's violation under a condition. */
 export interface BrokenRun {
-  /** As the command line names it. */
+  /** The policy, as it is named on the command line. */
   readonly policy: string;
-  /** What `--under` takes. */
+  /** The condition, as the argument of `--under`. */
   readonly under: string;
   readonly seed: number;
 }
 
 /**
- * The run of a row to look at: the first that could not be finished, else the first that breaks a promise, else the
- * first that breaks anything; null: there is none.
+ * Picks the run to show for a row: the first that could not finish, or else the first that violates a guarantee, or else the
+ * first with any violation. Returns null if there is none.
  */
 export function brokenRunOf({ ranAs: { policy, under }, broken, failed }: StudyRow): BrokenRun | null {
   const seed = failed.first?.seed ?? broken[0]?.firstSeed;
   return seed === undefined ? null : { policy, under, seed };
 }
 
-/** The line that runs it again, from the study alone. */
+/** The command that replays a run, using only the study's file. */
 export function replayOf(studyFile: string, { policy, under, seed }: BrokenRun): string {
   return replayCommand(studyFile, { policy }, seed, underFlag(under));
 }
 
-/**
- * Some of the runs, at most so many: broken promises before all else, then of every policy one before a second of
- * any.
- */
+/** Picks up to `countMax` runs to show. Violated guarantees come first, and then one run of each policy before a second of any. */
 export function runsToShow({ policies, rows }: StudyReport, countMax: number): BrokenRun[] {
   const ranked = policies.flatMap((policy) =>
     rows
@@ -47,7 +44,7 @@ export function runsToShow({ policies, rows }: StudyReport, countMax: number): B
     .map(({ run }) => run);
 }
 
-/** What a row breaks, and in how many seeds: each broken promise by itself, then all else in one. */
+/** Describes a row's violations with their seed counts: one text for each violated guarantee, and one for all other violations. */
 export function brokenTexts({ broken, failed }: StudyRow): { text: string; isPromised: boolean }[] {
   const promised = broken.filter(({ isPromised }) => isPromised).map(tallyText);
   const others = broken.filter(({ isPromised }) => !isPromised).map(tallyText);

@@ -1,4 +1,4 @@
-/** Availability over a year, for all formats. */
+/** Builds the tables of availability over a year, which all report formats share. */
 import { listed } from "../../../engine/check/wording.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { NO_ESTIMATE } from "../../study/statistics.ts";
@@ -6,7 +6,7 @@ import { YEAR_SECONDS, YEARLY_MEASURES } from "../../study/yearly.ts";
 import { withInterval } from "./figures.ts";
 import type { NotedTable } from "./series.ts";
 
-/** One table for each normal condition. */
+/** One table for each condition that represents normal operation. */
 export function yearlyTables({ years = [], measures, rows }: StudyReport): NotedTable[] {
   const names = YEARLY_MEASURES.filter((name) => measures.includes(name));
   return years.map(({ normal, incidents }) => {
