@@ -1,4 +1,7 @@
-/** Steps of the protocol that faults and changes of members wait for. `sim/engine/world/faults/when.ts` has the fields that name one. */
+/**
+ * The protocol steps that faults and membership changes can wait for. `sim/engine/world/faults/when.ts` defines the fields that
+ * name one.
+ */
 
 export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 
@@ -9,30 +12,30 @@ export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 export type StepVerb = (typeof STEP_VERBS)[number];
 
 export interface StepPattern {
-  /** Undefined: the steps of all machines count. */
+  /** The machine that must take the step, or undefined for any machine. */
   readonly machine: string | undefined;
   readonly verb: StepVerb;
-  /** Each of them counts. */
+  /** The step names to wait for. Any of them matches. */
   readonly names: readonly string[];
-  /** For the how many-th time, counted from the moment at which somebody waits for it. */
+  /** Which occurrence to wait for, counted from the start of the wait. */
   readonly number: number;
 }
 
-/** `cancel` is whatever a backend refuses a single call with: a cancelled statement, a full Redis, a 503. */
+/** An error that a fault makes a backend return. `cancel` is any rejection of one call: a cancelled statement, a full Redis, a 503. */
 export type BackendError = "cancel" | "deadlock";
 
 /** A message that a program is about to write to a connection. */
 export interface Outgoing {
   /** The machine at the other end of the connection. */
   readonly receiver?: (() => string | null) | undefined;
-  /** The connection breaks instead. */
+  /** Breaks the connection instead of sending the message. */
   lose(): void;
   holdUntil(untilUs: number): void;
   /** Returns a function that sends a copy on a new connection. Only for requests that need no session. */
   readonly repeat?: (() => () => void) | undefined;
-  /** The backend answers with an error, and does nothing. Only for requests to backends. */
+  /** Makes the backend return an error without executing the request. Only for requests to backends. */
   readonly fail?: ((error: BackendError) => void) | undefined;
-  /** PostgreSQL takes some time over it before it commits, where it otherwise takes none. */
+  /** Makes PostgreSQL take some time before it commits the request, instead of none. */
   readonly prolong?: (() => void) | undefined;
 }
 
@@ -41,7 +44,7 @@ export interface Injection {
   readonly machine: string;
   readonly message: Outgoing | undefined;
   readonly untilUs: number;
-  /** It begins in the middle of the present event, as a crash between two blocking writes must. */
+  /** Whether the fault begins in the middle of the current event, as a crash between two blocking writes must. */
   readonly isAtOnce?: boolean;
 }
 
@@ -55,15 +58,15 @@ interface Waiting {
 
 /** Notifies the faults that wait for a step that it has just happened. */
 export class Moments {
-  /** Hears of all steps of programs. Null if no fault needs them. */
+  /** Called for every step of a program. Null if no fault needs them. */
   listener: StepListener | null = null;
   /** Called with each frame before it leaves. A frame on a connection has no `message`. Null if no fault aims at frames. */
   frameListener: ((from: string, frame: Uint8Array, message?: Outgoing) => void) | null = null;
-  /** Called when an operation has succeeded on a machine. Null if no fault aims at that. */
+  /** Called when an operation has succeeded on a machine. Null if no fault targets results. */
   resultListener: ((machine: string) => void) | null = null;
   private readonly waiting = new Map<object, Waiting>();
 
-  /** False if nobody waits, so that nobody needs to find out the kind of a message. */
+  /** Whether any fault is waiting for a step. If not, callers can skip decoding the kind of a message. */
   get isAwaited(): boolean {
     return this.waiting.size > 0;
   }

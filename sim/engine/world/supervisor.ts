@@ -1,4 +1,4 @@
-/** Starts programs again that have ended, as Docker and systemd do: soon at first, later and later when that does not help. */
+/** Restarts programs that have exited, with exponential backoff, as Docker and systemd do. */
 import { backgroundCause } from "../kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import type { World } from "./world.ts";
@@ -8,7 +8,7 @@ const DELAY_MS = { first: 100, last: 1600 };
 const SOUND_MS = 10_000;
 
 export interface Supervisor {
-  /** The program of a machine has ended by itself. */
+  /** Handles a program that has exited by itself, and schedules its restart if `restarts` is true. */
   ended(machine: string, restarts: boolean): void;
 }
 
@@ -25,7 +25,7 @@ export function createSupervisor(kernel: Kernel, world: World): Supervisor {
       if (!restarts) return;
       const cause = backgroundCause(`${id}@${incarnation}/restart`);
       kernel.schedule(kernel.nowUs + delayMs * 1000, cause.hash, WORLD_LANE, cause, () => {
-        // Somebody may have been faster, or it may have crashed since.
+        // Skip the restart if something else has started the machine meanwhile.
         if (machine.incarnation === incarnation) world.restart(id);
       });
     },

@@ -23,7 +23,7 @@ import { Routes } from "./network/routes.ts";
 import { WorldSockets } from "./sockets/sockets.ts";
 import type { Origin } from "./origin/origin.ts";
 
-/** What a fault may do to the world. */
+/** The simulated world, as faults see and manipulate it. */
 export interface World {
   readonly machines: readonly string[];
   readonly places: Places;
@@ -39,14 +39,14 @@ export interface World {
   /**
    * Starts the next incarnation. Does nothing if the machine is up.
    *
-   * @param release what it runs from now on; by default what it ran before
+   * @param release the release to run from now on; by default the previous one
    */
   restart(machine: string, release?: string): void;
   machine(id: string): Machine;
 }
 
 export interface BuiltWorld extends World {
-  /** Starts a machine that is out of use. Does nothing to others. */
+  /** Puts an unused machine into service and starts it. Does nothing if it is already in use. */
   employ(machine: string): void;
   /**
    * Takes a machine out of use: its program ends, and no fault starts it again.
@@ -72,9 +72,9 @@ export interface WorldOptions {
   readonly syncLatency?: LatencyModel | undefined;
   /** The capacity of each disk. Default: no limit. */
   readonly diskCapacityBytes?: number | undefined;
-  /** Default: work takes no time. */
+  /** Creates the CPU meter of each machine. By default, work takes no time. */
   readonly createCpuMeter?: CreateCpuMeter | undefined;
-  /** See `FileTree.isStrict`. */
+  /** Whether a sync makes only the directory changes of its own file or folder durable; see `FileTree.isStrict`. */
   readonly hasStrictSyncs?: boolean | undefined;
   /**
    * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later incarnations
@@ -91,9 +91,9 @@ export interface WorldOptions {
   readonly longJourneyMs?: number | undefined;
   /** Machines that are out of use at first. */
   readonly unused?: readonly string[] | undefined;
-  /** Creates what a pause or a slow processor acts on. Default: a simulated processor. */
+  /** Creates the processor that pause and slow-CPU faults act on. Default: a simulated processor. */
   readonly createProcessor?: CreateProcessor | undefined;
-  /** Creates what faults of disks act on. Default: a simulated disk. */
+  /** Creates the disk that disk faults act on. Default: a simulated disk. */
   readonly createDisk?: CreateDisk | undefined;
 }
 

@@ -1,15 +1,14 @@
 import { DiskFile } from "./disk-file.ts";
 
-/** After this time, bytes are written even without a sync, as on Linux. */
+/** After this time, dirty bytes become durable even without a sync, as with Linux's writeback. */
 const WRITTEN_BACK_US = 30_000_000;
 
-/** The attributes of a file or a folder. */
 export interface Attributes {
-  /** Distinguishes it from an earlier file with the same name. */
+  /** The inode number, which distinguishes a file from an earlier one with the same name. */
   readonly number: number;
   readonly createdMs: number;
   modifiedMs: number;
-  /** When it was read, as exactly as Linux notes it. */
+  /** The last access time, with the same precision as on Linux. */
   accessedMs: number;
   /** The permissions, as in `chmod`. */
   mode: number;
@@ -17,27 +16,27 @@ export interface Attributes {
 
 type Span = [from: number, to: number];
 
-/** What a failed sync has not written. */
+/** The byte ranges that a failed sync did not write, with the file's previous content. */
 interface Hole {
   spans: Span[];
   readonly old: Uint8Array | null;
-  /** Whether a later sync has succeeded. Until then, the bytes are like any unsynced ones. */
+  /** True once a later sync has succeeded without writing these ranges. Until then they are ordinary unsynced bytes. */
   isSkipped: boolean;
 }
 
 /**
- * A file that can be written at any offset. A crash may lose changes that were not synced: the end of what
- * was appended, or all changes of earlier bytes. It does not shorten what was safe, unless that was cut off.
+ * A file that can be written at any offset. A crash may lose unsynced changes: a suffix of the appended bytes, or all overwrites
+ * of earlier bytes. It never shortens the durable content, unless the file was truncated.
  */
 export class StoredFile extends DiskFile {
   readonly kind = "file";
   readonly attributes: Attributes;
   private unsafeSinceUs: number | null = null;
-  /** The content when it was last safe, if the present content does not begin with it. */
+  /** The last durable content, if it has been overwritten or truncated since. Null if there were only appends. */
   private before: Uint8Array | null = null;
-  /** The shortest length since then. So many bytes are there after any crash, old or new. */
+  /** The shortest length since the file was last durable. At least this many bytes survive any crash. */
   private shortest = 0;
-  /** What was written since the file was last safe. */
+  /** The byte ranges written since the file was last durable. */
   private dirty: Span[] = [];
   private readonly holes: Hole[] = [];
 
@@ -46,7 +45,7 @@ export class StoredFile extends DiskFile {
     this.attributes = attributes;
   }
 
-  /** A synced file with the same content. */
+  /** Returns a fully synced copy of the file. */
   copy(): StoredFile {
     const copy = new StoredFile({ ...this.attributes });
     copy.append(this.read(0, this.length));
@@ -54,7 +53,7 @@ export class StoredFile extends DiskFile {
     return copy;
   }
 
-  /** Fills a gap before `offset` with zeros. */
+  /** Writes bytes at an offset. A gap between the end of the file and `offset` is filled with zeros. */
   write(offset: number, bytes: Uint8Array, nowUs: number): void {
     this.change(offset, nowUs);
     if (offset > this.length) this.append(new Uint8Array(offset - this.length));
@@ -70,7 +69,7 @@ export class StoredFile extends DiskFile {
   truncate(length: number, nowUs: number): void {
     this.change(length, nowUs);
     if (length > this.length) this.append(new Uint8Array(length - this.length));
-    // This copies the bytes, so that those behind the new end can never be read again.
+    // Copy the bytes, so that those beyond the new end can never be read again.
     else this.bytes = this.bytes.slice(0, length);
     this.length = length;
     this.shortest = Math.min(this.shortest, length);
@@ -79,8 +78,8 @@ export class StoredFile extends DiskFile {
   }
 
   /**
-   * A sync has failed. As on Linux, its bytes can still be read, but later syncs skip them unless they are written again. A crash
-   * then shows the old content there, or zeros.
+   * Handles a failed sync. As on Linux, the dirty bytes can still be read, but later syncs skip them unless they are written
+   * again. After a crash they show the old content, or zeros.
    */
   dropDirty(): void {
     this.holes.push({ spans: this.dirty.splice(0), old: this.before, isSkipped: false });
@@ -104,11 +103,11 @@ export class StoredFile extends DiskFile {
     this.before = null;
     this.dirty = without(this.dirty, [0, length]);
     for (const hole of this.holes) hole.isSkipped = true;
-    // The file may have grown since.
+    // The file may have grown since the sync began, and is then still partly unsynced.
     if (length >= this.length) this.unsafeSinceUs = null;
   }
 
-  /** @param quantile decides which of the unsynced changes are left */
+  /** @param quantile decides which of the unsynced changes survive */
   crash(quantile: number, nowUs: number): void {
     this.writeBack(nowUs);
     const { before } = this;
@@ -130,12 +129,12 @@ export class StoredFile extends DiskFile {
     return this.unsafeSinceUs !== null || this.holes.length > 0;
   }
 
-  /** @param offset where the content begins to change */
+  /** Prepares for a change that starts at `offset`, saving the durable content if the change overwrites it. */
   private change(offset: number, nowUs: number): void {
     this.writeBack(nowUs);
     this.unsafeSinceUs ??= nowUs;
     if (offset >= this.safeLength) return;
-    // From now on no byte is safe, so this is the first change of an earlier one.
+    // This is the first overwrite of durable bytes. Save them, because no byte counts as durable from now on.
     this.before = this.read(0, this.safeLength);
     this.shortest = this.safeLength;
     this.safeLength = 0;

@@ -24,10 +24,13 @@ export const EFFECTS = [
 ] as const;
 export type FaultEffect = (typeof EFFECTS)[number];
 
-/** A scenario has to name the others. */
+/** The default effects. The others are used only if a scenario names them. */
 const USUAL: FaultEffect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
 
-/** Whom an effect on a machine hits: the machine of the step, the receiver of its message, all that run its program, or the main sender of late. */
+/**
+ * The machines that an effect can hit: that of the step, the receiver of its message, all that run its program, or the busiest
+ * recent sender.
+ */
 const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
 export type Victim = (typeof VICTIMS)[number];
 
@@ -46,7 +49,7 @@ export const ON_MESSAGE: readonly FaultEffect[] = [
 /** The effects that end the process of their victim. */
 export const CRASHING: readonly FaultEffect[] = ["crash", "power-cut", "terminate"];
 
-/** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
+/** Special targets that are resolved during the run: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";
 export const EACH = "each";
 export const INTERNAL = "internal";
@@ -56,7 +59,7 @@ export const UNUSUAL = "unusual";
 export const REQUEST = "request";
 export const RESULT = "result";
 
-/** The targets of which a fault hits a share. */
+/** The targets for which a fault hits only a share of the matching steps. */
 export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST, RESULT];
 
 export const isNamed = (target: string): boolean =>
@@ -74,15 +77,15 @@ const faultSchema = z.strictObject({
   effect,
   /** A kind of step as reports name it, `any`, `each`, `internal`, `rare`, `busiest`, `unusual`, `request` or `result`. */
   target,
-  /** Whom the effect hits. Default: `self`. */
+  /** The machine that the effect hits. Default: `self`. */
   on: victim.optional(),
-  /** For `unusual`, `request` and `result`: how likely it hits each such step, until `endMs`. Default: 1. */
+  /** For `unusual`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
   share: z.number().min(0).max(1).optional(),
-  /** Chooses the kind for `any`, `each` and `internal`, and the steps of a share. */
+  /** A random number that selects the kind of step for `any`, `each` and `internal`, and the steps that `share` hits. */
   pick: z.int().min(0).optional(),
-  /** Which occurrence of the target it hits, counted from `startMs`. */
+  /** Which occurrence of the target the fault hits, counted from `startMs`. */
   number: z.int().min(1),
-  /** It also hits each later occurrence, until `endMs`. */
+  /** If true, the fault also hits each later occurrence until `endMs`. */
   persists: z.boolean().optional(),
   /** How long the effect lasts, until `endMs` at most. */
   lastsMs: millis,
@@ -99,7 +102,7 @@ interface AimedSpec {
   readonly each?: Range | undefined;
 }
 
-/** Every order of magnitude in the range is equally likely. */
+/** Draws log-uniformly, so that every order of magnitude in the range is equally likely. */
 function logBetween(draw: Draw, label: string, { min, max }: Range): number {
   return (min + 1) * Math.exp(Math.log((max + 1) / (min + 1)) * draw.uniform(label)) - 1;
 }
@@ -181,11 +184,11 @@ export const aimed = {
         share: Math.round(draw.between("share", spec.share.min, spec.share.max) * 1000) / 1000,
       }),
       ...([ANY, INTERNAL, ...SAMPLED].includes(target) && { pick: draw.int("pick", 0, 9999) }),
-      // Each effect is at another step, so that the faults of one run do not all hit the same message.
+      // Offset the step by the effect's index, so that the faults of one run do not all hit the same message.
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       ...(spec.persists === true && { persists: true }),
-      // Races need short effects, and timeouts long ones: three in ten last to the end, unless they are to happen again.
+      // Races need short effects and timeouts need long ones, so about three in ten last to the end, unless the fault persists.
       lastsMs: wholeMicros(
         spec.each === undefined
           ? (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * length * length)
@@ -195,7 +198,7 @@ export const aimed = {
   },
   machines: () => [],
   forgets: () => [],
-  // Its target is known only at the step, so `sim/engine/run/aim` carries it out.
+  // The target is known only when the step happens, so `sim/engine/run/aim` injects this fault.
   start() {},
   stop() {},
 } satisfies FaultKind<AimedSpec, AimedFault>;

@@ -7,7 +7,7 @@ import type { ClockFault, FaultContext, FieldProblem, Setting } from "./fault-ki
 import { type MachineFault, machineFault } from "./define-fault.ts";
 import { amongShape } from "./fault-places.ts";
 
-/** The parts that all faults of clocks share, given what each does to a clock. */
+/** Builds the parts that all clock faults share, from a function that gives a fault's effect on the clock. */
 function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => ClockFault) {
   return {
     impairsNetwork: false,
@@ -24,7 +24,7 @@ function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => C
   };
 }
 
-/** Clocks may only be wrong in a scenario that sets a limit. */
+/** Rejects a clock fault in a scenario that has no clock skew budget. */
 function checkSkewBudget(kind: string, { clockSkewMs }: Setting): readonly FieldProblem[] {
   if (clockSkewMs > 0) return [];
   const message =
@@ -33,10 +33,10 @@ function checkSkewBudget(kind: string, { clockSkewMs }: Setting): readonly Field
   return [{ field: "kind", message }];
 }
 
-/** Two opposite directions, and a word for either of them. */
+/** The names of two opposite directions, and the name that lets the seed choose. */
 export type Direction = readonly [plus: string, minus: string, either: string];
 
-/** The amount, with the sign of the requested direction. */
+/** Gives the amount the sign of the requested direction, or a random sign for "either". */
 function drawSigned(
   amount: number,
   direction: string,
@@ -47,17 +47,14 @@ function drawSigned(
   return isMinus && amount > 0 ? -amount : amount;
 }
 
-/** The part of a range that does not exceed the maximum, or the maximum alone if there is none. */
+/** Clamps both ends of a range to at most `most`. */
 function upTo(most: number, { min, max }: Range): Range {
   return { min: Math.min(min, most), max: Math.min(max, most) };
 }
 
-/**
- * A fifth. That is far more than the error of any quartz, but possible in a virtual machine that loses clock
- * ticks.
- */
+/** The largest drift, 20%. No quartz is that wrong, but a virtual machine that loses clock ticks can be. */
 const PPM_MAX = 200_000;
-/** How far a clock may be from the exact product, because it shows whole microseconds. */
+/** A margin for the rounding error of a drifting clock, which counts whole microseconds. */
 const ROUNDING_MS = 0.005;
 
 const DRIFT: Direction = ["fast", "slow", "either"];
@@ -77,7 +74,7 @@ export const clockDrift = machineFault({
     direction: z.enum(DRIFT).prefault("either").describe("Which way the rate is wrong."),
   },
   fields: {
-    /** By how many millionths the clock runs too fast. Negative if it runs too slow. */
+    /** How much too fast the clock runs, in parts per million. Negative if it runs too slow. */
     ppm: z.number().min(-PPM_MAX).max(PPM_MAX),
   },
   checkSpec(_spec, setting) {
@@ -101,8 +98,8 @@ export const clockDrift = machineFault({
 });
 
 /**
- * Two faults that make a wall clock wrong by a constant: it is wrong from the start, or it is set while
- * programs run. They do not affect the monotonic clock.
+ * The scenario fields of `clock-offset` and `clock-jump`, which shift the wall clock by a constant and leave the monotonic clock
+ * alone.
  */
 
 interface StepSpec {
@@ -167,12 +164,12 @@ export const clockOffset = machineFault({
 
 const JUMP: Direction = ["forward", "backward", "either"];
 
-/** Whether the only clock is set back for good. No other one disagrees then, so no budget limits that. */
+/** Whether the cluster's only clock is set back permanently. No other clock can disagree, so the skew budget does not apply. */
 function isNewTime({ direction, corrected }: JumpSpec, { machines }: Setting): boolean {
   return machines.length === 1 && direction === "backward" && !corrected;
 }
 
-/** How far that clock is set back if there is no budget to take a default from. */
+/** The default size of a permanent backward jump, if the scenario has no skew budget. */
 const NEW_TIME_BY: Range = { min: 1000, max: 3_600_000 };
 
 function jumpSizeOf(spec: JumpSpec, setting: Setting): Range {

@@ -90,7 +90,7 @@ function hasLinks({ from, to }: LinksSpec): boolean {
 const swizzleSchema = z.strictObject({
   kind: z.literal("swizzle-clog"),
   ...faultWindow,
-  /** When all links of each machine are clogged. */
+  /** The period in which each machine's links are clogged. */
   clogs: z
     .array(z.strictObject({ machine: machineName, ...timeSpan }))
     .min(1)

@@ -47,12 +47,12 @@ export const idleTimeout = linkFault({
     after: durationRange.prefault("200ms..2s").describe("How long a connection may be idle."),
   },
   fields: {
-    /** A connection on which nothing was sent for longer than this is forgotten. */
+    /** A connection that is idle for longer than this is silently dropped. */
     afterMs: positiveMillis,
   },
   needsConnections: true,
   checkSpec: ({ after }) => (after.min === 0 ? [{ field: "after", message: "expected more than 0ms" }] : []),
-  // Weak faults leave connections more time.
+  // Draw from the upper end down, so that a weaker fault allows a longer idle time.
   draw: (spec, { draw }) => ({
     afterMs: wholeMicros(spec.after.max - draw.between("after", 0, 1) * (spec.after.max - spec.after.min)),
   }),

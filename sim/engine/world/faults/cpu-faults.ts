@@ -63,7 +63,7 @@ export const killProcess = machineFault({
     /** The name of one of the system's background processes. With "any", the run chooses one. */
     process: processName,
   },
-  // The machine may need this very process to catch up.
+  // Count this as an impairment, because the machine may need this process to catch up.
   impairsNetwork: true,
   draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>

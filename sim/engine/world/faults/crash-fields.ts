@@ -1,9 +1,9 @@
-/** What the faults that crash a machine share: whether its disk and its kernel survive. */
+/** The fields that all crash faults share: whether the machine's disk and kernel survive. */
 import { z } from "zod";
 import type { FaultyCluster } from "./fault-kind.ts";
 import type { MachineFault } from "./define-fault.ts";
 
-/** The parts that all crashes share after which a machine may keep its disk. */
+/** The scenario field `disk` of crashes after which a machine may keep its disk. */
 
 export const keptOrLost = z
   .enum(["kept", "lost"])
@@ -12,7 +12,7 @@ export const keptOrLost = z
     "Whether the machine still has its disk when it restarts. If the whole machine stops, what it had not synced is lost in part, or all of it.",
   );
 
-/** The field in a plan. If it is missing or false, the disk is lost too. */
+/** The plan field `keepsDisk`. If it is missing or false, the crash also loses the disk. */
 export const keepsDiskField = { keepsDisk: z.boolean().optional() };
 
 export interface DiskSpec {
@@ -33,12 +33,12 @@ export function isForgetting({ keepsDisk }: Crash, { durability }: FaultyCluster
   return keepsDisk !== true || durability === "memory";
 }
 
-/** @param fields those of a scenario or a plan */
+/** Whether a crash, given by its scenario or plan fields, keeps the disk. */
 export function wantsDisk(fields: DiskSpec | Crash): boolean {
   return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
 }
 
-/** The parts of a kind of fault that keeps one machine down. */
+/** The `FaultKind` members shared by faults that keep one machine down. */
 export const crashEffect = {
   forgets: (fault: MachineFault & Crash, cluster: FaultyCluster) =>
     isForgetting(fault, cluster) ? [fault.machine] : [],
@@ -46,7 +46,7 @@ export const crashEffect = {
   needsJournal: wantsDisk,
 };
 
-/** The parts that all crashes share which may kill only the process, and leave the kernel of its machine running. */
+/** The scenario field `stops` of crashes that may kill only the process, and leave the machine's kernel running. */
 export const stopsShape = {
   stops: z
     .enum(["process", "machine"])
@@ -56,7 +56,7 @@ export const stopsShape = {
     ),
 };
 
-/** The field in a plan. If it is missing or false, the whole machine stops. */
+/** The plan field `keepsKernel`. If it is missing or false, the whole machine stops. */
 export const keepsKernelField = { keepsKernel: z.boolean().optional() };
 
 export interface StopsSpec {

@@ -1,4 +1,4 @@
-/** Builds kinds of faults from their own parts. */
+/** Helpers for defining fault kinds without repeating their common parts. */
 import { z } from "zod";
 import type { LinkCondition } from "../network/link-conditions.ts";
 import type { World } from "../world.ts";
@@ -37,7 +37,7 @@ type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
     readonly draw?: (spec: Spec, context: FaultContext) => Own;
   };
 
-/** `specShape` and `fields` are the own fields of a kind, in a scenario and in a plan. */
+/** A fault kind's name and its own fields: `specShape` in a scenario, and `fields` in a plan. */
 interface Named<Kind, Shape, Fields> {
   readonly kind: Kind;
   readonly specShape: Shape;
@@ -66,7 +66,7 @@ function completed(
   };
 }
 
-/** A kind of fault. By default it needs one machine, names none, and makes none forget. */
+/** Defines a fault kind. By default it needs one machine, names no machine, and destroys no data. */
 export function defineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,
@@ -81,8 +81,8 @@ export function defineFault<
 }
 
 /**
- * A kind of fault that hits one machine, which is drawn from those that `among` allows. `fields` are its fields
- * in a plan besides the times and the machine. By default the machine forgets nothing.
+ * Defines a fault kind that hits one machine, drawn from those that `among` allows. `fields` are its plan fields besides the
+ * times and the machine. By default it destroys no data.
  */
 export function machineFault<
   const Kind extends string,
@@ -115,8 +115,8 @@ interface LinkDefinition<Spec, Own> extends Pick<
 }
 
 /**
- * A kind of fault that affects all links, or those that `from` and `to` select. `specShape` and `fields` are its
- * other fields in a scenario and in a plan.
+ * Defines a fault kind that affects all links, or those that `from` and `to` select. `specShape` and `fields` are its other
+ * fields in a scenario and in a plan.
  */
 export function linkFault<
   const Kind extends string,

@@ -48,7 +48,7 @@ export const slowDisk = machineFault({
     factor: factorRange.prefault("10..1000").describe("How many times as long a sync takes."),
   },
   fields: {
-    /** Everything that the machine's disk does takes this many times as long. */
+    /** The factor by which all of the disk's operations are slowed down. */
     factor: delayFactor,
   },
   impairsNetwork: true,

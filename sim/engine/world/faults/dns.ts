@@ -15,7 +15,7 @@ import {
 } from "./crash-fields.ts";
 import { defineFault, machineFault } from "./define-fault.ts";
 
-/** The machine is down for the first quarter of the fault. */
+/** When the machine restarts: it is down for the first quarter of the fault. */
 function backMs({ startMs, endMs }: FaultWindow): number {
   return wholeMicros(startMs + (endMs - startMs) / 4);
 }
@@ -28,7 +28,7 @@ export const staleDns = machineFault({
   fields: {
     ...keepsDiskField,
     ...keepsKernelField,
-    /** Somebody else has the old address, and refuses connections. Otherwise nobody has it, and nothing comes back. */
+    /** If true, another host has the old address and refuses connections. Otherwise packets to it get no response. */
     isTaken: z.boolean().optional(),
   },
   machinesMin: 2,

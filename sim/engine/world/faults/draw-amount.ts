@@ -13,9 +13,7 @@ function fine(share: number): number {
   return Number(share.toPrecision(6));
 }
 
-/**
- * Draws how much of something a fault leaves. Weak faults leave much, so they use the upper end of the range.
- */
+/** Draws how much of a resource, such as bandwidth, a fault leaves. Weaker faults use the upper end of the range. */
 export function drawRest(draw: Draw, label: string, { min, max }: Range): number {
   return Math.round(max - draw.between(label, 0, 1) * (max - min));
 }

@@ -6,14 +6,14 @@ import { DURATION_MS_MAX, type Range } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
 import { type When, whenSchema, type WhenSpec } from "./when.ts";
 
-/** Types of fields that several kinds have in a plan. */
+/** Schemas of fields that several fault kinds use in a plan. */
 export const millis = z.number().min(0).max(DURATION_MS_MAX);
 export const positiveMillis = z.number().min(0.001).max(DURATION_MS_MAX);
 export const periodMillis = z.number().min(1).max(DURATION_MS_MAX);
 export const probability = z.number().min(0).max(1);
 export const delayFactor = z.number().min(1).max(1000);
 
-/** A part of the run, in milliseconds of virtual time. */
+/** The fields of a period of the run, in milliseconds of virtual time. */
 export const timeSpan = { startMs: millis, endMs: millis };
 
 export const machineName = z.string().min(1).max(64);
@@ -31,26 +31,26 @@ export interface FaultWindow {
   readonly leader?: { readonly key: string; readonly placeholder: string } | undefined;
 }
 
-/** The properties of a cluster on which it depends what a fault destroys. */
+/** The properties of a cluster that determine what data a fault destroys. */
 export interface FaultyCluster {
   readonly machines: readonly string[];
-  /** With a journal, everything that a machine confirmed is on its disk. */
+  /** With `journal` (a write-ahead log), everything that a machine acknowledged is on its disk. */
   readonly durability: "memory" | "journal";
 }
 
-/** What a scenario sets for all of its faults. */
+/** The scenario settings that apply to all of its faults. */
 export interface Setting {
   readonly machines: readonly string[];
   readonly places: Places;
-  /** How long a restarted machine needs until it has caught up. */
+  /** How long a restarted machine needs to catch up. */
   readonly catchUpMs: number;
-  /** Width of the band in which all wall clocks stay. */
+  /** The maximum difference between any two wall clocks. */
   readonly clockSkewMs: number;
-  /** Largest error of the rate of clocks, in millionths, if the scenario limits it. */
+  /** The maximum clock drift in parts per million, if the scenario limits it. */
   readonly clockDriftPpm?: number | undefined;
 }
 
-/** What is known when one occurrence of a fault is drawn. */
+/** The inputs for drawing one occurrence of a fault. */
 export interface FaultContext extends FaultWindow, Setting {
   /** The machines to choose from, for kinds that affect a single machine. Never empty. */
   readonly targets: readonly string[];
@@ -59,14 +59,14 @@ export interface FaultContext extends FaultWindow, Setting {
   /** The names of the releases other than the present one. Default: none. */
   readonly releases?: readonly string[] | undefined;
   readonly draw: Draw;
-  /** Numbers the occurrences of one entry of the scenario over all seeds. Default: 0. */
+  /** The index of this occurrence of the scenario entry, counted across all seeds. Default: 0. */
   readonly turn?: number;
 }
 
-/** What a scenario can set for every kind of fault, in milliseconds. */
+/** The scenario fields that every fault kind has, with durations in milliseconds. */
 export interface CommonSpec {
   readonly lasts: Range;
-  /** For faults that wait for a step of the protocol. */
+  /** The protocol step that triggers the fault, if it waits for one. */
   readonly when?: WhenSpec | undefined;
 }
 
@@ -78,34 +78,33 @@ export interface Outage extends FaultWindow {
 /** An event between the start and the end of a fault. */
 export interface FaultStep {
   readonly atMs: number;
-  /** A phrase that follows the name of the kind. */
+  /** Describes the step in reports, after the name of the fault kind. For example: "cuts again". */
   readonly what: string;
   readonly run: (world: World) => void;
 }
 
-/** What a fault does to the clock of a machine. */
+/** The effect of a fault on a machine's clock. */
 export interface ClockFault extends ClockError {
   readonly machine: string;
   /** True if the wall clock keeps its error after the fault. */
   readonly staysWrong: boolean;
 }
 
-/** A problem with one field. Messages show its line. */
+/** A validation error in one field, which is reported with the field's line. */
 export interface FieldProblem {
   readonly field: string;
   readonly message: string;
 }
 
 /**
- * A kind of fault: its fields in a scenario, its fields in a plan, how to draw the one from the other, and
- * what it does to the world.
+ * A fault kind: its fields in a scenario and in a plan, how to draw the plan's from the scenario's, and its effect on the world.
  *
  * @typeParam Spec its fields in a scenario (ranges), without those that all kinds share
  * @typeParam Fault its fields in a plan (exact values)
  */
 export interface FaultKind<Spec, Fault extends FaultWindow> {
   readonly kind: string;
-  /** One sentence that says what happens, and which event in real life it stands for. */
+  /** A short description of the fault and its real-world causes. */
   readonly summary: string;
   /** The kind's own fields in a scenario. All kinds also have `kind`, `count`, `lasts` and `between`. */
   readonly specShape: z.ZodRawShape;
@@ -114,47 +113,47 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
    * How long the fault lasts by default, as a share of the time in which it may happen. Default: 0.05 to 0.3.
    */
   readonly usualShare?: Range;
-  /** Finds problems of a scenario's fields that the schema cannot express. */
+  /** Validates the scenario fields beyond what the schema can express. */
   checkSpec?(spec: Spec & CommonSpec, setting: Setting): readonly FieldProblem[];
-  /** The same for the fields of a plan. */
+  /** Validates the plan fields beyond what the schema can express. */
   checkFault?(fault: Fault): readonly FieldProblem[];
-  /** The fault makes no sense with fewer machines. */
+  /** The minimum number of machines for this fault. */
   readonly machinesMin: number;
   draw(spec: Spec, context: FaultContext): Fault;
-  /** The machines that the fault names. Plans with unknown ones are refused. */
+  /** The machines that the fault names. A plan that names an unknown machine is rejected. */
   machines(fault: Fault): readonly string[];
   /** The machines that lose everything they stored. The fault budget counts them. */
   forgets(fault: Fault, cluster: FaultyCluster): readonly string[];
   /**
-   * When the fault keeps machines down, so that no other fault may do so. Default: those of `forgets`, all
-   * the time.
+   * The periods in which the fault keeps machines down, so that no other fault may. By default, the machines of `forgets` are
+   * down throughout.
    */
   outages?(fault: Fault, cluster: FaultyCluster): readonly Outage[];
-  /** True if its machines are down from its start to its end. Others may crash them at any time meanwhile. */
+  /** True if the fault's machines are down from its start to its end. Other faults may then crash them at any time in between. */
   readonly isOneCrash?: boolean;
-  /** Whether these fields make sense only for machines with a journal. Default: no. */
+  /** Whether a fault with these fields requires machines with a write-ahead log. Default: no. */
   needsJournal?(fields: Spec | Fault): boolean;
-  /** Whether the fault affects only connections. Machines that send messages do not notice it. */
+  /** Whether the fault affects only TCP connections, and not machines that exchange plain messages. */
   readonly needsConnections?: boolean;
-  /** Whether it needs machines that find their cluster by themselves, as servers do. */
+  /** Whether the fault needs machines that discover their cluster by themselves, as servers do. */
   readonly needsDiscovery?: boolean;
-  /** Whether it affects only Node.js programs. */
+  /** Whether the fault affects only Node.js programs. */
   readonly needsPrograms?: boolean;
-  /** Whether it affects only the database behind the system under test. */
+  /** Whether the fault affects only the database behind the system under test. */
   readonly needsOrigin?: boolean;
-  /** What the fault does to a clock, if it affects one. */
+  /** Returns the fault's effect on a clock, for kinds that have one. */
   clockFault?(fault: Fault): ClockFault;
-  /** True if its effect depends on its exact times. It then cannot wait for a step of the protocol. */
+  /** True if the fault's effect depends on its exact times, so that it cannot wait for a protocol step. */
   readonly isTimed?: boolean;
   /** Whether the fault impairs links or disks, so that a machine may be unable to catch up meanwhile. */
   readonly impairsNetwork: boolean;
-  /** The events between start and end, in time order. There must be a limit to their number. */
+  /** The events between the fault's start and end, in time order. Their number must be bounded. */
   steps?(fault: Fault): readonly FaultStep[];
   start(world: World, fault: Fault): void;
   stop(world: World, fault: Fault): void;
 }
 
-/** A kind of fault whose own types are unknown outside its file. */
+/** A fault kind with its field types erased, so that different kinds can share a list. */
 export type AnyFaultKind = FaultKind<unknown, FaultWindow>;
 
 /** A kind of fault with these fields in a plan, besides those of all kinds. */
@@ -165,7 +164,7 @@ export interface KindWith<Kind extends string, Fields extends z.ZodRawShape> ext
   >;
 }
 
-/** One object in place of an intersection, which keeps the published types readable. */
+/** Flattens an intersection into one object type, which keeps the published types readable. */
 type Merged<Shape> = { [Name in keyof Shape]: Shape[Name] } & {};
 
 export type ValuesOf<Shape extends z.ZodRawShape> = z.infer<z.ZodObject<Shape>>;

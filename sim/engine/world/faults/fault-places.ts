@@ -3,15 +3,12 @@ import type { LinkCondition } from "../network/link-conditions.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import type { FieldProblem } from "./fault-kind.ts";
 
-/**
- * Where a fault happens. In every kind, the fields `among`, `from` and `to` contain names of machines and
- * zones, so that unknown ones can be refused everywhere.
- */
+/** The fields that hold machine and zone names in every fault kind, so that unknown names can be rejected in one place. */
 export const PLACE_FIELDS = ["among", "from", "to"] as const;
 
 const placeName = z.string().min(1).max(64);
 
-/** For kinds that affect a single machine. */
+/** The scenario field `among`, for fault kinds that affect a single machine. */
 export const amongShape = {
   among: z
     .union([placeName, z.array(placeName).min(1).max(1000)])
@@ -24,7 +21,7 @@ export interface AmongSpec {
   readonly among?: readonly string[] | undefined;
 }
 
-/** For kinds that affect links. */
+/** The scenario fields `from` and `to`, for fault kinds that affect links. */
 export const linksShape = {
   from: placeName
     .optional()
@@ -34,7 +31,7 @@ export const linksShape = {
     .describe('Only on links to this machine, or to the machines of this zone. Default: "*", to all.'),
 };
 
-/** The same in a plan. */
+/** The plan fields `from` and `to`. */
 export const linksFields = { from: placeName.optional(), to: placeName.optional() };
 
 export interface LinksSpec {
@@ -55,7 +52,7 @@ export function matchesLinks(
   return (sender, receiver) => places.covers(from, sender) && places.covers(to, receiver);
 }
 
-/** Reports names that leave no link between two machines. */
+/** Reports an error if `from` and `to` select the same single machine, and hence no link. */
 export function checkLinks({ from = ANYWHERE, to = ANYWHERE }: LinksSpec, places: Places): FieldProblem[] {
   const senders = machinesAt(places, [from]);
   const [only, ...others] = machinesAt(places, [to]);

@@ -18,7 +18,7 @@ import { rollingRestart } from "./rolling-restart.ts";
 import { originOutage, slowOrigin } from "./origin-faults.ts";
 import { term } from "./term.ts";
 
-/** Every kind of fault. To add one, write its file and name it here. */
+/** All fault kinds. Register a new kind here. */
 const KINDS = [
   partition,
   rollingPartition,
@@ -83,7 +83,7 @@ export function faultKind(kind: string): AnyFaultKind | undefined {
   return faultKinds.find((candidate) => candidate.kind === kind);
 }
 
-/** When a fault keeps machines down. */
+/** The periods in which a fault keeps machines down. */
 export function outagesOf(kind: AnyFaultKind, fault: FaultWindow, cluster: FaultyCluster): readonly Outage[] {
   const { startMs, endMs } = fault;
   return (
@@ -92,7 +92,7 @@ export function outagesOf(kind: AnyFaultKind, fault: FaultWindow, cluster: Fault
   );
 }
 
-/** The kind of a fault whose `kind` has been checked. */
+/** Looks up the definition of a validated fault's kind, and throws if there is none. */
 export function kindOfFault({ kind }: { readonly kind: string }): AnyFaultKind {
   const found = faultKind(kind);
   if (found === undefined) throw new Error(`no fault is called "${kind}"`);

@@ -8,7 +8,7 @@ import type { AmongSpec } from "./fault-places.ts";
 
 const LEADER = "leader";
 
-/** A machine or a zone that is called `leader` keeps the name for itself. */
+/** Whether a fault targets the leader. A machine or zone that is really named `leader` takes precedence. */
 export function aimsAtLeader({ among }: AmongSpec, places: Places): boolean {
   return among?.length === 1 && among[0] === LEADER && machinesAt(places, among).length === 0;
 }

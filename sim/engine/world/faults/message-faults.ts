@@ -10,8 +10,8 @@ import { defineFault, linkFault, machineFault } from "./define-fault.ts";
 import { amongShape, checkLinks, linksShape, matchesLinks } from "./fault-places.ts";
 
 /**
- * Four kinds of faults with the same fields: for a while, links lose, repeat, reorder or damage messages with
- * some probability, in addition to what the network does anyway.
+ * Defines a fault that makes links lose, duplicate, reorder or corrupt messages with some probability, on top of the network's
+ * own.
  */
 
 function shareFault<const Kind extends string>(
@@ -137,7 +137,7 @@ export const slowLink = defineFault({
     to: machineName,
     /** Every message on the link takes this many times as long. */
     factor: delayFactor,
-    /** A fixed latency on top of that. */
+    /** A fixed latency that is added after `factor` is applied. */
     addedMs: millis.optional(),
   },
   machinesMin: 2,
@@ -157,7 +157,7 @@ export const slowLink = defineFault({
   stop: (world, fault) => world.network.lift(fault),
 });
 
-/** The link between the first two machines that match, as the default. */
+/** Returns the first pair of machines, in the given order, whose link matches. */
 function firstLink(machines: readonly string[], matches: (from: string, to: string) => boolean) {
   for (const from of machines) {
     const to = machines.find((machine) => machine !== from && matches(from, machine));

@@ -30,10 +30,7 @@ type Shape = (typeof SHAPES)[number];
 /** The shapes from which a scenario draws by default. */
 const USUAL: readonly Shape[] = ["halves", "isolate-one", "one-way"];
 
-/**
- * With fewer machines, a bridge has no two sides, and a ring in which each machine reaches a majority cuts
- * nothing.
- */
+/** The minimum cluster sizes. With fewer machines a bridge has no two sides, and a majority ring cuts no link. */
 const MACHINES_MIN: Readonly<Partial<Record<Shape, number>>> = { bridge: 3, "majority-ring": 4 };
 
 /** The shapes that cut some machines off from all others. */
@@ -48,7 +45,7 @@ interface PartitionSpec extends AmongSpec, LinksSpec {
 const faultSchema = z.strictObject({
   kind: z.literal("partition"),
   ...faultWindow,
-  /** `sides` if the scenario named them. */
+  /** The partition's shape, which is `sides` if the scenario listed the sides explicitly. */
   shape: z.enum([...SHAPES, "sides"]),
   /**
    * Nothing that one side sends reaches the other. With `one-way`, only messages from `left` to `right` are
@@ -59,7 +56,7 @@ const faultSchema = z.strictObject({
   right: z.array(machineName),
   /** The machine that both sides of a `bridge` reach. */
   bridge: machineName.optional(),
-  /** The partition comes and goes: it is there in the first half of each period, and healed in the second. */
+  /** Makes the partition flap: it is active in the first half of each period, and healed in the second. */
   periodMs: periodMillis.optional(),
 });
 
@@ -97,7 +94,7 @@ function beyondReach(ring: readonly string[]): Matches {
   };
 }
 
-/** How many of the shuffled machines are on the left. */
+/** The number of machines on the left side of a partition of this shape. */
 function leftCountOf(shape: Shape, machineCount: number, random: number): number {
   switch (shape) {
     case "halves":
@@ -115,7 +112,7 @@ function leftCountOf(shape: Shape, machineCount: number, random: number): number
   }
 }
 
-/** When the machines are separated. */
+/** The periods in which the partition is active. */
 export function cutsOf({ startMs, endMs, periodMs }: Partition): FaultWindow[] {
   if (periodMs === undefined) return [{ startMs, endMs }];
   const cuts: FaultWindow[] = [];
@@ -162,7 +159,7 @@ function drawSides(spec: PartitionSpec, { machines, places, targets, draw }: Fau
 function namedSides({ sides, from, to }: PartitionSpec, places: Places): Sides | null {
   if (sides === undefined && from === undefined && to === undefined) return null;
   const [left = [], right = []] = sides ?? [[from ?? ANYWHERE], [to ?? ANYWHERE]];
-  /** A star stands for all machines that the other side does not name. */
+  /** "*" means all machines that the other side does not name. */
   const machinesOf = (side: readonly string[], other: readonly string[]): string[] =>
     machinesAt(places, side).filter(
       (machine) => !side.includes(ANYWHERE) || !machinesAt(places, other).includes(machine),
@@ -196,7 +193,7 @@ function namedSidesProblems(spec: PartitionSpec, places: Places): FieldProblem[]
     : [{ field, message: "expected at least 1 machine on each side" }];
 }
 
-/** Long enough for something to happen between two cuts, and to keep the number of events small. */
+/** The shortest flapping period. It lets something happen between two cuts, and keeps the number of events small. */
 const PERIOD_MS_MIN = 10;
 const PERIODS_MAX = 100_000;
 
@@ -305,7 +302,7 @@ export const partition = {
   steps(fault) {
     const steps: FaultStep[] = [];
     for (const [index, cut] of cutsOf(fault).entries()) {
-      // The fault itself begins the first cut, and ends the last one.
+      // The fault's own `start` begins the first cut, and its `stop` ends the last one.
       if (index > 0)
         steps.push({
           atMs: cut.startMs,

@@ -11,7 +11,7 @@ const CALLS_MAX = 1000;
 
 const REQUEST = new TextEncoder().encode("GET / HTTP/1.0\r\n\r\n");
 
-/** What strangers do in turn when they are connected. */
+/** The behaviours that successive probes cycle through: disconnect, stay silent, reset, or send an HTTP request. */
 const WAYS: readonly ((socket: Socket) => void)[] = [
   (socket) => socket.end(),
   () => {},
@@ -28,11 +28,11 @@ export const portProbe = defineFault({
     ...amongShape,
   },
   fields: {
-    /** Whose ports are tried. */
+    /** The machine whose ports are probed. */
     machine: machineName,
-    /** The machine that connects to them. */
+    /** The machine that opens the connections. */
     from: machineName,
-    /** How often, at equal intervals. */
+    /** The number of probes, which are evenly spaced. */
     calls: z.number().int().min(1).max(CALLS_MAX),
   },
   machinesMin: 2,

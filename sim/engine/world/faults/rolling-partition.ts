@@ -13,7 +13,7 @@ const faultSchema = z.strictObject({
   machines: z.array(machineName).min(1).max(1000),
   /** A machine that reaches all others throughout. */
   bridge: machineName.optional(),
-  /** For how long each is. */
+  /** How long each machine is cut off. */
   periodMs: periodMillis,
 });
 

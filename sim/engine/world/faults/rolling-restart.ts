@@ -27,16 +27,16 @@ import {
 import { defineFault } from "./define-fault.ts";
 
 const fields = {
-  /** In the order in which they restart. Each has an equal share of the time. */
+  /** The machines in restart order. Each gets an equal share of the fault's time. */
   machines: z.array(machineName).min(1).max(1000),
-  /** How long each is down at the beginning of its share. */
+  /** How long each machine is down at the beginning of its share of the time. */
   downMs: positiveMillis,
   /**
    * Programs get SIGTERM, and are killed if they still run after this time. Without this field, or if the
    * system cannot be told to end, the machine crashes at once.
    */
   graceMs: positiveMillis.optional(),
-  /** The release that the machines run from then on. Default: the one before. */
+  /** The release that the machines run after restarting. Default: the one that they ran before. */
   release: releaseName.optional(),
   ...keepsDiskField,
   ...keepsKernelField,
@@ -85,7 +85,7 @@ export const rollingRestart = defineFault({
   checkSpec({ down, lasts, disk, among }, { places, catchUpMs }) {
     const machines = machinesAt(places, among);
     if (down.min === 0) return [{ field: "down", message: "expected more than 0ms" }];
-    // A machine that kept its disk has nothing to catch up with.
+    // A machine that kept its disk needs no time to catch up.
     const restMs = disk === "kept" ? 0 : catchUpMs;
     const needMs = machines.length * (down.max + restMs);
     if (lasts.min > needMs) return [];

@@ -19,7 +19,7 @@ const faultSchema = z.strictObject({
   id: termId,
   /** The term follows the leader of this key. */
   key: z.string().min(1).max(1024),
-  /** Assigns the roles. Of the members that do not lead, the first is the peer and the last is its rival. */
+  /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
   order: z.array(machineName).min(2),
   /**
    * What is cut off first: the old leader, a minority with it, a minority of its followers, or its link to the peer. With `bridge`, two
@@ -51,7 +51,7 @@ const faultSchema = z.strictObject({
   crashes: z.array(machineName).optional(),
   /** The machines in these roles keep their power, even if `crashes` names them. */
   spares: z.array(role).optional(),
-  /** What happened, in the report of a run. For information only. */
+  /** A description of what happened, for the run's report. It has no effect on the run. */
   story: z.string().optional(),
 });
 
@@ -60,7 +60,7 @@ export type TermFault = z.infer<typeof faultSchema>;
 /** The field `during` of an operation. The operation is not sent if the plan lacks the term, or if the term ends first. */
 export const duringSchema = z.strictObject({
   term: termId,
-  /** Sent at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
+  /** When the operation is sent: at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
   stage: z.enum(["start", "electing", "elected"]),
   /** The machine to call: the latest leader, the leader before it, or one of two other members. */
   at: role,
@@ -173,7 +173,7 @@ export const term = {
   },
   machines: ({ order, crashes = [], slowDisks = [] }) => [...new Set([...order, ...crashes, ...slowDisks])],
   forgets: () => [],
-  // Only the run knows the leaders, so `sim/engine/run/terms` carries the fault out.
+  // Leaders are known only during the run, so `sim/engine/run/terms` injects this fault.
   start() {},
   stop() {},
 } satisfies FaultKind<TermSpec, TermFault>;

@@ -10,35 +10,38 @@ import { countRangeBetween, durationRange } from "../quantities/quantity.ts";
 
 const NUMBER_MAX = 1000;
 const NAMES_MAX = 100;
-/** As long as the name of a message of a user's system may be. */
+/** A step name, which may be as long as the message names of a user's system. */
 const stepName = z.string().min(1).max(1000);
 const stepNames = z.array(stepName).min(1).max(NAMES_MAX);
 
-/** The field in a plan. The fault waits from its `startMs` on, and is over at its `endMs` at the latest. */
+/** The plan field `when`. The fault starts waiting at its `startMs`, and is over by its `endMs`. */
 export const whenSchema = z.strictObject({
-  /** Whose step it is. */
+  /** The machine that must take the step. */
   machine: z.string().min(1).max(64),
-  /** One of these three: kinds of messages, or probes and states of the system. Each of the names counts. */
+  /**
+   * Set exactly one of these three. `sends` and `receives` list message kinds, and `reaches` lists probes or states. Any listed
+   * name matches.
+   */
   sends: stepNames.optional(),
   receives: stepNames.optional(),
   reaches: stepNames.optional(),
-  /** The fault begins when this happens for this many times, counted from `startMs`. */
+  /** Which occurrence of the step triggers the fault, counted from `startMs`. */
   number: z.number().int().min(1).max(NUMBER_MAX),
-  /** How long the fault lasts from then on. */
+  /** How long the fault lasts once it is triggered. */
   lastsMs: z.number().min(0).max(2_592_000_000),
 });
 
 export type When = z.infer<typeof whenSchema>;
 
-/** The field of a change of members. It waits for a step of any machine, and begins all the same if none comes. */
+/** The `when` field of a membership change. The change waits for a step of any machine, and begins anyway if none comes. */
 export const changeWhenSchema = whenSchema
   .omit({ machine: true, lastsMs: true })
   .extend({ withinMs: whenSchema.shape.lastsMs });
 
-/** What a fault or a change waits for. */
+/** The step that a fault or a membership change waits for. */
 export type Awaited = Pick<When, StepVerb | "number"> & { readonly machine?: string };
 
-/** Returns null if the fields name no step, or several. */
+/** Converts the `when` fields to a step pattern. Returns null unless they set exactly one verb. */
 export function stepOf(when: Awaited): StepPattern | null {
   const { machine, number } = when;
   const [step, ...others] = STEP_VERBS.flatMap((verb): StepPattern[] => {
@@ -51,7 +54,7 @@ export function stepOf(when: Awaited): StepPattern | null {
 /** The names of the steps that a system has. */
 export type StepNames = Readonly<Record<StepVerb, readonly string[]>>;
 
-/** Stands for a name that the seed chooses. */
+/** A placeholder for a step name that the seed chooses. */
 export const ANY_STEP = "any";
 
 const names = z
@@ -61,7 +64,7 @@ const names = z
 
 const WITHIN_USUAL = "200ms..2s";
 
-/** The same in a scenario. If it has several of the three, the seed chooses one. */
+/** The scenario field `when`. If it sets several of `sends`, `receives` and `reaches`, the seed chooses one. */
 export const whenSpecSchema = z
   .strictObject({
     sends: names.describe(
@@ -94,7 +97,7 @@ export interface DrawnStep {
   readonly waitsMs: number;
 }
 
-/** Returns null if the system has none of the steps. */
+/** Draws the step that a fault waits for. Returns null if the system has none of the requested steps. */
 export function drawStep(spec: WhenSpec, known: StepNames, draw: Draw): DrawnStep | null {
   const possible = STEP_VERBS.flatMap((verb): { readonly [Verb in StepVerb]?: string[] }[] => {
     const wanted = spec[verb] ?? [];

@@ -5,9 +5,9 @@ export type ClaimKind = "commit" | "leader";
 
 export interface Claim {
   readonly group: string;
-  /** A log index or a term. */
+  /** The position that the claim is about: a log index or a term. */
   readonly position: number;
-  /** JSON text. The order of object properties does not matter. */
+  /** The claimed value as JSON. The order of object properties does not matter. */
   readonly value: string;
   readonly machine: string;
   readonly incarnation: number;
@@ -20,7 +20,7 @@ export interface ComparedClaims {
   readonly firstAtUs: readonly number[];
   /** The first claim of each position, in no particular order. The record of a run keeps them only for elections. */
   readonly firstClaims?: readonly Claim[];
-  /** When a claim was compared with that of another machine or incarnation. */
+  /** The times at which a claim was compared with that of another machine or incarnation. */
   readonly comparedAtUs: readonly number[];
   /** Whether two different machines claimed one position at any time of the run. */
   readonly spansMachines?: boolean | undefined;

@@ -8,34 +8,34 @@ const measuredUs = z
   .max(DURATION_MS_MAX * 1000);
 const wholeUs = measuredUs.int();
 
-/** What is the same for all policies. */
+/** The CPU costs that are the same for all policies, in microseconds. */
 export const systemCostsSchema = z.strictObject({
-  /** For waking a process that had nothing to do. */
+  /** The cost of waking an idle process. */
   wakeUs: measuredUs,
-  /** For a system call on the socket to a peer. */
+  /** The cost of one read or write system call on the socket to a peer. */
   readUs: measuredUs,
   writeUs: measuredUs,
-  /** For writing the reply to a client. */
+  /** The cost of writing the reply to a client. */
   replyUs: measuredUs,
-  /** For 1,000 bytes that are read or written. */
+  /** The cost per 1,000 bytes read or written. */
   kilobyteUs: measuredUs,
-  /** For an entry of the write-ahead log, and for 1,000 bytes of it. */
+  /** The cost of appending to the write-ahead log, per entry and per 1,000 bytes. */
   appendUs: measuredUs,
   appendedKilobyteUs: measuredUs,
-  /** For a sync of the disk, apart from the wait for it. */
+  /** The CPU cost of a disk sync, not counting the wait for it. */
   syncUs: measuredUs,
-  /** For an operation, in its client. It counts only if machines share cores. */
+  /** The cost of an operation in its client, which matters only if machines share cores. */
   clientUs: measuredUs,
 });
 
 const messageCostSchema = z.strictObject({ eachUs: measuredUs, recordUs: measuredUs });
 
-/** What the code of one policy costs. */
+/** The CPU costs of one policy's code, in microseconds. */
 export const handlerCostsSchema = z.strictObject({
-  /** On the machine that the client calls, with reading the request. All operations but `get` count as `set`. */
+  /** The cost of an operation on the machine that the client calls, including reading the request. All but `get` count as `set`. */
   getUs: measuredUs,
   setUs: measuredUs,
-  /** On the receiver, by kind: for the message, and for each record in it. */
+  /** The cost of receiving each kind of message, per message and per record in it. */
   messages: z.record(z.string().max(200), messageCostSchema),
   otherMessages: messageCostSchema,
 });
@@ -43,17 +43,17 @@ export const handlerCostsSchema = z.strictObject({
 export const CORES_MAX = 1024;
 
 export const cpuCostsSchema = z.strictObject({
-  /** For an operation, on the machine that its client calls. */
+  /** The cost of an operation on the machine that its client calls. */
   operationUs: wholeUs,
-  /** For a message, on the sender and again on the receiver. */
+  /** The cost of a message, charged to both the sender and the receiver. */
   messageUs: wholeUs,
-  /** For 1,000 bytes of a message, in addition. */
+  /** The additional cost per 1,000 bytes of a message. */
   kilobyteUs: wholeUs,
-  /** For a sync of the disk, apart from the wait for it. */
+  /** The CPU cost of a disk sync, not counting the wait for it. */
   syncUs: wholeUs,
-  /** What `calibrate` has measured. It takes the place of the costs above. */
+  /** The costs that `calibrate` measured. If present, they replace the assumed costs. */
   measured: z.strictObject({ system: systemCostsSchema, handlers: handlerCostsSchema }).optional(),
-  /** All machines share so many cores. Default: each has its own. */
+  /** The number of cores that all machines share. By default each machine has its own. */
   cores: z.int().min(1).max(CORES_MAX).optional(),
 });
 
@@ -61,7 +61,7 @@ export type CpuCosts = z.infer<typeof cpuCostsSchema>;
 export type SystemCosts = z.infer<typeof systemCostsSchema>;
 export type HandlerCosts = z.infer<typeof handlerCostsSchema>;
 
-/** What the cost of handling a message depends on. */
+/** The properties of a message that determine its handling cost. */
 export interface MessageWork {
   readonly kind: string;
   readonly records: number;

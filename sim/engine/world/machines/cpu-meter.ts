@@ -6,28 +6,28 @@ import type { NetworkPort } from "./machine-env.ts";
 import type { Processor } from "./processor.ts";
 import { SharedCores } from "./shared-cores.ts";
 
-/** @param isBehind the frame is in the same write as the one before */
+/** @param isBehind whether the frame shares a write with the previous frame */
 type Transmit = (isBehind: boolean) => void;
 
 export interface CpuMeter {
-  /** What an arrival costs before it takes effect. */
+  /** The CPU time that an incoming frame costs before it is handled. */
   arrivalUs(from: string, frame: Uint8Array): number;
-  /** The same for the call of a client. */
+  /** The CPU time that a client's call costs before it is handled. */
   callUs(f: string, input: unknown): number;
   answer(output: unknown): void;
   /** Calls `transmit` when the frame leaves the machine. */
   send(to: string, frame: Uint8Array, transmit: Transmit): void;
   append(bytes: number): void;
   sync(): void;
-  /** The disk as the program on the machine gets it. */
+  /** Wraps the disk port so that syncs wait for the machine's event loop. */
   paced(disk: DiskPort): DiskPort;
-  /** What was not sent yet is lost. */
+  /** Drops the frames that have not been sent yet. */
   crash(): void;
 }
 
 export type CreateCpuMeter = (processor: Processor, lane: number) => CpuMeter;
 
-/** The meters of one run, which may share cores. */
+/** Returns a factory for the CPU meters of one run, which may share cores. */
 export function createCpuMeters(
   kernel: Kernel,
   costs: CpuCosts,
@@ -42,7 +42,7 @@ export function createCpuMeters(
   };
 }
 
-/** Each message costs the same, and leaves at once. */
+/** The simple cost model, in which each message has a fixed cost and leaves at once. */
 function assumedCosts(
   { operationUs, messageUs, kilobyteUs, syncUs }: CpuCosts,
   processor: Processor,
@@ -73,7 +73,7 @@ interface EventLoopParts {
   readonly handlers: HandlerCosts;
 }
 
-/** What goes to one peer in one system call. */
+/** The frames that are sent to one peer in one system call. */
 interface Write {
   bytes: number;
   readonly frames: Transmit[];
@@ -82,12 +82,12 @@ interface Write {
 /** A link keeps its order by delivering a frame this long after the one before it. */
 const BEHIND_US = 1;
 
-/** A Node.js process: it handles all input that waits, and then writes once to each peer. */
+/** The measured cost model, of a Node.js process that handles all waiting input and then writes once to each peer. */
 class EventLoop implements CpuMeter {
   private readonly parts: EventLoopParts;
   private readonly writes = new Map<string, Write>();
   private readonly heardAtUs = new Map<string, number>();
-  /** The kernel counts whole microseconds. This is what was not charged yet. */
+  /** The fraction of a microsecond that has not been charged yet, because the kernel counts whole microseconds. */
   private restUs = 0;
 
   constructor(parts: EventLoopParts) {
@@ -118,7 +118,7 @@ class EventLoop implements CpuMeter {
 
   send(to: string, frame: Uint8Array, transmit: Transmit): void {
     const { writes } = this;
-    // After the promises of this event, so behind the work that they put off to the end of the turn.
+    // Queue the flush after this event's promise jobs, so that it follows any work that they defer to the end of the turn.
     if (writes.size === 0) void Promise.resolve().then(() => this.parts.processor.enter(() => this.flush()));
     const write = writes.get(to) ?? { bytes: 0, frames: [] };
     writes.set(to, write);
@@ -135,7 +135,7 @@ class EventLoop implements CpuMeter {
     this.spend(this.parts.system.syncUs);
   }
 
-  /** A sync takes two turns of the event loop, for its write and its end. All that are asked for meanwhile share the next one. */
+  /** A sync takes two turns of the event loop: one to start and one to finish. All syncs requested meanwhile share the next one. */
   paced(disk: DiskPort): DiskPort {
     const turn = (): Promise<void> => new Promise((resolve) => this.parts.processor.enter(resolve));
     let last: Promise<unknown> = Promise.resolve();

@@ -4,30 +4,30 @@ import { type Claim, type ClaimKind, ClaimLedger, type ClaimsByKind } from "./cl
 import { Moments } from "../moments.ts";
 
 /**
- * Functions that the code of the system calls at its hook points. `SystemHooks` says what each kind is for.
- * The harness knows hook points only by their names.
+ * The functions that the system's code calls at its hook points; `SystemHooks` explains each. The harness knows the points only
+ * by name.
  */
 export interface MachineHooks {
-  /** Whether to take the detour now. The plan says how often. */
+  /** Whether to take a detour (a rare but legal code path) now. The plan sets the probability. */
   maybe(detour: string): boolean;
   /** Records that something rare has happened. */
   sometimes(probe: string): void;
-  /** A step that a fault can wait for, and that is no coverage mark. */
+  /** Marks a step that a fault can wait for, without counting it as coverage. */
   reaches?(step: string): void;
-  /** Records an event that checks need to know about, such as an eviction. It is no part of the trace. */
+  /** Records an event that checks need to know about, such as an eviction. It is not traced. */
   onKey?(event: string, key: string): void;
-  /** Records a fact on which all machines must agree. It is no part of the trace. */
+  /** Records a fact on which all machines must agree. It is not traced. */
   claim?(kind: ClaimKind, claim: Omit<Claim, "machine" | "atUs">): void;
   /** Throws a {@link MachineStopped} if the machine crashes at this point. */
   crashpoint(point: string): void;
 }
 
-/** Ends the code of a machine that has just crashed. Whatever that code still does has no effect. */
+/** Thrown to unwind the code of a machine that has just crashed. Anything that code still does has no effect. */
 export class MachineStopped extends Error {
   override readonly name = "MachineStopped";
 }
 
-/** What hooks need to know about one incarnation of a machine. */
+/** The parts of a machine's incarnation that hooks need. */
 export interface HookedIncarnation {
   readonly id: string;
   readonly isAlive: boolean;
@@ -50,9 +50,9 @@ interface KeyEvent {
 export interface HookBoard {
   readonly keyEvents: readonly KeyEvent[];
   readonly claims: ClaimsByKind;
-  /** When each of the probes fired first that did, in microseconds. */
+  /** When each probe first fired, in microseconds. */
   readonly reached: ReadonlyMap<string, number>;
-  /** How often each of them fired. */
+  /** How often each probe fired. */
   readonly hits: ReadonlyMap<string, number>;
   /** The detours that were taken, and the crash points at which a machine crashed. */
   readonly taken: ReadonlySet<string>;
@@ -80,7 +80,7 @@ interface Trap {
   hitsLeft: number;
 }
 
-/** Detours have ordinals of their own within a cause, apart from those of links and random numbers. */
+/** An offset that gives detours their own ordinal counters within a cause, apart from links and random numbers. */
 const DETOUR_PLACES = 0x08000000;
 const DETOUR_PLACE_MASK = 0x07ffffff;
 

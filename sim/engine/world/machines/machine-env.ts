@@ -1,4 +1,4 @@
-/** What one incarnation of a machine gets from its world. */
+/** The environment that the simulated world gives to one incarnation of a machine. */
 import type { Clock } from "@phyxius/clock";
 import type { MachineHooks } from "./hooks.ts";
 import { lazyProperty } from "../lazy-property.ts";
@@ -15,10 +15,10 @@ export interface NetworkPort {
   onReset(callback: (peer: string) => void): void;
 }
 
-/** An entry that a machine wrote to its own journal. */
+/** An entry that a machine wrote to its audit log. */
 export interface JournalNote {
   readonly type: string;
-  /** The system's number of the operation that it belongs to. Null for background work. */
+  /** The system's own id of the operation that the entry belongs to, or null for background work. */
   readonly operation: string | null;
   readonly edge: "start" | "end" | null;
   /** Further fields, for the trace only. */
@@ -30,14 +30,14 @@ export interface JournalNote {
 /** Everything that one incarnation of a machine may use. None of it works after the end of that incarnation. */
 export interface MachineEnv {
   readonly id: string;
-  /** The name that the program goes by in place of `id`, after the fault `new-name`. */
+  /** The name that the program uses instead of `id`, after a `new-name` fault. */
   readonly newName?: string | undefined;
   /** 1 for the first incarnation, and one more after each restart. */
   readonly incarnation: number;
   /** The release of the system that the machine runs: `present`, or the name of another one. */
   readonly release: string;
   readonly clock: Clock;
-  /** The time of the run in microseconds, which no machine knows. Only for checks. */
+  /** The true time of the run in microseconds. Only checks may use it, since no real machine could know it. */
   trueUs(): number;
   /** The timers behind the clock, for programs with a clock of their own. */
   readonly timers: MachineTimers;
@@ -46,15 +46,15 @@ export interface MachineEnv {
   readonly sockets: SocketsPort;
   /** The disk. Its content survives the incarnation, unless a fault destroys it. Created when first used. */
   readonly disk: DiskPort;
-  /** Uniform in [0, 1), from the plan's seed. */
+  /** Returns a uniform number in [0, 1), derived from the plan's seed. */
   random(): number;
-  /** Its program calculates for so many microseconds from now on, and does nothing else. Only the longest of several times counts. */
+  /** Blocks the machine for `us` microseconds from now, as a long computation would. Overlapping calls do not add up. */
   keepBusy(us: number): void;
   readonly hooks: MachineHooks;
-  /** Reports an entry of the machine's own journal to the harness. */
+  /** Reports an entry of the machine's audit log to the harness. */
   journal(entry: JournalNote): void;
 }
 
-/** These add the parts of an environment that are created when they are first used. */
+/** Helpers that add the lazily created `sockets` and `disk` properties to an environment. */
 export const withSockets = lazyProperty("sockets");
 export const withDisk = lazyProperty("disk");

@@ -1,9 +1,9 @@
-/** A machine keeps its id for the whole run. The fault `new-name` changes only the name that its program goes by. */
+/** A machine keeps its id for the whole run. The fault `new-name` changes only the name that its program uses. */
 
-/** No id of a machine contains this character. */
+/** A character that no machine id contains. */
 const SEPARATOR = "~";
 
-/** For example, the second name of n1 is `n1~2`. */
+/** The name of a renamed machine. For example, the second name of n1 is `n1~2`. */
 export function laterName(machine: string, number: number): string {
   return `${machine}${SEPARATOR}${number}`;
 }

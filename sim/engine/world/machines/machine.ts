@@ -1,8 +1,7 @@
 /**
- * A machine and its incarnations. A crash ends an incarnation and drops its timers. A restart begins the next one, with a
- * higher incarnation number. Each incarnation starts the system with the same options, like a program that is
- * started again, and nothing else tells it that there was an earlier one. Actions of an incarnation that is over are
- * dropped and counted.
+ * A machine and its incarnations. A crash ends an incarnation and drops its timers, and a restart begins the next one. Each
+ * incarnation boots the system with the same options, and only its number shows that there was an earlier one. Actions of an
+ * incarnation that has ended are dropped and counted.
  */
 import { backgroundCause } from "../../kernel/cause.ts";
 import { site, type Site } from "../../kernel/choices.ts";
@@ -21,7 +20,7 @@ import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
 import { type JournalNote, type MachineEnv, withDisk, withSockets } from "./machine-env.ts";
 
-/** What machines need from the run. */
+/** The callbacks through which machines talk to the run. */
 export interface MachineObserver {
   /** Starts the system in a new incarnation. */
   boot(env: MachineEnv): void;
@@ -32,32 +31,32 @@ export interface MachineObserver {
   processes(machine: string): readonly string[];
   /** All background processes of the system, on any machine and under any subject. */
   readonly allProcesses: readonly string[];
-  /** Makes one of them fail. */
+  /** Makes a background process fail. */
   kill(machine: string, process: string): void;
   journal(machine: string, incarnation: number, note: JournalNote): void;
   error(machine: string, error: unknown): void;
 }
 
 export interface CrashOptions {
-  /** Otherwise the machine restarts with an empty disk. */
+  /** Whether the disk survives the crash. Otherwise the machine restarts with an empty one. */
   readonly keepsDisk?: boolean | undefined;
-  /** Only the process is killed. Unsynced data stays in the kernel, and connections close as after an exit. */
+  /** If true, only the process is killed: unsynced data stays in the kernel, and connections close as after an exit. */
   readonly keepsKernel?: boolean | undefined;
-  /** Peers get no resets, and nobody answers at the machine's address until it restarts. */
+  /** If true, peers get no resets, and the machine's address is unresponsive until it restarts. */
   readonly isSilent?: boolean | undefined;
 }
 
 export interface Machine extends Endpoint {
   readonly incarnation: number;
   readonly bootedAtUs: number;
-  /** How many actions of incarnations that were over have been dropped. */
+  /** The number of actions that were dropped because their incarnation had ended. */
   readonly ghostCount: number;
   readonly processor: Processor;
-  /** Null if work takes no time. */
+  /** The machine's CPU meter, or null if the plan has no CPU costs. */
   readonly cpu: CpuMeter | null;
   readonly hardware: HardwareClock;
   readonly disk: SimulatedDisk;
-  /** @param release what the machine runs from now on; by default what it ran before */
+  /** @param release the release to run from now on; by default the previous one */
   start(release?: string): void;
   /** Gives later incarnations a name that the machine has not had before. */
   rename(): void;
@@ -98,22 +97,22 @@ export interface MachineOptions {
   /** The machine's own lane in the kernel, from 1. */
   readonly lane: number;
   readonly peers: readonly string[];
-  /** A function, because the network is created after the machines. */
+  /** Returns the network, which is created after the machines. */
   readonly network: () => Network;
-  /** A function, because few runs need sockets. */
+  /** Returns the socket layer, which is created lazily because few runs need it. */
   readonly sockets: () => WorldSockets;
   readonly hooks: HookBoard;
   readonly observer: MachineObserver;
   readonly createDisk: (host: DiskHost) => SimulatedDisk;
   /**
-   * What the monotonic clock shows at the start of the run, if the clock of each later incarnation begins at 0. Null
-   * if one clock runs through all incarnations.
+   * The monotonic clock's reading at the start of the run, if each later incarnation's clock starts at 0. Null if one clock runs
+   * through all incarnations.
    */
   readonly uptimeUs: number | null;
-  /** See `createMachineTimers`. */
+  /** When the machine's clock freezes; see `createMachineTimers`. */
   readonly stillFromUs: number;
   readonly wallStartMs?: number | undefined;
-  /** The release that it runs at first. */
+  /** The release that the machine runs at first. */
   readonly release: string;
   readonly createProcessor: CreateProcessor;
   readonly createCpuMeter: CreateCpuMeter | null;
@@ -123,10 +122,7 @@ export function createMachine(kernel: Kernel, options: MachineOptions): Machine 
   return new SimulatedMachine(kernel, options);
 }
 
-/**
- * This is a class for the reason given in `kernel.ts`: the objects of all runs then have the same hidden
- * class.
- */
+/** A class instead of a closure, so that the machines of all runs share one V8 hidden class; see `kernel.ts`. */
 class SimulatedMachine implements Machine {
   readonly id: string;
   readonly lane: number;
@@ -158,7 +154,7 @@ class SimulatedMachine implements Machine {
   private release: string;
   private nameCount = 1;
   private busyUntilUs = 0;
-  /** When its program has calculated enough. Null while it does not. */
+  /** The event that ends the current `keepBusy` period, or null if there is none. */
   private rest: Scheduled | null = null;
 
   constructor(kernel: Kernel, options: MachineOptions) {
@@ -183,7 +179,7 @@ class SimulatedMachine implements Machine {
     this.countsAnew = uptimeUs !== null;
   }
 
-  /** Created late, because most systems use no disk. */
+  /** The disk is created lazily, because most systems use none. */
   get disk(): SimulatedDisk {
     this.ownDisk ??= this.createDisk(this);
     return this.ownDisk;
@@ -331,9 +327,7 @@ class SimulatedMachine implements Machine {
     }
   }
 
-  /**
-   * A callback that throws would end an event handler of a real process, but it must not end the simulation.
-   */
+  /** Reports an error that a callback of the system threw, so that it does not end the simulation. */
   private reportError(error: unknown): void {
     if (error instanceof MachineStopped) return;
     this.observer.error(this.id, error);
@@ -354,7 +348,7 @@ class SimulatedMachine implements Machine {
     });
   }
 
-  /** What a program had left to calculate does not delay the next one. */
+  /** Cancels a `keepBusy` period, so that it does not delay the next incarnation. */
   private stopCalculating(): void {
     if (this.rest === null) return;
     this.kernel.cancel(this.rest);
@@ -430,5 +424,5 @@ class SimulatedMachine implements Machine {
   }
 }
 
-/** Random numbers of a machine have ordinals of their own within a cause, apart from those of links. */
+/** An offset that gives a machine's random numbers their own ordinal counters within a cause, apart from links. */
 const RANDOM_PLACES = 0x10000000;

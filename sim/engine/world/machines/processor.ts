@@ -5,19 +5,17 @@ import type { TimeSpan } from "../../kernel/time-span.ts";
 import type { SharedCores } from "./shared-cores.ts";
 
 /**
- * Decides when the code of a machine runs. While the machine is busy, arrivals, timers, calls and resets wait
- * in a queue. When it is free again, each runs as one kernel event, in order. Time and the machine's clock go
- * on meanwhile. Two kinds of faults use this:
- *
+ * Decides when the code of a machine runs. While the machine is busy, arrivals, timers, calls and resets wait in a queue. When it
+ * is free again, each runs as one kernel event, in order. Time and the machine's clock go on meanwhile. Two kinds of faults use
+ * this:
  * - A pause: nothing runs until it is over. Then everything in the queue runs at once, in order.
- * - A slow processor: each event takes effect at the end of the time that it costs. So the machine answers
- *   late even if it has nothing else to do.
+ * - A slow processor: each event takes effect at the end of the time that it costs, so even an idle machine responds late.
  *
- * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost. What the
- * machine then spends delays the next event.
+ * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost, and any CPU time that it
+ * then spends delays the next event.
  */
 
-/** What keeps a processor busy. If there are several, any pause stops it, and the largest cost applies. */
+/** A fault's load on a processor. With several, any pause stops it, and the largest cost applies. */
 export interface Burden {
   readonly isPaused?: boolean;
   /** How many microseconds each event takes. A whole number. */
@@ -39,14 +37,11 @@ export const createProcessor: CreateProcessor = (kernel, machine, lane) =>
 const AT_ONCE = -1;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/**
- * This is a class for the reason given in `kernel.ts`: the objects of all runs then have the same hidden
- * class.
- */
+/** A class instead of a closure, so that the processors of all runs share one V8 hidden class; see `kernel.ts`. */
 export class Processor {
   /** True if there are no burdens, queued events or countdowns. Callers may then run their event directly. */
   isFree = true;
-  /** The CPU costs so far. Burdens do not count. */
+  /** The CPU time used so far, not counting delays imposed by faults. */
   usedUs = 0;
 
   private readonly kernel: Kernel;
@@ -54,22 +49,22 @@ export class Processor {
   private readonly lane: number;
   private readonly burdens = new Map<object, Burden>();
   private readonly countdowns = new Map<object, Countdown>();
-  /** The queue. Its first event is at index `next`, unless it was cancelled. */
+  /** The queue of waiting events. Its head is at index `next`, unless that event was cancelled. */
   private waiting: Scheduled[] = [];
   private next = 0;
   private isPaused = false;
   private costUs = 0;
-  /** What queued events cost besides. Null unless the plan has CPU costs. */
+  /** The CPU cost of each queued event, on top of `costUs`. Null unless the plan has CPU costs. */
   private ownCostsUs: Map<Scheduled, number> | null = null;
   /** Null if the machine has a core of its own. */
   private cores: SharedCores | null = null;
-  /** What an event costs besides if the machine was idle. */
+  /** The extra cost of an event that finds the machine idle. */
   private wakeUs = 0;
   /** When the last event ran. */
   private ranAtUs = 0;
   /** No event begins before this time. See `spend`. */
   private spentUntilUs = 0;
-  /** In a pause: the time that the first event in the queue still costs. */
+  /** During a pause, the remaining cost of the first event in the queue. */
   private leftUs = 0;
   /** Since when the machine has been busy without a break. Null while it is free. */
   private busySinceUs: number | null = null;
@@ -81,7 +76,7 @@ export class Processor {
     this.lane = lane;
   }
 
-  /** When the machine was busy until now, in time order. */
+  /** The periods in which the machine has been busy so far, in time order. */
   get busy(): readonly TimeSpan[] {
     if (this.busySinceUs === null) return this.pastBusy;
     return [...this.pastBusy, { fromUs: this.busySinceUs, untilUs: this.kernel.nowUs }];
@@ -91,7 +86,7 @@ export class Processor {
     return this.ownCostsUs !== null;
   }
 
-  /** From now on, `enter` and `spend` may be given costs. */
+  /** Turns on CPU accounting, after which `enter` and `spend` may be given costs. */
   enableCosts(cores: SharedCores | null = null, wakeUs = 0): void {
     this.cores = cores;
     this.wakeUs = wakeUs;
@@ -105,7 +100,7 @@ export class Processor {
     this.usedUs += us;
     this.spentUntilUs = this.endOf(us);
     const event = this.first();
-    // With shared cores, the event has booked its time already. It only must not end before this work.
+    // Delay the next queued event. With shared cores it has already booked its time, and must only not end before this work.
     if (event !== undefined && event.due !== NEVER)
       kernel.reschedule(event, Math.max(event.due + us, this.spentUntilUs));
     return this.spentUntilUs;
@@ -160,7 +155,7 @@ export class Processor {
     return event;
   }
 
-  /** Cancels an event that waits for its time or in the queue. */
+  /** Cancels an event, whether it is waiting for its due time or in the queue. */
   cancel(event: Scheduled): void {
     if (this.isFree) {
       this.kernel.cancel(event);
@@ -196,7 +191,7 @@ export class Processor {
     }
   }
 
-  /** Schedules the first event of the queue, which costs at most `leftUsMax` if it has begun. */
+  /** Schedules the first event of the queue. `leftUsMax` caps its cost if it has already been partly served. */
   private serveNext(leftUsMax = NEVER): void {
     const { kernel } = this;
     const event = this.first();
@@ -212,7 +207,7 @@ export class Processor {
     kernel.reschedule(event, this.isPaused ? NEVER : this.endOf(this.leftUs));
   }
 
-  /** When work ends that begins as soon as it can. */
+  /** When `us` of work would end if it started as soon as possible. Books a shared core if there are any. */
   private endOf(us: number): number {
     const readyUs = Math.max(this.kernel.nowUs, this.spentUntilUs);
     return this.cores === null ? readyUs + us : this.cores.run(readyUs, us);

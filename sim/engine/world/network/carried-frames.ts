@@ -22,7 +22,7 @@ export class CarriedFrames {
   private readonly kernel: Kernel;
   private readonly describe: (frame: Uint8Array) => unknown;
   private readonly notes: FrameNotes;
-  /** By sender and receiver, in the order in which they were sent. */
+  /** The frames in flight on each link, in the order in which they were sent. */
   private readonly underWay = new Map<string, Sent[]>();
 
   constructor(kernel: Kernel, describe: (frame: Uint8Array) => unknown, notes: FrameNotes) {
@@ -57,13 +57,12 @@ export class CarriedFrames {
     else sent.push({ frame, event });
   }
 
-  /** @returns the very object that was sent, so that whoever stored something about a frame recognizes it */
+  /** @returns the same object that was sent, so that maps keyed by the frame still find it */
   private noteReceived(machine: Endpoint, from: string, frame: Uint8Array): Uint8Array {
     const { kernel } = this;
     const sent = this.underWay.get(`${from}>${machine.id}`) ?? [];
     const place = sent.findIndex((each) => isSame(each.frame, frame));
-    // A connection keeps the order. So an earlier frame that has not arrived was lost with an earlier
-    // connection.
+    // A connection keeps the order, so any earlier frame that has not arrived was lost with an earlier connection.
     const [own] = sent.splice(0, place + 1).slice(-1);
     if (kernel.isTracing) {
       kernel.trace("net.deliver", machine.id, { from, message: this.describe(frame) }, own?.event);

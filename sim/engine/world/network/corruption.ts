@@ -3,7 +3,7 @@ import { type Chooser, site, type Site } from "../../kernel/choices.ts";
 import type { Kernel } from "../../kernel/kernel.ts";
 import { type Endpoint, type Link, linkLabel } from "./link.ts";
 
-/** Any useful checksum of a link detects so few flipped bits. A weak one sometimes misses them. */
+/** The most bits flipped in one frame. Any good checksum detects this many, but a weak one sometimes misses them. */
 export const FLIPS_MAX = 3;
 
 /** The identities of a link's choices: whether a frame is damaged, in how many bits, and in which. */

@@ -37,8 +37,7 @@ export function createJourneys(
         : (samplers.get(ownKindOf?.(frame) ?? "") ?? samplers.get(kindOf(frame) ?? "") ?? null),
     extraUs(from, to, chooser, cause) {
       if (from === to && slowLoopback !== true) return 0;
-      // Messages between two listed machines, and between a listed machine and any other, are delayed if the
-      // listed one is not near.
+      // A message is delayed if its listed end (the receiver, or else the sender) is not the near machine.
       const machine = isListed.has(to) ? to : from;
       if (!isListed.has(machine)) return 0;
       // There is one choice for each cause, so all messages of an operation find the same machine near.

@@ -10,14 +10,14 @@ import { normalQuantile } from "./normal.ts";
  */
 
 export const LATENCY_MS_MAX = 86_400_000;
-/** With a lower shape, single delays would last for centuries. */
+/** The lowest Pareto shape. With a lower one, single delays would last for centuries. */
 export const PARETO_SHAPE_MIN = 0.5;
 export const PARETO_SHAPE_MAX = 1000;
 
 export const delayMs = z.number().min(0).max(LATENCY_MS_MAX);
 const positive = z.number().positive().max(LATENCY_MS_MAX);
 
-/** The models as a plan contains them. */
+/** The plan schemas of the simple latency models. */
 export const simpleLatencySchemas = [
   z.strictObject({ kind: z.literal("constant"), ms: delayMs }),
   z.strictObject({ kind: z.literal("uniform"), minMs: delayMs, maxMs: positive }),

@@ -15,18 +15,18 @@ import { SurvivalCurve } from "./survival-curve.ts";
 /** The resolution of quantiles, which is that of the choices of a run. */
 const RESOLUTION = 4_294_967_296;
 const CELLS_PER_UNIT = 16;
-/** More than the log-odds of any quantile that a choice can have, except 0. */
+/** An upper bound on the absolute log-odds of any nonzero quantile. */
 const ODDS_MAX = 23;
 const CELLS = 2 * ODDS_MAX * CELLS_PER_UNIT;
-/** The relative error that a delay may have: a few rounding errors. */
+/** The relative error that a computed delay may have, which equals a few rounding errors. */
 const ERROR_MAX = 1e-14;
-/** More than bisection alone would need. */
+/** The iteration limit of the solver, which is more than bisection alone would need. */
 const STEPS_MAX = 200;
-/** More than the error of the parts' own quantile functions, which may make the bracket too narrow. */
+/** Widens the bracket by more than the error of the parts' own quantile functions, so that it contains the solution. */
 const SLACK = 1e-8;
 
 export interface WeightedLatency {
-  /** Relative to the other weights. */
+  /** The part's weight, relative to those of the other parts. */
   readonly weight: number;
   readonly model: SimpleLatency;
 }
@@ -71,7 +71,10 @@ class Mixture {
     return ms;
   }
 
-  /** The quantile of a mixture lies between the smallest and the largest of those of its parts. */
+  /**
+   * Solves without the table, using the fact that a mixture's quantile lies between the smallest and largest of its parts'
+   * quantiles.
+   */
   private solveAnywhere(quantile: number, survival: number): number {
     const delaysMs = this.partQuantiles.map((quantileOf) => quantileOf(quantile));
     const lowMs = Math.min(...delaysMs) * (1 - SLACK);
@@ -98,7 +101,7 @@ class Mixture {
       const nextMs = ms + excess / curve.density;
       if (nextMs >= lowMs && nextMs <= highMs) {
         const stepMs = Math.abs(nextMs - ms);
-        // Each step is a constant times the square of the one before, so its size can be predicted.
+        // Newton's method converges quadratically, so stop if the predicted next step is within the tolerance.
         if (stepMs * stepMs * stepMs <= ERROR_MAX * nextMs * lastStepMs * lastStepMs) return nextMs;
         lastStepMs = stepMs;
         ms = nextMs;

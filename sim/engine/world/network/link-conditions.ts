@@ -1,45 +1,45 @@
 import type { Link } from "./link.ts";
 
 /**
- * What a fault does to the links that it matches, from `impose` until `lift`.
+ * The effect of a fault on the links that it matches, from `impose` until `lift`.
  *
- * **Several conditions on one link.** A link is blocked while any condition blocks it, and clogged while any
- * condition clogs it. Probabilities combine like those of independent causes, with each other and with the
- * link's own. The largest delay factor and jitter, the smallest bandwidth and the smallest queue apply.
+ * **Several conditions on one link.** A link is blocked while any condition blocks it, and clogged while any condition clogs it.
+ * Probabilities combine independently, with each other and with the link's own. The largest delay factor and jitter, the smallest
+ * bandwidth and the smallest queue apply.
  *
  * **Sending a message** takes these steps:
  *
  * 1. A blocked link drops the message (`blocked`).
- * 2. If the link has a limited bandwidth, the message waits behind earlier ones. If there is no room, it is
- *   dropped (`overflowed`).
- * 3. The message may be lost. It uses bandwidth all the same.
+ * 2. If the link has a limited bandwidth, the message waits behind earlier ones. If the queue is full, it is dropped
+ * (`overflowed`).
+ * 3. The message may be lost. It still uses bandwidth.
  * 4. Its delay, multiplied by the factor, begins when its last byte has left.
  * 5. Some of its bits may flip, and it may be sent twice.
  *
- * **When the message arrives,** a blocked link drops it, and a clogged link holds it. A machine that is down
- * refuses it, and the sender gets a reset.
+ * **When the message arrives,** a blocked link drops it, and a clogged link holds it. A machine that is down rejects it, and the
+ * sender gets a reset.
  *
- * **Messages under way.** Blocking and clogging affect every message that arrives while they last, whenever
- * it was sent. Probabilities and delay factors affect every message that is sent while they last. When a
- * factor is lifted, the rest of the way takes the shorter time. When the bandwidth changes, waiting bytes
- * leave at the new one. A smaller queue drops nothing that it already contains.
+ * **Messages in flight.** Blocking and clogging affect every message that arrives while they last, whenever it was sent.
+ * Probabilities and delay factors affect every message that is sent while they last. When a factor is lifted, the rest of the way
+ * takes the shorter time. When the bandwidth changes, waiting bytes leave at the new one. A smaller queue drops nothing that it
+ * already contains.
  *
- * **The end of a clog.** All held messages arrive at that moment, in the order in which they would have
- * arrived, and before everything else that is due then. The link treats them as new arrivals: it may be
- * blocked or clogged again by then, and the machine may be down.
+ * **The end of a clog.** All held messages arrive at that moment, in the order in which they would have arrived, and before
+ * everything else that is due then. The link treats them as new arrivals: it may be blocked or clogged again by then, and the
+ * machine may be down.
  *
- * **Order.** An ordered message never arrives before one that was sent earlier on its link, whatever the
- * conditions do. A message that may overtake others is limited by the bandwidth only. A second copy arrives
- * at any time after the first one, undamaged, and uses no bandwidth.
+ * **Order.** An ordered message never arrives before one that was sent earlier on its link, whatever the conditions do. A message
+ * that may overtake others is limited by the bandwidth only. A duplicate arrives at any time after the original, undamaged, and
+ * uses no bandwidth.
  *
- * **Resets** keep the order. They are blocked, held and slowed like messages, and wait behind waiting bytes.
- * They are never lost, repeated, damaged or dropped for lack of room, and use no bandwidth.
+ * **Resets** keep the order. They are blocked, held and slowed like messages, and wait behind queued bytes. They are never lost,
+ * duplicated, damaged or dropped by a full queue, and use no bandwidth.
  */
 export interface LinkCondition {
   matches(from: string, to: string): boolean;
   readonly isBlocked?: boolean;
   readonly isClogged?: boolean;
-  /** Probabilities, in addition to those of the link. */
+  /** The probabilities of loss, duplication, reordering and corruption, on top of the link's own. */
   readonly loss?: number;
   readonly duplicate?: number;
   readonly reorder?: number;
@@ -48,13 +48,13 @@ export interface LinkCondition {
   readonly delayFactor?: number;
   /** Added to the delay of each message that is sent meanwhile. Those of several conditions add up. */
   readonly addedUs?: number;
-  /** Some messages take longer, each by another time, and others may overtake them. */
+  /** Delays a share of the messages by a random time of up to `mostUs`, so that others may overtake them. */
   readonly jitter?: { readonly share: number; readonly mostUs: number };
   readonly bytesPerSecond?: number;
   readonly queueBytes?: number | undefined;
 }
 
-/** How many bytes may wait if the plan does not say. */
+/** The default capacity of a link's send queue, in bytes. */
 export const QUEUE_BYTES_DEFAULT = 64_000;
 
 /** The conditions in force. A link looks them up when it is used next, and not when a condition changes. */

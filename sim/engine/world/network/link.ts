@@ -6,12 +6,12 @@ import type { LinkSettings } from "./network-settings.ts";
 /** A machine as the network sees it: the place where frames arrive. */
 export interface Endpoint {
   readonly id: string;
-  /** Unique among the machines. */
+  /** The machine's kernel lane, which is unique among the machines. */
   readonly lane: number;
   readonly isUp: boolean;
-  /** The machine is down, and its operating system does not answer either. */
+  /** True if the machine is down and its operating system does not respond either. */
   readonly isDark: boolean;
-  /** Its program has run ahead to this time in a blocking sync, so what it writes now leaves then. */
+  /** When the machine's blocking sync ends. Data that its program writes now leaves only then. */
   readonly blockedUntilUs?: number;
   receive(from: string, frame: Uint8Array): void;
   reset(peer: string): void;
@@ -21,14 +21,14 @@ export interface Endpoint {
 export interface Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
-  /** The number of the link. Causes count their messages on each link by it. */
+  /** The link's number, which causes use as the id of their message counter for this link. */
   readonly place: number;
   readonly settings: LinkSettings;
   readonly delaySite: Site;
-  /** Created when it is first needed. Most links of a large cluster never need it. */
+  /** The sites of rare choices. They are created lazily, because most links of a large cluster never need them. */
   otherSites: OtherSites | null;
 
-  /** The version of the conditions that the next fields were computed from. */
+  /** The version of `LinkConditions` from which the following fields were computed. */
   conditionsVersion: number;
   isBlocked: boolean;
   isClogged: boolean;
@@ -41,7 +41,7 @@ export interface Link {
   /** The probability that a message takes longer, and by how much at most. */
   jitter: number;
   jitterUs: number;
-  /** Infinity if the link sends any amount at once. */
+  /** The link's bandwidth, or Infinity if it is unlimited. */
   bytesPerSecond: number;
   queueBytes: number;
 
@@ -49,13 +49,11 @@ export interface Link {
   idleFromUs: number;
   /** The latest arrival of an ordered message. The next ordered message must arrive later. */
   lastDueUs: number;
-  /** What chose the latency of the last message. */
+  /** The quantile that determined the latency of the last message. */
   lastQuantile: number;
   /** The latest arrival of an ordered message that no condition can change any more. */
   lastSettledDueUs: number;
-  /**
-   * Messages under way whose arrival may still change with the conditions. Add to it with {@link addFlight}.
-   */
+  /** Messages in flight whose arrival may still change with the conditions. Add to it with {@link addFlight}. */
   flights: Flight[];
   /** When there are this many flights, those that can no longer change are removed. */
   flightsMax: number;
@@ -73,17 +71,17 @@ export interface OtherSites {
   readonly reset: Site;
 }
 
-/** A message under way that was sent while its link was slow or had bytes waiting. */
+/** A message in flight that was sent while its link was slowed or had bytes queued. */
 export interface Flight {
   readonly event: Scheduled;
   readonly isOrdered: boolean;
-  /** The delay factor that was in force when its delay was computed. */
+  /** The delay factor that was in force when the message's delay was computed. */
   readonly factor: number;
-  /** When its last byte leaves the sender. */
+  /** When the message's last byte leaves the sender. */
   readonly leavesUs: number;
-  /** How long it takes from then on, if no earlier message holds it up. */
+  /** The message's latency after it leaves, unless an earlier message holds it up. */
   readonly delayUs: number;
-  /** The first copy, if this is the second one. The second copy arrives later. */
+  /** For a duplicate, the arrival of the original, which comes first. */
   readonly first: Scheduled | null;
 }
 
@@ -149,7 +147,7 @@ export function addHeld(link: Link, event: Scheduled): void {
   else link.held.push(event);
 }
 
-/** How much longer a message takes than the latency of the link says. */
+/** Draws the extra delay that jitter adds to a message. */
 export function jitterUsOf(link: Link, chooser: Chooser, cause: Cause, ordinal: number): number {
   if (link.jitter <= 0) return 0;
   const quantile = chooser.quantile(otherSitesOf(link).jitter, cause, ordinal);

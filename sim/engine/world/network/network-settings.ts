@@ -13,7 +13,7 @@ import { createPlaces, type Places, type Zones } from "./places.ts";
 const probability = z.number().min(0).max(1);
 const bytesPerSecond = z.number().min(1).max(BYTES_MAX);
 const queueBytes = z.number().min(0).max(BYTES_MAX);
-/** A machine, a zone, or "*". */
+/** The name of a machine or a zone, or "*". */
 const place = z.string().min(1).max(64);
 
 export const LINK_RULES_MAX = 1000;
@@ -28,7 +28,7 @@ const overrides = {
   queueBytes: queueBytes.optional(),
 };
 
-/** The network as a plan contains it. */
+/** The schema of a plan's network settings. */
 export const networkSchema = z.strictObject({
   latency: latencySchema,
   /** Probability that a message is lost. */
@@ -39,11 +39,11 @@ export const networkSchema = z.strictObject({
   reorder: probability,
   /** Probability that a message arrives with one to three of its bits flipped. */
   corrupt: overrides.corrupt,
-  /** How much each link can send. Without it, a link sends any amount at once. */
+  /** The bandwidth of each link. Default: unlimited. */
   bytesPerSecond: overrides.bytesPerSecond,
-  /** How many bytes may wait for the link. It drops a message that finds no room. */
+  /** The capacity of each link's send queue in bytes. A message that does not fit is dropped. */
   queueBytes: overrides.queueBytes,
-  /** Messages of a machine to itself travel like all others. Without it, they take 30 µs. */
+  /** If true, a machine's messages to itself have the same latency as all others. Otherwise they take 30 µs. */
   slowLoopback: z.boolean().optional(),
   /** Overrides for links between machines in different zones. */
   crossZone: z.strictObject(overrides).optional(),
@@ -69,9 +69,9 @@ export interface LinkSettings {
   readonly duplicate: number;
   readonly reorder: number;
   readonly corrupt: number;
-  /** Infinity if the link sends any amount at once. */
+  /** The link's bandwidth, or Infinity if it is unlimited. */
   readonly bytesPerSecond: number;
-  /** Infinity if the plan sets no limit. */
+  /** The capacity of the link's send queue, or Infinity if the plan sets no limit. */
   readonly queueBytes: number;
 }
 

@@ -43,9 +43,9 @@ function quantileOfTail(q: number): number {
   );
 }
 
-/** From here on the tail is 0 as a double. */
+/** Beyond this z, the tail probability is treated as 0. */
 const Z_MAX = 37;
-/** From here on a continued fraction replaces the rational approximation. */
+/** Beyond this z, a continued fraction replaces the rational approximation. */
 const Z_RATIONAL_MAX = 7.07106781186547;
 
 /**

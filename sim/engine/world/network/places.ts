@@ -1,14 +1,13 @@
 /**
- * Resolves names of places. A name stands for a machine, for all machines of a zone, or, if it is "*", for
- * every machine. A zone is a group of machines that may fail or be far away together, such as a room or a
- * data centre.
+ * Resolves place names. A name refers to a machine, to all machines of a zone, or, if it is "*", to every machine. A zone is a
+ * group of machines that may fail or be far away together, such as a rack or a data centre.
  */
 export interface Places {
   readonly machines: readonly string[];
   /** The machines of each zone, in the order of the cluster. Empty in a cluster without zones. */
   readonly zones: ReadonlyMap<string, readonly string[]>;
   zoneOf(machine: string): string | undefined;
-  /** Whether the name stands for the machine, or for a group that contains it. */
+  /** Whether the name refers to the machine, or to a group that contains it. */
   covers(name: string, machine: string): boolean;
   /** Whether any machine or zone has this name. */
   knows(name: string): boolean;
@@ -32,7 +31,7 @@ export function createPlaces(machines: readonly string[], zones: Zones = {}): Pl
   };
 }
 
-/** The machines that any of the names stands for. Without names, all machines. */
+/** The machines that any of the names refers to, or all machines if `names` is undefined. */
 export function machinesAt(places: Places, names: readonly string[] | undefined): readonly string[] {
   if (names === undefined) return places.machines;
   return places.machines.filter((machine) => names.some((name) => places.covers(name, machine)));

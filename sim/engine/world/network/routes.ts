@@ -5,11 +5,10 @@ import { linkSettings, type LinkSettings, type NetworkOptions } from "./network-
 import { Transit } from "./transit.ts";
 
 /**
- * The links between machines. Messages and connections share them. Each link is created when it is first
- * used, and looks up the conditions in force when it is used next. A machine always reaches itself.
+ * The links between machines, which messages and connections share. Each link is created when it is first used, and picks up
+ * changed conditions when it is used next. A machine always reaches itself.
  *
- * This is a class for the reason given in `kernel.ts`: the objects of all runs then have the same hidden
- * class.
+ * This is a class so that the objects of all runs share one V8 hidden class; see `kernel.ts`.
  */
 export class Routes {
   readonly endpoints: readonly Endpoint[];
@@ -17,7 +16,7 @@ export class Routes {
   private readonly indexOf: ReadonlyMap<string, number>;
   private readonly settingsOf: (from: string, to: string) => LinkSettings;
   private readonly conditions = new LinkConditions();
-  /** By the sender's lane, then by the receiver's name. */
+  /** The links, indexed by the sender's lane and then by the receiver's name. */
   private readonly links: (Map<string, Link> | undefined)[] = [];
 
   constructor(

@@ -8,7 +8,7 @@ export interface MixturePart {
   readonly model: SimpleLatency;
 }
 
-/** A delay with a probability of its own, at which the curve has a step. */
+/** A point mass: a single delay with a nonzero probability, at which the curve has a step. */
 interface Step {
   readonly ms: number;
   readonly weight: number;
@@ -99,7 +99,7 @@ export class SurvivalCurve {
     this.needsLog = logNormals.length + paretos.length > 0;
   }
 
-  /** The probability per millisecond at the delay of the last call, without steps. */
+  /** The probability density per millisecond at the delay last passed to `at`, ignoring point masses. */
   get density(): number {
     return this.lastDensity;
   }

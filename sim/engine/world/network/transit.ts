@@ -5,10 +5,7 @@ import { addFlight, addHeld, type Flight, type Link } from "./link.ts";
 import type { LatencySampler } from "./latency.ts";
 import type { LinkConditions } from "./link-conditions.ts";
 
-/**
- * Arrivals have lanes of their own, apart from those of machines, so that a crash does not drop messages
- * under way.
- */
+/** An offset that gives arrivals their own lanes, so that a machine's crash does not cancel messages in flight. */
 export const ARRIVALS = 0x40000000;
 
 /** The lane of the machine at which an event of `lane` happens. */
@@ -16,17 +13,17 @@ export function machineLane(lane: number): number {
   return lane & (ARRIVALS - 1);
 }
 
-/** What `depart` needs to know about one message. */
+/** The parameters of one message for `depart`. */
 export interface Departure {
   readonly quantile: number;
   /** Returns milliseconds for the quantile. */
   readonly sample: LatencySampler;
   /** Added to the sampled latency. */
   readonly extraUs: number;
-  /** The message may not overtake an earlier ordered one, and no later ordered one may overtake it. */
+  /** If true, the message keeps its order with the other ordered messages on its link. */
   readonly isOrdered: boolean;
   readonly tie: number;
-  /** When its last byte leaves the sender. A time in the past means now. */
+  /** When the message's last byte leaves the sender. A time in the past means now. */
   readonly leavesUs: number;
   /** For a duplicate: the arrival of the original, which comes first. */
   readonly first: Scheduled | null;
@@ -98,7 +95,7 @@ export class Transit {
     if (arrival.due - fromUs >= this.longUs) this.late.set(arrival, fromUs);
   }
 
-  /** When messages were under way for at least `longUs`, in time order. Spans that touch are merged. */
+  /** The periods in which some message was in flight for at least `longUs`, in time order. Touching periods are merged. */
   get longJourneys(): TimeSpan[] {
     const spans = [...this.late]
       .map(([{ due }, fromUs]) => ({ fromUs, untilUs: due }))
@@ -123,7 +120,7 @@ export class Transit {
     this.clogged.add(link);
   }
 
-  /** Call this when a clog was lifted. */
+  /** Delivers the held messages of links that are no longer clogged. Call it after lifting a clog. */
   release(): void {
     for (const link of this.clogged) {
       this.conditions.apply(link);
@@ -135,7 +132,7 @@ export class Transit {
     }
   }
 
-  /** Call this when a delay factor was lifted, or when a bandwidth limit began or ended. */
+  /** Recomputes arrival times. Call it after lifting a delay factor, or after imposing or lifting a bandwidth limit. */
   replan(): void {
     for (const link of this.unsettled) this.replanLink(link);
   }
@@ -148,7 +145,7 @@ export class Transit {
     link.flightsMax = Math.max(link.flightsMax, 2 * link.flights.length);
   }
 
-  /** Returns the flights that are still under way and may still change. */
+  /** Returns the link's messages that are still in flight and whose arrival may still change. */
   private stillUnsettled(link: Link): Flight[] {
     return link.flights.filter((flight) => {
       if (flight.event.place < 0) return false;
@@ -159,8 +156,8 @@ export class Transit {
   }
 
   /**
-   * Computes new arrival times: waiting bytes leave at the present bandwidth, and messages under way travel
-   * at the present speed.
+   * Recomputes a link's arrival times: queued bytes leave at the current bandwidth, and messages in flight travel at the current
+   * speed.
    */
   private replanLink(link: Link): void {
     const { kernel } = this;

@@ -8,7 +8,7 @@ import { finalize, mixInt } from "../../kernel/mix.ts";
 import { latencySampler } from "../network/latency.ts";
 import type { OriginSettings } from "./origin-settings.ts";
 
-/** Poisson arrivals. The callers of `impatientShare` of the queries give up after `patienceUs`. */
+/** A Poisson stream of queries, of which `impatientShare` are abandoned by their callers after `patienceUs`. */
 export interface BackgroundLoad {
   readonly perUs: number;
   readonly impatientShare: number;
@@ -30,9 +30,9 @@ export class BackgroundQueue {
   private arrivalUs = Infinity;
   private slowdown = 1;
   private isDown = false;
-  /** When the running queries end, the latest first, and when each is cancelled. */
+  /** The running queries, sorted so that the one that ends first is last. */
   private running: { endUs: number; doneUs: number; givenUpUs: number }[] = [];
-  /** When the callers of waiting queries give up, from the position `firstListed` on. */
+  /** When the caller of each waiting query gives up. The first element is for queue position `firstListed`. */
   private givenUpUs: number[] = [];
   private firstListed = 0;
 
@@ -130,11 +130,11 @@ export class BackgroundQueue {
     this.arrivalUs = this.nowUs - Math.log(this.uniform()) / this.load.perUs;
   }
 
-  /** Above 0 and below 1. */
+  /** Returns a uniform number strictly between 0 and 1. */
   private uniform(): number {
     return ((finalize(mixInt(this.seed, this.drawnCount++)) >>> 0) + 0.5) / 0x1_0000_0000;
   }
 }
 
-/** Stands for a hang. It is finite, so that the remaining work of a query can be computed when the hang ends. */
+/** The slowdown that represents a hang. It is finite, so that a query's remaining work can be computed when the hang ends. */
 const HANG_SLOWDOWN = 1e15;

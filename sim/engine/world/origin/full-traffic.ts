@@ -10,19 +10,19 @@ import { originCapacity, type OriginSettings } from "./origin-settings.ts";
 
 export interface OriginSampling {
   readonly factor: number;
-  /** When faults begin or end, or the rate of requests changes. */
+  /** The times at which faults begin or end, or the request rate changes. */
   readonly changesMs: readonly number[];
 }
 
 export interface FullTraffic {
-  /** Counts a sampled query that stands for `weight` real ones. */
+  /** Counts a sampled query that represents `weight` real ones. */
   note(nowUs: number, weight: number, patienceUs: number | undefined): void;
-  /** Advances the queue to the given time. */
+  /** Advances the queue to the given time, and returns it. */
   queueAt(nowUs: number): BackgroundQueue;
 }
 
 const TICK_US = { min: 5000, max: 100_000 };
-/** The weight of the latest query in the share of callers that give up. */
+/** The smoothing factor of the moving average of the share of callers that give up. */
 const SMOOTHING = 0.05;
 
 export function createFullTraffic(
@@ -31,7 +31,7 @@ export function createFullTraffic(
   draw: Draw,
 ): FullTraffic {
   const queue = new BackgroundQueue(settings, draw);
-  // A saturated origin gets one sampled query in two ticks.
+  // Choose the tick length so that a saturated origin gets one sampled query every two ticks.
   const tickUs = Math.min(TICK_US.max, Math.max(TICK_US.min, (500_000 * factor) / originCapacity(settings)));
   let estimate: ReturnType<typeof createLoadEstimator> | undefined;
   let [tickEndUs, sampledCount, queryCount, impatientShare, patienceUs] = [0, 0, 0, 0, 0];

@@ -4,7 +4,7 @@
  * estimate missed since the change are made up for. Time is counted in ticks of equal length.
  */
 
-/** Values of the G statistic that show a change: at any time (four standard deviations), and at a time when one is expected. */
+/** The G statistic above which the rate counts as changed: at any time (four standard deviations), or when a change is expected. */
 const THRESHOLD = { anyTime: 16, expected: 2 };
 /** A change counts as recent for this many queries. */
 const RECENT_QUERIES = 150;
@@ -18,7 +18,7 @@ const WINDOW_TICKS_MIN = 8;
  * @param expectedTicks when the rate is likely to change, such as at the start of a fault
  */
 export function createLoadEstimator(expectedTicks: readonly number[]): (count: number) => number {
-  // Running totals, at the start of each tick.
+  // Running totals of the observed and estimated queries at the start of each tick.
   const observed = [0];
   const estimated = [0];
   let expected = expectedTicks.toSorted((a, b) => a - b);

@@ -9,9 +9,9 @@ import type { OriginSettings } from "./origin-settings.ts";
 export type OriginFailure = "origin-overloaded" | "origin-down";
 
 export interface Query {
-  /** Unique in the run. With the seed, it decides the service time. */
+  /** An id that is unique in the run. Together with the seed, it determines the service time. */
   readonly id: string;
-  /** In a sampled run: how many real queries this one stands for. Default: the sampling factor. */
+  /** In a sampled run, the number of real queries that this one represents. Default: the sampling factor. */
   readonly weight?: number | undefined;
   /** In a sampled run: after how long the caller will give up, if ever. */
   readonly patienceUs?: number;
@@ -21,7 +21,7 @@ export interface Query {
   readonly onEnd: (failure: OriginFailure | null) => void;
 }
 
-/** How many times longer all work takes (`Infinity` if the origin hangs), or that all queries fail. */
+/** A fault's effect on the origin: a slowdown factor (`Infinity` for a hang), or "down", which fails all queries. */
 type Impairment = number | "down";
 
 /** The time that a query spent in the queue. */
@@ -33,7 +33,7 @@ export interface QueueWait {
 }
 
 export interface Origin {
-  /** Returns a function with which the caller gives up. */
+  /** Submits a query, and returns a function that abandons it. */
   submit(query: Query): () => void;
   impose(fault: object, impairment: Impairment): void;
   lift(fault: object): void;
@@ -94,7 +94,7 @@ export function createOrigin(
     job.sinceUs = kernel.nowUs;
     if (slowdown === Infinity) return;
     const endUs = kernel.nowUs + Math.round(job.leftUs * slowdown);
-    // A worker that finishes now is free for a query that arrives now.
+    // Use the lowest tie, so that a worker that finishes now is free for a query that arrives now.
     job.end = kernel.schedule(endUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, job.cause, () => {
       running.delete(job);
       end(job, null);

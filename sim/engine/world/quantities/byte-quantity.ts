@@ -18,7 +18,7 @@ const BYTES_PER_UNIT: Readonly<Record<string, number>> = {
 
 export const BYTES_MAX = 1_000_000_000_000;
 
-/** Other spellings of units, in lower case, and the right ones. */
+/** Maps misspelled units, in lower case, to the correct ones, for suggestions. */
 const UNIT_MEANT = new Map([
   ...Object.keys(BYTES_PER_UNIT).map((unit) => [unit.toLowerCase(), unit] as const),
   ["", "B"],
@@ -34,7 +34,7 @@ const BITS_PER_UNIT: Readonly<Record<string, number>> = { "": 1, k: 1000, m: 1_0
 const SIZE = "bytes with their unit (B, KB, MB, GB, KiB, MiB, GiB), such as 64KB";
 const BANDWIDTH = "bytes per second with their unit (B/s, KB/s, MB/s, GB/s), such as 1MB/s";
 
-/** Splits a text into its number, its unit, and the part that stands for "per second". */
+/** Splits a text into its number, its unit, and its "per second" suffix. */
 function partsOf(input: Input): { digits: string; unit: string; per: string } | null {
   const match = /^(\d+(?:\.\d+)?)\s*([a-zA-Z]*?)(\/s|\/sec|ps)?$/.exec(String(input).trim());
   if (match === null) return null;
@@ -85,12 +85,12 @@ export function bytesText(bytes: number): string {
 const SIZE_PATTERN = "\\d+(\\.\\d+)?\\s*([KMG]i?)?B";
 const BANDWIDTH_PATTERN = `${SIZE_PATTERN}/s`;
 
-/** Bytes, such as `64KB`. */
+/** The schema of a size in bytes, such as `64KB`. */
 export const size = textQuantity(parseSize, SIZE_PATTERN, "64KB");
 
 export const sizeRange = textRange(parseSize, SIZE_PATTERN, "16KB..64KB");
 
-/** Bytes per second, such as `1MB/s`. */
+/** The schema of a bandwidth in bytes per second, such as `1MB/s`. */
 export const bandwidth = textQuantity(parseBandwidth, BANDWIDTH_PATTERN, "1MB/s");
 
 export const bandwidthRange = textRange(parseBandwidth, BANDWIDTH_PATTERN, "10KB/s..100KB/s");

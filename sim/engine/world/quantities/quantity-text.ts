@@ -30,7 +30,7 @@ export function durationText(ms: number): string {
   return ms < 1000 ? `${ms}ms` : `${ms / 1000}s`;
 }
 
-/** Other spellings of units, and the right ones. */
+/** Maps other spellings of units to the correct ones, for suggestions. */
 const UNIT_MEANT: Readonly<Record<string, string>> = {
   µs: "us",
   usec: "us",
@@ -56,7 +56,7 @@ export type Input = string | number;
 
 const DURATION = "a duration with its unit (us, ms, s, m, h), such as 20ms or 1.5s";
 
-/** Does not round. */
+/** Parses a duration to milliseconds, without rounding to whole microseconds. */
 export function parseExactDuration(input: Input): Parsed<number> {
   const match = /^(\d+(?:\.\d+)?)\s*([a-zA-Zµ]*)$/.exec(String(input).trim());
   if (match === null) return { expected: DURATION };

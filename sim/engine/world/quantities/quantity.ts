@@ -22,7 +22,7 @@ function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<stri
     .unknown()
     .meta(jsonSchema)
     .transform((input, ctx): T => {
-      // For a list or a mapping, the parser of an empty text says what it expects.
+      // For a list or a mapping, parse an empty string instead, to get the parser's description of what it expects.
       const parsed = parse(typeof input === "string" || typeof input === "number" ? input : "");
       if ("value" in parsed) return parsed.value;
       const { expected, suggestion } = parsed;
@@ -36,25 +36,25 @@ function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<stri
 }
 
 const DURATION_PATTERN = "\\d+(\\.\\d+)?\\s*(us|ms|s|m|h)";
-/** At most 100%, or at most 1. */
+/** Matches a percentage of at most 100%, or a number of at most 1. */
 const SHARE_PATTERN = "(0*(100(\\.0+)?|\\d{1,2}(\\.\\d+)?)\\s*%|0+(\\.\\d+)?|0*1(\\.0+)?)";
-/** From 1 to 1000. */
+/** Matches a number from 1 to 1000. */
 const FACTOR_PATTERN = "0*(1000(\\.0+)?|[1-9]\\d{0,2}(\\.\\d+)?)";
 
 function rangePattern(end: string): string {
   return `^\\s*${end}(\\s*\\.\\.\\s*${end})?\\s*$`;
 }
 
-/** Milliseconds, such as `20ms`. */
+/** The schema of a duration such as `20ms`, parsed to milliseconds. */
 export const duration = textQuantity(parseDuration, DURATION_PATTERN, "20ms", "1.5s");
 
-/** Milliseconds that are not a point in time, such as a mean. They are not rounded to microseconds. */
+/** The schema of a duration that is not rounded to microseconds, such as a mean latency. */
 export const exactDuration = textQuantity(parseExactDuration, DURATION_PATTERN, "20ms", "602.4096us");
 
-/** Milliseconds, such as `20ms` or `20ms..1s`. */
+/** The schema of a duration or a range of durations, such as `20ms..1s`, parsed to milliseconds. */
 export const durationRange = textRange(parseDuration, DURATION_PATTERN, "200ms..3s");
 
-/** 0 to 1, such as `0.05` or `5%`. */
+/** The schema of a share from 0 to 1, such as `0.05` or `5%`. */
 export const share = quantity(parseShare, {
   type: ["number", "string"],
   minimum: 0,
@@ -71,7 +71,7 @@ export const shareRange = quantity(rangeOf(parseShare, "5%..20%"), {
   examples: ["5%..20%"],
 });
 
-/** A whole number. */
+/** The schema of an integer from `min` to `max`. */
 export function countBetween(min: number, max: number) {
   return quantity((input) => parseCount(input, min, max), {
     type: ["integer", "string"],
@@ -83,7 +83,7 @@ export function countBetween(min: number, max: number) {
 
 export const count = countBetween(0, COUNT_MAX);
 
-/** Whole numbers, such as `3` or `2..5`. */
+/** The schema of an integer or a range of integers, such as `3` or `2..5`. */
 export function countRangeBetween(min: number, max: number) {
   return quantity(
     rangeOf((input) => parseCount(input, min, max), "2..5"),
@@ -115,7 +115,7 @@ function countPattern(min: number, max: number): string {
   return `${min === 0 ? "" : "(?=\\d*[1-9])"}0*(${[...shorter, ...smaller, digits].join("|")})`;
 }
 
-/** A factor of at least one, such as `10` or `10..50`. */
+/** The schema of a factor from 1 to 1000, or a range of them such as `10..50`. */
 export const factorRange = quantity(rangeOf(parseFactor, "10..50"), {
   type: ["number", "string"],
   minimum: 1,
@@ -124,7 +124,7 @@ export const factorRange = quantity(rangeOf(parseFactor, "10..50"), {
   examples: ["10..50"],
 });
 
-/** A quantity that is written as text only. `pattern` matches one value. */
+/** The schema of a quantity that must be written as a string. `pattern` matches one value. */
 export function textQuantity(
   parse: (input: Input) => Parsed<number>,
   pattern: string,
@@ -133,7 +133,7 @@ export function textQuantity(
   return quantity(parse, { type: "string", pattern: `^\\s*${pattern}\\s*$`, examples });
 }
 
-/** A range of such quantities. */
+/** The schema of a range of quantities that must be written as strings. */
 export function textRange(parse: (input: Input) => Parsed<number>, pattern: string, example: string) {
   return quantity(rangeOf(parse, example), {
     type: "string",

@@ -1,6 +1,6 @@
 /**
- * Bytes whose exact number does not depend on the plan, such as those of an encrypted signature. They are
- * sent and read as a whole, and take as long as the fixed number of bytes for which they count.
+ * Bytes whose real length is not deterministic, such as an encrypted signature. They are sent and read as a whole, and their
+ * transfer time is computed from the fixed length `countsAs`.
  */
 interface CountedBytes extends Uint8Array {
   countsAs?: number;

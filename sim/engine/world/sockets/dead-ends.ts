@@ -9,14 +9,17 @@ export type DeadEnd =
       readonly from: string;
       readonly machine: string;
       readonly to: SocketAddress;
-      /** Where that machine did listen. */
+      /** The addresses on which that machine did listen. */
       readonly listening: readonly ListenAddress[];
     };
 
-/** A program may scan ports, or make up names. */
+/** The maximum number of dead ends kept, since a program may scan ports or generate host names. */
 const KEPT_MAX = 100;
 
-/** Notes failed look-ups and refused connections, to tell a wrong setting from a machine that was only down for a while. */
+/**
+ * Records failed DNS lookups and refused connections, to distinguish a wrong setting from a machine that was only down for a
+ * while.
+ */
 export class DeadEnds {
   private readonly hosts = new Map<string, DeadEnd>();
   private readonly refusals = new Map<string, { from: string; machine: string; to: SocketAddress }>();
@@ -36,7 +39,7 @@ export class DeadEnds {
     this.listeners.set(machine, known.set(`${at.address} ${at.port}`, at));
   }
 
-  /** Everywhere that a machine has ever listened. */
+  /** All addresses on which a machine has ever listened. */
   listeningOn(machine: string): readonly ListenAddress[] {
     return [...(this.listeners.get(machine)?.values() ?? [])];
   }

@@ -13,16 +13,13 @@ import { type Packet, RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
 /** The receiving end of one direction of a connection, as the operating system there sees it. */
 export interface FlowEnd {
-  /**
-   * Whether anybody answers at its address. A machine without power does not answer; one that does not know
-   * the connection does.
-   */
+  /** Whether the machine responds at this address. One without power does not, but one that has forgotten the connection does. */
   readonly isReachable: boolean;
   readonly isKnown: boolean;
   /** When the other side last sent or acknowledged anything. */
   heardUs: number;
   receive(piece: Piece): void;
-  /** The other side has broken the connection off, or has not answered for too long. */
+  /** Called when the other side has reset the connection, or has not responded for too long. */
   lose(problem: "ECONNRESET" | "ETIMEDOUT"): void;
 }
 
@@ -30,19 +27,19 @@ interface Segment extends Numbered {
   readonly packet: Packet;
 }
 
-/** After this time without an answer, Linux gives up a connection (`tcp_retries2`). */
+/** After this time without an acknowledgement, Linux gives up a connection (`tcp_retries2`). */
 export const GIVE_UP_US = 924_600_000;
 
-/** How often a piece is cut in two, so that no reader may rely on whole pieces. */
+/** The probability that a write is split in two, so that readers cannot rely on write boundaries. */
 const CUT_SHARE = 0.1;
 
 /**
- * One direction of a connection. Everything arrives in order, or nothing does from some byte on. Each write
- * travels separately and has its own choices, so they do not depend on what else was written. A piece that
- * arrives too early waits for the earlier ones, and is then handled in its own cause.
+ * One direction of a TCP connection. Bytes arrive in order, or stop arriving from some point on. Each write travels separately
+ * with its own random choices, so they do not depend on what else was written. A segment that arrives early waits for its
+ * predecessors, and is then handled in its own cause.
  *
- * If the link is cut or the receiver has no power, the sender repeats the piece at growing intervals. After
- * too long without an answer it gives up, and the other side does not hear of it.
+ * If the link is cut or the receiver has no power, the sender retransmits at growing intervals. After too long without an
+ * acknowledgement it gives up, and the other side is not notified.
  */
 export class Flow {
   private readonly wire: Wire;
@@ -62,9 +59,9 @@ export class Flow {
   private readonly arrivals: InOrder;
   private missing: Segment[] = [];
   private readonly underWay = new Set<Segment>();
-  /** When the last piece was no longer under way. */
+  /** When a segment last arrived or was lost. */
   private landedUs = -1;
-  /** A reset that has overtaken the pieces under way. */
+  /** Delivers a reset that overtook the segments in flight, once they have landed. */
   private early: (() => void) | null = null;
   private resending: Scheduled | null = null;
   private resendUs = RESEND_US;
@@ -114,9 +111,9 @@ export class Flow {
   }
 
   /**
-   * Sends a keepalive probe. One that is answered makes no choices, so keepalive changes nothing in a healthy run.
+   * Sends a keepalive probe. A successful probe makes no random choices, so keepalive does not change a healthy run.
    *
-   * @returns false if it counts as unanswered
+   * @returns false if the probe gets no response
    */
   probe(): boolean {
     // While data is unacknowledged, Linux sends no probes: retransmission decides when to give up.
@@ -130,7 +127,7 @@ export class Flow {
     return true;
   }
 
-  /** Ends the flow. Pieces under way still arrive, but nothing is sent again. */
+  /** Resets the connection. Segments in flight still arrive, but nothing is retransmitted. */
   breakOff(): void {
     if (this.isOver) return;
     this.stop();
@@ -161,8 +158,8 @@ export class Flow {
   }
 
   /**
-   * Whether a fault breaks the connection with this piece. Both sides learn of it, the receiver after a part
-   * of the piece.
+   * Breaks the connection during this write if a fault says so, and returns whether it did. The receiver first gets part of the
+   * bytes.
    */
   private isBrokenBy(bytes: Uint8Array, cause: Cause, ordinal: number): boolean {
     const share = this.isDoomed ? 1 : this.impairments.breaks(this.there.from.id, this.there.to.id);
@@ -212,7 +209,7 @@ export class Flow {
     else if (this.wire.send(this.there, segment.packet) !== null) this.underWay.add(segment);
   }
 
-  /** Whether what stands between both sides still knows the connection, and lets a packet through. */
+  /** Whether the middlebox between the two sides still knows the connection, and lets a packet through. */
   private passes(): boolean {
     const { passage, there, impairments } = this;
     const { kernel } = this.wire;
@@ -248,7 +245,7 @@ export class Flow {
     this.arrivals.take(segment);
   }
 
-  /** A machine that does not know the connection answers with a reset. */
+  /** Sends the reset with which a machine responds to a connection that it does not know. */
   private refuse(): void {
     const { cause } = this.wire.kernel;
     const ordinal = cause.nextOrdinal(this.back.place);
@@ -295,12 +292,12 @@ export class Flow {
     const { missing } = this;
     this.missing = [];
     for (const segment of missing) this.carry(segment);
-    // If the other side has forgotten the connection, only a sender learns of it.
+    // If the other side has forgotten the connection, the retransmission provokes a reset.
     if (missing.length === 0 && !to.isKnown) this.refuse();
   }
 }
 
-/** From 1 to one less than the whole. */
+/** The size of the first part of a split write: from 1 to `length - 1`. */
 function partOf(length: number, share: number): number {
   return 1 + Math.floor(share * (length - 1));
 }

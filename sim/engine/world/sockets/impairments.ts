@@ -1,17 +1,17 @@
 /**
- * What a fault does to connections between the machines that it matches, from `impose` until `lift`. If there
- * are several, the worst applies.
+ * The effect of a fault on connections between the machines that it matches, from `impose` until `lift`. With several, the worst
+ * applies.
  */
 export interface SocketImpairment {
   /** @param from the machine that sends or connects */
   matches(from: string, to: string): boolean;
-  /** The operating system of `to` accepts connections, but no program there hears of them. */
+  /** If true, the operating system of `to` accepts connections, but never hands them to a program. */
   readonly isUnanswered?: boolean;
   /** Probability that a piece of sent data breaks its connection, after any of its bytes. */
   readonly breaks?: number;
   /** How fast the program at `to` reads data from `from`. */
   readonly readBytesPerSecond?: number;
-  /** Whatever stands between the machines forgets a connection on which nothing was sent for longer than this. */
+  /** A middlebox between the machines silently drops a connection that is idle for longer than this. */
   readonly idleUsMax?: number;
 }
 
@@ -34,12 +34,12 @@ export class SocketImpairments {
     return Math.max(0, ...this.matching(from, to).map((each) => each.breaks ?? 0));
   }
 
-  /** Infinity if nothing slows the program down. */
+  /** The rate at which `to` reads from `from`, or Infinity if no fault limits it. */
   readBytesPerSecond(from: string, to: string): number {
     return Math.min(...this.matching(from, to).map((each) => each.readBytesPerSecond ?? Infinity), Infinity);
   }
 
-  /** Infinity if idle connections stay what they are. */
+  /** The idle timeout of connections between two machines, or Infinity if there is none. */
   idleUsMax(from: string, to: string): number {
     return Math.min(...this.matching(from, to).map((each) => each.idleUsMax ?? Infinity), Infinity);
   }

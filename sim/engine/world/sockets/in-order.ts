@@ -3,11 +3,11 @@ import type { Kernel } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import { countAs, countOf, isCounted } from "./counted-bytes.ts";
 
-/** What travels in order: the client's greeting, bytes, and the end of the data. */
+/** A unit of a connection's ordered stream: the final handshake packet ("hello"), data, or the FIN ("end"). */
 export type Piece = Uint8Array | "hello" | "end";
 
 export interface Numbered {
-  /** Counted from 0, in the order of sending. */
+  /** The sequence number, counted from 0 in sending order. */
   readonly number: number;
   readonly cause: Cause;
   readonly piece: Piece;
@@ -18,10 +18,7 @@ interface Receiver {
   receive(piece: Piece): void;
 }
 
-/**
- * Delivers what arrives in the order in which it was sent. What arrives too early waits, and is then handled
- * in its own cause.
- */
+/** Delivers segments in sending order. One that arrives early waits, and is then handled in its own cause. */
 export class InOrder {
   private readonly kernel: Kernel;
   private readonly lane: number;

@@ -4,7 +4,7 @@ import { mixInt } from "../../kernel/mix.ts";
 import { countOf, isCounted } from "./counted-bytes.ts";
 import type { SocketProblem } from "./port.ts";
 
-/** What an operating system reports to its program, in order. */
+/** An event that the operating system reports to its program: data, the end of the stream, or an error. */
 export type Item =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | { readonly kind: "end" }
@@ -20,7 +20,7 @@ export interface InboxOptions {
   /** Runs the program as soon as its machine is free. */
   readonly enter: (work: () => void) => void;
   readonly read: (item: Item) => void;
-  /** Infinity if nothing slows the program down. */
+  /** The rate at which the program reads, or Infinity if no fault limits it. */
   readonly bytesPerSecond: () => number;
 }
 
@@ -36,7 +36,7 @@ export class Inbox {
   private readonly options: InboxOptions;
   private waiting: Waiting[] = [];
   isReading = false;
-  /** Whether the first item is about to be read. */
+  /** Whether a read of the first item is already scheduled. */
   private hasTurn = false;
 
   constructor(kernel: Kernel, options: InboxOptions) {

@@ -5,13 +5,13 @@ import type { KeepaliveSettings } from "./port.ts";
 export interface Probed {
   /** When the peer last sent or acknowledged anything. */
   readonly heardUs: number;
-  /** Sends a probe. Returns false if it counts as unanswered. */
+  /** Sends a probe. Returns false if it gets no response. */
   probe(): boolean;
   lose(problem: "ETIMEDOUT"): void;
 }
 
 /**
- * TCP keepalive of one socket, as on Linux (tcp(7)). The kernel sends and answers the probes, so a paused process
+ * TCP keepalive for one socket, as on Linux (tcp(7)). The operating system sends and acknowledges the probes, so a paused process
  * still counts as alive.
  */
 export class Keepalive {
@@ -37,7 +37,7 @@ export class Keepalive {
     this.kernel.cancel(this.timer);
   }
 
-  /** A quiet event: it runs no code of the program. */
+  /** Schedules the next check as a quiet event, since it runs no program code. */
   private checkAt(dueUs: number): Scheduled {
     return this.kernel.schedule(dueUs, 0, this.lane, this.cause, () => (this.timer = this.check()), true);
   }

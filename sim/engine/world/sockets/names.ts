@@ -4,24 +4,21 @@ import type { Endpoint } from "../network/link.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import type { SocketProblem } from "./port.ts";
 
-/** What a fault does to name look-ups, on whatever machine. */
+/** The effect of a fault on the DNS lookups of all machines. */
 export interface NamingImpairment {
   /** Probability that a look-up fails, after the longest time that it may take. */
   readonly fails?: number;
   /** How much longer each look-up takes, in microseconds. */
   readonly extraUs?: number;
-  /** The name of this machine still points to its former address. */
+  /** A machine whose name still resolves to its former address. */
   readonly outdated?: string;
 }
 
-/**
- * The name that stands for all machines. The name of a zone stands for its machines, and the name of a
- * machine for itself.
- */
+/** The host name that resolves to all machines. A zone's name resolves to its machines, and a machine's name to itself. */
 export const EVERY_MACHINE = "cluster";
 
 const LOOKUP_US = { min: 200, max: 5000 };
-/** A resolver that gets no answer asks again, and gives up after a while. */
+/** The resolver's retry interval, and the time after which it gives up. */
 const ASK_AGAIN_US = 2_000_000;
 const GIVE_UP_US = 10_000_000;
 
@@ -30,12 +27,12 @@ const LOOPBACK_6 = "::1";
 /** All addresses that begin like this belong to the machine itself. */
 const LOOPBACK_NET = "127.";
 const ADDRESS = /^\d+\.\d+\.\d+\.\d+$/;
-/** The second byte of further addresses. Below it, that byte counts the moves of a machine. */
+/** The lowest second byte of additional addresses. Lower values of that byte count how often a machine has moved. */
 const ADDED_FROM = 200;
-/** Look-ups have ordinals of their own within a cause, apart from those of links and random numbers. */
+/** An offset that gives DNS lookups their own ordinal counters within a cause, apart from links and random numbers. */
 const LOOKUPS = 0x18000000;
 
-/** The addresses of machines, and the names that stand for them. A look-up takes time and may fail. */
+/** Simulates DNS: the addresses of machines, and the names that resolve to them. A lookup takes time and may fail. */
 export class Names {
   private readonly kernel: Kernel;
   private readonly places: Places;
@@ -45,7 +42,7 @@ export class Names {
   private readonly former = new Map<string, string>();
   /** All addresses that a machine has ever had. */
   private readonly assigned = new Set<string>();
-  /** Former addresses that somebody else has, where nobody listens. */
+  /** Former addresses that now belong to another host, which refuses connections. */
   private readonly taken = new Set<string>();
   private readonly impairments = new Map<object, NamingImpairment>();
   private readonly groups = new Map<string, readonly string[]>();
@@ -66,7 +63,7 @@ export class Names {
     this.impairments.delete(owner);
   }
 
-  /** Makes a name stand for these machines from now on. */
+  /** Makes a name resolve to these machines from now on. */
   group(name: string, machines: readonly string[]): void {
     this.groups.set(name, machines);
   }
@@ -99,7 +96,7 @@ export class Names {
     return this.taken.has(address);
   }
 
-  /** Gives the machine another address. Nobody has the old one any more, unless it is taken. */
+  /** Gives the machine a new address. The old one becomes unreachable, or refuses connections if `isTaken`. */
   move(endpoint: Endpoint, isTaken = false): void {
     const address = this.addressOf(endpoint.id);
     if (isTaken) this.taken.add(address);
@@ -108,7 +105,7 @@ export class Names {
     this.settle(endpoint, Number(address.split(".")[1]) + 1);
   }
 
-  /** Gives the machine a further address, which becomes its usual one. It keeps the others. */
+  /** Gives the machine an additional address, which becomes its default. It keeps the others. */
   add(endpoint: Endpoint): void {
     const number = this.addedCount++;
     const address = `10.${ADDED_FROM + ((number >> 16) % 50)}.${(number >> 8) & 0xff}.${number & 0xff}`;
@@ -117,7 +114,7 @@ export class Names {
     this.assigned.add(address);
   }
 
-  /** Calls back with the result, in an event of the asker's machine. */
+  /** Resolves a host name, and calls back in an event of the requesting machine. */
   lookup(
     host: string,
     asker: Endpoint,
@@ -165,7 +162,7 @@ export class Names {
     const name = host === EVERY_MACHINE && !this.places.knows(host) ? ANYWHERE : host;
     const outdated = new Set([...this.impairments.values()].map((each) => each.outdated));
     const machines = this.groups.get(name) ?? machinesAt(this.places, [name]);
-    // Capitals make no difference in a name.
+    // Host names are case-insensitive.
     if (machines.length === 0 && host !== host.toLowerCase()) return this.addressesOf(host.toLowerCase());
     return machines.map((machine) => {
       const former = outdated.has(machine) ? this.former.get(machine) : undefined;

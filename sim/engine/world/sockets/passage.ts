@@ -1,6 +1,6 @@
 /**
- * What stands between both sides of a connection and has to know it to let anything through, such as a load balancer. Neither side is told
- * that it is forgotten.
+ * A stateful middlebox on a connection, such as a load balancer. When it forgets the connection, it drops all packets and
+ * notifies neither side.
  */
 export class Passage {
   isForgotten = false;
@@ -10,7 +10,7 @@ export class Passage {
     this.usedUs = nowUs;
   }
 
-  /** Something is sent. */
+  /** Records a packet, and forgets the connection if it had been idle for too long. */
   use(nowUs: number, idleUsMax: number): void {
     if (nowUs - this.usedUs > idleUsMax) this.isForgotten = true;
     this.usedUs = nowUs;

@@ -5,11 +5,11 @@
 export interface SocketsPort {
   /** The present address of the machine. */
   readonly address: string;
-  /** Gives the machine a further address, from which it connects from now on. Only simulated machines can. */
+  /** Gives the machine an additional address, from which it connects from now on. Only simulated machines support this. */
   addAddress?(): void;
   /** Looks up the addresses of a host, which takes time. */
   lookup(host: string, callback: (problem: SocketProblem | null, addresses: readonly string[]) => void): void;
-  /** The name that belongs to an address, if any. Only simulated machines have it here. */
+  /** The reverse lookup of an address. Only simulated machines support this. */
   nameOf?(address: string): string | null;
   /**
    * @param callback called with null when the other side has accepted, or with the reason why the connection
@@ -20,7 +20,7 @@ export interface SocketsPort {
     callback: (problem: SocketProblem | null) => void,
     options?: ConnectOptions,
   ): Socket;
-  /** Whether the machine has a socket with this port. Only simulated machines say so here. */
+  /** Whether the machine has a socket on this port. Only simulated machines support this. */
   hasPort?(port: number): boolean;
   /**
    * @param at port 0 takes any free port
@@ -30,9 +30,9 @@ export interface SocketsPort {
 }
 
 export interface ConnectOptions {
-  /** The machine's own end: its address and any free port, unless this says otherwise. */
+  /** The local address and port. By default, the machine's address and any free port. */
   readonly from?: Partial<SocketAddress>;
-  /** A machine that connects to itself accepts the connection before it hears that this is there. */
+  /** If true and the machine connects to itself, the server accepts before the client's callback is called. */
   readonly acceptsFirst?: boolean;
 }
 
@@ -42,22 +42,22 @@ export interface SocketAddress {
 }
 
 export interface ListenAddress extends SocketAddress {
-  /** Any address stands for those of IPv6 only. */
+  /** If true, a wildcard address matches only IPv6 addresses. */
   readonly isOnlyIpv6?: boolean;
 }
 
 export interface Listening {
   readonly at: SocketAddress;
-  /** Refuses new connections. Open ones stay open. */
+  /** Stops accepting connections. Open ones stay open. */
   close(): void;
 }
 
 export interface Socket {
   readonly local: SocketAddress;
   readonly remote: SocketAddress;
-  /** The other side, once the connection is made. Only simulated connections have it here. */
+  /** The other end, once the connection is established. Only simulated connections have this. */
   readonly peer?: Socket | null;
-  /** How many written bytes wait because the operating system has no room for them. */
+  /** The number of written bytes that are queued because the operating system's buffers are full. */
   readonly waitingBytes: number;
   /** Whether there is data that the program has not read. */
   readonly hasUnread: boolean;
@@ -69,11 +69,11 @@ export interface Socket {
   write(bytes: Uint8Array): void;
   pause(): void;
   resume(): void;
-  /** Turns TCP keepalive on, or off with null. Only simulated connections have it here. */
+  /** Turns TCP keepalive on, or off with null. Only simulated connections support this. */
   keepAlive?(settings: KeepaliveSettings | null): void;
   /** Ends this direction after everything that was written. */
   end(): void;
-  /** Breaks the connection off and notifies the other side. This side gets no further calls. */
+  /** Resets the connection and notifies the other side. This side gets no further callbacks. */
   reset(): void;
 }
 
@@ -86,14 +86,20 @@ export interface KeepaliveSettings {
 
 export interface SocketReader {
   bytes(bytes: Uint8Array): void;
-  /** No written bytes wait any more. */
+  /** Called when all queued bytes have been handed to the operating system. */
   drained(): void;
-  /** The other side sends nothing more. */
+  /** Called when the other side has ended its direction. */
   ended(): void;
-  /** The last call. Null if both sides have ended the connection. */
+  /** The final callback. `problem` is null if both sides ended the connection in order. */
   closed(problem: SocketProblem | null): void;
 }
 
 /** Error codes as operating systems name them. */
 export type SocketProblem =
-  "EADDRINUSE" | "EADDRNOTAVAIL" | "EAI_AGAIN" | "ECONNREFUSED" | "ECONNRESET" | "ENOTFOUND" | "ETIMEDOUT";
+  | "EADDRINUSE"
+  | "EADDRNOTAVAIL"
+  | "EAI_AGAIN"
+  | "ECONNREFUSED"
+  | "ECONNRESET"
+  | "ENOTFOUND"
+  | "ETIMEDOUT";

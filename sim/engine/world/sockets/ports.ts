@@ -11,19 +11,16 @@ export interface Listener {
   readonly accept: (socket: SimulatedSocket) => void;
 }
 
-/**
- * Ports for sockets that ask for none: the range that the Internet Assigned Numbers Authority reserves for
- * this.
- */
+/** The ephemeral port range, as defined by IANA. */
 const FREE_PORTS = { first: 49_152, count: 16_384 };
-/** Ports have ordinals of their own within a cause, apart from those of links, random numbers and look-ups. */
+/** An offset that gives port choices their own ordinal counters within a cause, apart from links, random numbers and lookups. */
 const PORTS = 0x1c000000;
 
-/** Which machine listens on which port, and which ports are free. */
+/** Tracks which machine listens on which port, and allocates free ports. */
 export class Ports {
   private readonly kernel: Kernel;
   private readonly names: Names;
-  /** By machine and port. */
+  /** The listeners, keyed by machine and port. */
   private readonly listeners = new Map<string, readonly Listener[]>();
   private readonly sites = new Map<Endpoint, Site>();
 
@@ -32,7 +29,7 @@ export class Ports {
     this.names = names;
   }
 
-  /** @param taken ports of the machine's connections */
+  /** @param taken the ports that the machine's connections use */
   listen(listener: Listener, taken: ReadonlySet<number>): Listening | SocketProblem {
     const { host, at, accept } = listener;
     const { endpoint } = host;
@@ -98,7 +95,7 @@ export class Ports {
   }
 }
 
-/** Whether who listens at one address also hears of connections to another. */
+/** Whether a listener bound to `at` accepts connections to `address`. */
 export function covers(at: ListenAddress, address: string): boolean {
   if (at.address === address) return true;
   if (!isAnyAddress(at.address)) return false;

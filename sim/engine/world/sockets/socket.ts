@@ -7,7 +7,7 @@ import { Keepalive } from "./keepalive.ts";
 import type { KeepaliveSettings, Socket, SocketAddress, SocketProblem, SocketReader } from "./port.ts";
 import { RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
-/** What connections need to know about one incarnation of a machine. */
+/** The parts of a machine's incarnation that connections need. */
 export interface SocketHost {
   readonly endpoint: Endpoint;
   /** Runs code of the program as soon as the machine is free. Never runs it after the end of the incarnation. */
@@ -19,12 +19,12 @@ export interface SocketOptions {
   readonly host: SocketHost;
   readonly local: SocketAddress;
   readonly remote: SocketAddress;
-  /** Whether the machine still answers at the socket's address. */
+  /** Whether the machine still responds at the socket's address. */
   readonly isReachable: () => boolean;
   readonly readBytesPerSecond: () => number;
-  /** Called when the client's greeting has arrived. */
+  /** Called when the client's final handshake packet has arrived. */
   readonly greeted: () => void;
-  /** Called when the other side has broken the connection off, or has not answered for too long. */
+  /** Called when the other side has reset the connection, or has not responded for too long. */
   readonly lost: (problem: SocketProblem) => void;
   /** Called when neither side will use the connection any more. */
   readonly gone: () => void;
@@ -39,7 +39,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
   readonly local: SocketAddress;
   readonly remote: SocketAddress;
   waitingBytes = 0;
-  /** False if the operating system has forgotten the connection, or has not heard of it yet. */
+  /** False if the operating system has forgotten the connection, or does not know it yet. */
   isKnown = true;
   heardUs = 0;
   private keepalive: Keepalive | null = null;
@@ -140,8 +140,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
   }
 
   /**
-   * The program has ended. The operating system still sends what it has buffered, and refuses whatever
-   * arrives from now on.
+   * Handles the exit of the program. The operating system still sends what it has buffered, and resets the connection if more
+   * data arrives.
    */
   leave(): void {
     if (this.out === null || this.hasUnread) {
@@ -152,20 +152,20 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.hasProgram = false;
     this.waiting = [];
     this.waitingBytes = 0;
-    // Its own end may have waited behind the bytes that are dropped.
+    // Send the FIN now. The program may have queued its own behind the bytes that were just dropped.
     this.endedBy ??= this.options.wire.kernel.cause;
     this.pump();
-    // The program may only have waited for the connection to end.
+    // Finish the close, in case both directions had already ended.
     this.closeInOrder();
   }
 
-  /** A fault on the way breaks the connection off, and both sides learn of it. */
+  /** Resets the connection because of a network fault, and notifies both sides. */
   breakOff(): void {
     this.out?.breakOff();
     this.lose("ECONNRESET");
   }
 
-  /** The machine has lost power, and with it all buffers. */
+  /** Drops the connection silently, because the machine has lost power. */
   vanish(): void {
     this.out?.stop();
     this.forget();
@@ -193,7 +193,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.inbox.put({ kind: "problem", problem });
   }
 
-  /** A program that has paused reading is not notified of a problem. It learns of it when it writes. */
+  /** Reports a pending error on a write, since a program that has paused reading would not learn of it otherwise. */
   private reportProblem(): void {
     const { problem } = this;
     if (problem === null || this.inbox.isReading) return;
@@ -229,7 +229,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     }
   }
 
-  /** Gives the network as many bytes as there is room for, in the cause that wrote them. */
+  /** Sends as many queued bytes as the window allows, each in the cause that wrote them. */
   private pump(): void {
     const { out } = this;
     if (out === null) return;
@@ -270,10 +270,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     kernel.schedule(kernel.nowUs, 0, lane, kernel.cause, () => host.enter(work));
   }
 
-  /**
-   * Tells the other side that its bytes were read: at once if it has nothing to send, and otherwise with a
-   * packet.
-   */
+  /** Notifies the sender that its bytes were read: instantly if it has nothing queued, and otherwise with a packet. */
   private sendWindowUpdate(bytes: number, againUs = RESEND_US): void {
     const { peer } = this;
     if (peer === null || !peer.isKnown) return;

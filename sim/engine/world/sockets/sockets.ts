@@ -14,15 +14,14 @@ import { Ports } from "./ports.ts";
 import { SimulatedSocket, type SocketHost } from "./socket.ts";
 import { Wire } from "./wire.ts";
 
-/** The way to a machine that is not part of the run, and back. */
+/** The round-trip time to a host that is not part of the run. */
 const STRANGER_US = 1000;
 
 /**
- * All connections of the world. In a run without connections, this makes no choices and takes no time.
+ * All TCP connections of the simulated world. In a run without connections, this makes no choices and takes no time.
  *
- * If the program of a machine ends, its operating system closes the connections. If a machine loses power,
- * nobody is notified. Its peers then keep half-open connections until they send something and a machine is
- * there to refuse it.
+ * If a machine's program ends, its operating system closes the connections. If a machine loses power, nobody is notified, and its
+ * peers keep half-open connections until they send something to the restarted machine and get a reset.
  */
 export class WorldSockets {
   readonly names: Names;
@@ -34,7 +33,7 @@ export class WorldSockets {
   private readonly impairments = new SocketImpairments();
   private readonly ports: Ports;
   private readonly open = new Map<Endpoint, Set<SimulatedSocket>>();
-  /** Connections that an operating system has accepted while no program answers. */
+  /** Connections that an operating system has accepted but not handed to a program, because of an `accept-only` fault. */
   private readonly unanswered = new Set<SimulatedSocket>();
 
   constructor(kernel: Kernel, routes: Routes, journeys: Journeys | null, places: Places) {
@@ -106,14 +105,14 @@ export class WorldSockets {
     }
   }
 
-  /** Breaks off all connections between a machine and others, and notifies both sides. */
+  /** Resets all connections between a machine and others, and notifies both sides. */
   breakAll(endpoint: Endpoint): void {
     for (const socket of this.open.get(endpoint) ?? []) {
       if (this.nameAt(socket) !== endpoint.id) socket.breakOff();
     }
   }
 
-  /** @param isSilent true to notify nobody */
+  /** Drops a crashed machine's connections. Peers get a reset unless `isSilent`. */
   crash(endpoint: Endpoint, isSilent: boolean): void {
     this.ports.clear(endpoint);
     for (const socket of this.open.get(endpoint) ?? []) {
@@ -122,7 +121,7 @@ export class WorldSockets {
     }
   }
 
-  /** The program has ended, and its operating system closes the open connections. */
+  /** Closes a machine's connections in order, as its operating system does when the program exits. */
   exit(endpoint: Endpoint): void {
     this.ports.clear(endpoint);
     for (const socket of this.open.get(endpoint) ?? []) socket.leave();
@@ -173,7 +172,7 @@ export class WorldSockets {
         return;
       }
       this.send(endpoint, machine, () => {
-        // A machine that has lost its power or its address does not answer at all.
+        // A machine that has lost its power or its address does not respond at all.
         if (!this.names.isAnswering(machine, to.address)) return;
         server ??= this.admit(machine, to, client);
         const problem = server === null ? "ECONNREFUSED" : null;
@@ -262,7 +261,7 @@ export class WorldSockets {
     return this.names.machineAt(remote.address, host.endpoint)?.id ?? remote.address;
   }
 
-  /** Sends a packet of the handshake. A sender that gets no answer repeats it. */
+  /** Sends a handshake packet. If it is lost, `keepKnocking` repeats the connection request. */
   private send(from: Endpoint, to: Endpoint, arrive: () => void): void {
     const link = this.routes.between(from, to.id);
     const { cause } = this.kernel;
@@ -274,19 +273,16 @@ export class WorldSockets {
   }
 }
 
-/**
- * Linux repeats a connection request after a second, then after twice as long each time, and gives up after
- * this long.
- */
+/** Linux retries a connection request after one second, doubles the interval each time, and gives up after 127 seconds. */
 const KNOCK_US = 1_000_000;
 const KNOCKING_US = 127_000_000;
 
 /**
- * Sends a connection request now, and repeats it until somebody answers.
+ * Sends a connection request now, and retries it until there is a response.
  *
- * @param lane of the machine that connects; the requests end if it crashes
+ * @param lane the lane of the connecting machine, so that the retries end if it crashes
  * @param isWanted returns false once the program has given up
- * @returns a function to call with the first answer
+ * @returns a function to call on the first response
  */
 function keepKnocking(
   kernel: Kernel,

@@ -6,40 +6,37 @@ import { jitterUsOf, type Link, otherSitesOf } from "../network/link.ts";
 import type { Routes } from "../network/routes.ts";
 import { ARRIVALS } from "../network/transit.ts";
 
-/** A piece of a connection under way. Either it arrives, or its sender misses an answer. */
+/** A TCP segment in flight. Either `arrive` or `lose` is called for it. */
 export interface Packet {
   readonly cause: Cause;
-  /** Identifies its choices on the link within its cause. */
+  /** Identifies the packet's random choices among those of its cause on this link. */
   readonly ordinal: number;
   readonly size: number;
-  /** It leaves no earlier. */
+  /** The earliest time at which the packet may leave. */
   readonly heldUntilUs?: number;
   readonly arrive: () => void;
   readonly lose: () => void;
-  /** Called when it is time to repeat it after a random loss. Without it, the packet is sent as before. */
+  /** Called to retransmit the packet after a random loss. By default it is simply sent again. */
   readonly repeat?: () => void;
-  /** When it was first sent. */
+  /** When the packet was first sent. */
   sentUs?: number;
-  /** Chosen when the packet is first sent, and kept when it is repeated. */
+  /** The packet's random choices, which are drawn when it is first sent and kept for retransmissions. */
   luck?: Luck;
 }
 
 interface Luck {
   /** The quantile of the link's latency. */
   readonly quantile: number;
-  /** How much longer it takes than others. */
+  /** The extra delay from jitter. */
   readonly lateUs: number;
-  /** How often it was lost at random, and how probable it was that none of its repetitions arrives. */
+  /** The number of random losses so far, and the probability of losing that many in a row. */
   losses: number;
   lossShare: number;
   /** One quantile decides on all repetitions: the probability of at least n losses is loss^n. Drawn when first needed. */
   lossQuantile?: number;
 }
 
-/**
- * When a packet without an answer is repeated: the first interval, and the longest. Each interval is twice as
- * long as the one before.
- */
+/** The first and the longest retransmission interval. The interval doubles after each attempt. */
 export const RESEND_US = 200_000;
 export const RESEND_US_MAX = 120_000_000;
 
@@ -47,9 +44,8 @@ export const RESEND_US_MAX = 120_000_000;
 const LOSSES_MAX = 10;
 
 /**
- * Carries packets over the same links as messages and under the same conditions, but as TCP does: random
- * losses only delay data, duplicates and changes of the order do not show, and a queue for bandwidth never
- * overflows.
+ * Carries packets over the same links and under the same conditions as messages, but as TCP does: random losses only delay data,
+ * duplication and reordering are invisible, and a bandwidth queue never overflows.
  */
 export class Wire {
   readonly kernel: Kernel;
