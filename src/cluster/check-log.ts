@@ -24,6 +24,7 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
   const { clock, self, terms, zone, neighbours, onProblem } = options;
   const { life, configuration, isDamaged, isBestEffort } = found;
   const clusterId = life.cluster?.id ?? null;
+  if (options.recovery.own?.leftClusterId === clusterId) throw interruptedRecovery();
   const position = isDamaged
     ? null
     : { incarnation: life.incarnation, sequence: life.cluster?.sequence ?? 0 };
@@ -80,6 +81,13 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
     if (difference !== null) throw otherOptions(peer.name, difference);
     return { ...joined, configuration: peer.configuration, clusterId: peer.notice.clusterId ?? null, defect };
   };
+}
+
+function interruptedRecovery(): ProblemError {
+  const message =
+    '"phyxius-cache recover" was interrupted: the folder has recovered.snapshot, but also still the write-ahead log of the old cluster. ' +
+    "Repeat that command. To stay in the old cluster instead, delete recovered.snapshot";
+  return new ProblemError({ code: "other-cluster", address: null, message });
 }
 
 function foreignLog(clusterId: string | null): ProblemError {

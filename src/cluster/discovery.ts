@@ -10,6 +10,14 @@ import type { Mesh } from "./mesh.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Notice, Terms } from "./notice.ts";
 import type { Problem } from "./problems.ts";
+import {
+  abandonmentOf,
+  clusterIdFor,
+  conflictOf,
+  recoveriesAmong,
+  type RecoveryState,
+  rivalryOf,
+} from "./recovery.ts";
 import type { Steps } from "./steps.ts";
 import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
 
@@ -29,6 +37,7 @@ export interface SeekingOptions {
   /** A node that is down may come back with what it knew. */
   readonly hasJournal: boolean;
   readonly neighbours: Neighbours;
+  readonly recovery: RecoveryState;
   readonly onProblem: (problem: Problem) => void;
   /** Ends the search. */
   readonly signal?: AbortSignal | undefined;
@@ -81,6 +90,19 @@ export function whyNotAlone({ address, outcome, isWithdrawn }: Called, mesh: Mes
     case "turned-away":
       return outcome.why;
   }
+}
+
+/** Why a recovery keeps this node from founding a cluster and from joining one, or null. */
+function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): string | null {
+  const linked = neighbours.linked();
+  const recoveries = recoveriesAmong(own, linked);
+  const obstacles = [...linked].map(([name, { notice }]) => {
+    if (notice === null) return null;
+    const { configuration, opening, clusterId = null } = notice;
+    if (configuration === null && (opening === undefined || !nodesOf(opening).includes(name))) return null;
+    return abandonmentOf(clusterId, recoveries) ?? rivalryOf(clusterId, own);
+  });
+  return conflictOf(recoveries) ?? obstacles.find((obstacle) => obstacle !== null) ?? null;
 }
 
 /** For a node without a write-ahead log to continue. The result takes the next step each time that it is called. */
@@ -156,6 +178,12 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
     options.signal?.throwIfAborted();
     const around = surroundings();
     const { monoMs } = clock.now();
+    const obstacle = recoveryObstacle(options);
+    if (obstacle !== null) {
+      neighbours.say(noticeWhileSeeking(terms, zone, founding));
+      onProblem({ code: "waiting", address: null, message: obstacle });
+      return null;
+    }
     for (const [name, { notice }] of around.linked) {
       if (notice === null || notice.configuration === null || notice.isStranded === true) continue;
       const difference = differenceOf(terms, notice.terms, options.usualParameters);
@@ -171,7 +199,8 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
       const members = founders.map(({ name: id }) => {
         return { id, zone: id === self.name ? zone : (around.linked.get(id)?.notice?.zone ?? null) };
       });
-      const clusterId = drawClusterId(self, options.random);
+      const [recovery] = recoveriesAmong(options.recovery.own, around.linked);
+      const clusterId = clusterIdFor(drawClusterId(self, options.random), recovery);
       return { configuration: firstConfiguration(members), clusterId, founders, isFirst: true };
     }
     neighbours.say(noticeWhileSeeking(terms, zone, founding));

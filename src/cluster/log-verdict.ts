@@ -6,6 +6,7 @@ import { neededOf } from "../replication/quorum/catch-up.ts";
 import { canCoexist, votersIn } from "./foreign-peers.ts";
 import type { Neighbour } from "./neighbours.ts";
 import type { LogPosition, LogReport, NodeIncarnation, Notice } from "./notice.ts";
+import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 
 export interface OwnLog {
   readonly self: NodeIncarnation;
@@ -62,7 +63,9 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   const defect = missingIdentity(log, peers) ?? olderCopy(log, peers);
   if (defect !== null) return judgeDefect(defect, log, running, linked);
 
-  const allies = peers.filter((peer) => isAlly(peer, log));
+  const abandonment = abandonmentOf(log.clusterId, recoveriesAmong(null, linked));
+  // Once a survivor has left the cluster, only members with their logs can continue it. The empty nodes are meant for the new one.
+  const allies = peers.filter((peer) => isAlly(peer, log) && (abandonment === null || hasLog(peer)));
   if (allies.some(({ notice }) => notice.configuration !== null)) return { kind: "open" };
   if (rivals > 1 + allies.filter(({ notice }) => notice.opening !== undefined).length)
     return { kind: "reject" };
@@ -70,10 +73,14 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   const hasMajority = (group: readonly Member[]): boolean =>
     present.filter((name) => includes(group, name)).length >= majorityOf(group.length);
   const { members, previous } = log.configuration;
-  const servesAlone = log.isBestEffort && rivals === 0 && includes(members, log.self.name);
+  const servesAlone =
+    log.isBestEffort && rivals === 0 && abandonment === null && includes(members, log.self.name);
   if (servesAlone || hasMajority(members) || hasMajority(previous ?? members)) return { kind: "open" };
   const names = members.map(({ id }) => id).join(", ");
-  return { kind: "wait", reason: `${majorityOf(members.length)} of the members ${names} must be there` };
+  return {
+    kind: "wait",
+    reason: abandonment ?? `${majorityOf(members.length)} of the members ${names} must be there`,
+  };
 }
 
 /** A defective log may still be the best copy that is left, so it stays until the node can catch up from others. */
@@ -89,13 +96,18 @@ function judgeDefect(
   const peer = running.find(({ configuration }) => votersIn(configuration, linked).length >= needed);
   if (peer !== undefined) return { kind: "discard", defect, peer };
   const reason =
+    abandonmentOf(log.clusterId, recoveriesAmong(null, linked)) ??
     `${defect.detail}. It will discard that log and catch up when ${needed} other members are running with their data. ` +
-    'If they are lost, use "phyxius-cache recover"';
+      'If they are lost, use "phyxius-cache recover"';
   return { kind: "wait", reason };
 }
 
 function reportOn(self: NodeIncarnation, { logReports }: Notice): LogReport | undefined {
   return logReports?.find(({ name, life }) => name === self.name && life === self.life);
+}
+
+function hasLog({ notice }: Peer): boolean {
+  return notice.configuration !== null || notice.opening !== undefined;
 }
 
 function sharesIdentity({ notice }: Peer, { clusterId }: OwnLog): boolean {

@@ -19,6 +19,7 @@ import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import { otherOptions, strangersAmong } from "./compatibility.ts";
+import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 import {
   growthWarning,
   type JoinStep,
@@ -224,6 +225,9 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       const message = `"${name}" ${difference}: give all nodes the same options`;
       options.onProblem({ code: "other-options", address: null, message });
     }
+    const abandonment = whyAbandoned();
+    if (abandonment !== null)
+      options.onProblem({ code: "other-cluster", address: null, message: abandonment });
     if (!isLeaving) {
       const own = configuration.members.find(({ id }) => id === self.name);
       if (own !== undefined) joining = null;
@@ -255,6 +259,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     });
   }
 
+  function whyAbandoned(): string | null {
+    return abandonmentOf(neighbours.clusterId(), recoveriesAmong(null, neighbours.linked()));
+  }
+
   /** Explains to the operator of a node without data that too few members have theirs; null if enough do. */
   function whyBlocked(): string | null {
     const linked = neighbours.linked();
@@ -265,7 +273,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       options.log === null
         ? "start nodes under their names, or restart all nodes"
         : 'use "phyxius-cache recover" (docs/cache/runbooks.md#lost-majority)';
-    return `it cannot join or catch up while the members ${lacking.join(", ")} are unreachable or without their data. If their data is lost, ${advice}`;
+    return (
+      whyAbandoned() ??
+      `it cannot join or catch up while the members ${lacking.join(", ")} are unreachable or without their data. If their data is lost, ${advice}`
+    );
   }
 
   /** Until it has stopped. */

@@ -21,6 +21,7 @@ import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
 import { createNeighbours } from "./neighbours.ts";
 import type { Terms } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
+import { NO_RECOVERY, RecoveryState } from "./recovery.ts";
 import { RecordMap } from "../base/records/record-map.ts";
 import { reportDiscard } from "../node/report-discard.ts";
 import type { FoundLog } from "../storage/wal/read-log.ts";
@@ -97,9 +98,12 @@ interface Running {
 }
 
 /** Resolves when the node may be asked: it belongs to a cluster and has caught up. */
-export async function startMember(options: MemberOptions): Promise<ClusterCache> {
+export async function startMember(
+  options: MemberOptions,
+  recovery = new RecoveryState(NO_RECOVERY),
+): Promise<ClusterCache> {
   for (;;) {
-    const member = await tryToJoin(options);
+    const member = await tryToJoin(options, recovery);
     if (member !== null) return member;
     const message =
       "the members of the cluster have stopped and lost their data, so this node looks for a new cluster";
@@ -108,7 +112,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
 }
 
 /** Resolves to null, with the node stopped, if its cluster has ceased to exist before the node was ready. */
-async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
+async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promise<ClusterCache | null> {
   const { sockets, random, zone, terms, members, signal, isBestEffort } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
@@ -158,6 +162,7 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
       },
       given: members,
       isInMemory: disk === undefined,
+      recovery,
       frameBytesMax: frameBytesMax({ keyBytesMax, valueBytesMax }),
       clockSkewMsMax: options.clockSkewMsMax,
     },
@@ -194,7 +199,15 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
   }
 
   function createSearch(): () => Discovery | null {
-    const seeking = { ...options, clock, self, hasJournal: found !== null, neighbours, onProblem: report };
+    const seeking = {
+      ...options,
+      clock,
+      self,
+      hasJournal: found !== null,
+      neighbours,
+      recovery,
+      onProblem: report,
+    };
     const life = found?.life ?? null;
     if (life === null || life.membership === null) return createSeeking(seeking);
     requireOwnLog(life, name);
@@ -208,8 +221,10 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
   }
 
   async function run({ configuration, founders, isFirst, clusterId, defect }: Discovery): Promise<Running> {
+    const marking = recovery.enter(clusterId, neighbours.linked(), clusterId === neighbours.clusterId());
     neighbours.identify(clusterId);
     neighbours.screenWith(createPeerScreen(name, () => running?.cache.members() ?? configuration, notify));
+    if (marking !== null) await marking;
     const discard = defect && { ...defect, records: found?.records.size ?? 0 };
     if (discard !== undefined && found?.status === "damaged") await disk?.keepDamaged?.();
     if (discard !== undefined) found = emptyLog();
@@ -273,6 +288,7 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
     if (
       !(await untilReady(
         maintenance,
+        () => recovery.whyIncomplete(neighbours.linked()),
         createWelcome(clock, neighbours.mesh),
         clock,
         (problem) => report(withStorageTrouble(problem, node.state.deref().stats)),
@@ -322,6 +338,7 @@ function emptyLog(): FoundLog {
  */
 async function untilReady(
   maintenance: Maintenance,
+  whyRecovering: () => string | null,
   requireWelcome: () => void,
   clock: Clock,
   report: (problem: Problem) => void,
@@ -330,7 +347,7 @@ async function untilReady(
 ): Promise<boolean> {
   let reported: string | null = null;
   for (;;) {
-    const why = maintenance.whyNotReady();
+    const why = maintenance.whyNotReady() ?? whyRecovering();
     signal?.throwIfAborted();
     if (why === null) return true;
     if (maintenance.mustStartOver()) return false;

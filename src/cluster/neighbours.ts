@@ -4,6 +4,7 @@ import { haveOtherIdentities } from "./identity.ts";
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
 import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
 import { type NodeIncarnation, type Notice, noticeOf } from "./notice.ts";
+import type { RecoveryState } from "./recovery.ts";
 import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
@@ -51,7 +52,7 @@ export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "on
 }
 
 export function createNeighbours(
-  options: MeshOptions & Pick<Notice, "isInMemory">,
+  options: MeshOptions & Pick<Notice, "isInMemory"> & { readonly recovery: RecoveryState },
   listener: NeighboursListener,
 ): Neighbours {
   const heard = new Map<string, Neighbour>();
@@ -143,7 +144,13 @@ export function createNeighbours(
       .peers()
       .filter(({ isLinked }) => isLinked)
       .map(({ endpoint }) => nameOfEndpoint(endpoint));
-    const notice = { ...own, addresses, clusterId: self.clusterId, isInMemory: options.isInMemory };
+    const notice = {
+      ...own,
+      addresses,
+      clusterId: self.clusterId,
+      isInMemory: options.isInMemory,
+      ...options.recovery.announcement(self.clusterId),
+    };
     const text = JSON.stringify(notice);
     const isNews = text !== said;
     said = text;

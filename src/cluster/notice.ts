@@ -1,5 +1,6 @@
 /** What a node says of itself to every other one, whenever it changes: the whole of it, so that only the last one counts. */
 import type { Configuration } from "../base/configuration.ts";
+import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { Said } from "./control-messages.ts";
 
 /** One start of one node. The wire format calls the number of an incarnation `life`. */
@@ -52,6 +53,8 @@ export interface Notice {
   /** The synced position of the sender's log, once that log has the cluster's identity. */
   readonly logPosition?: LogPosition | undefined;
   readonly logReports?: readonly LogReport[];
+  /** A recovery whose values are not all imported yet. Null if the sender knows that its cluster's recovery is complete. */
+  readonly recovery?: Recovery | null;
   /** Whether the sender has no write-ahead log. */
   readonly isInMemory?: boolean;
   /** In-memory members that the sender knows to have stopped: see `lost-members.ts`. */

@@ -5,18 +5,18 @@
 import { join } from "node:path";
 import { messageOf } from "../base/errors.ts";
 import { withFirstName } from "../policies/index.ts";
-import { COMPUTER } from "../storage/wal/file-system.ts";
+import type { Computer } from "../storage/wal/file-system.ts";
 import { parsePolicy } from "./policy-setting.ts";
 import { UsageError } from "./usage-error.ts";
 
 /** Null if none is noted. @throws UsageError for a file that names none */
-export async function readPolicy(folder: string): Promise<string | null> {
+export async function readPolicy(computer: Computer, folder: string): Promise<string | null> {
   const path = join(folder, "policy");
-  const text = await readLine(path);
+  const text = await readLine(computer, path);
   if (text === null) return null;
   try {
     const policy = parsePolicy(text);
-    const given = await readLine(join(folder, "policy-name"));
+    const given = await readLine(computer, join(folder, "policy-name"));
     // An earlier release may have noted another policy since.
     return given !== null && withFirstName(given) === policy ? given : policy;
   } catch (error) {
@@ -24,26 +24,27 @@ export async function readPolicy(folder: string): Promise<string | null> {
   }
 }
 
-export async function notePolicy(folder: string, policy: string): Promise<void> {
+export async function notePolicy(computer: Computer, folder: string, policy: string): Promise<void> {
   const known = withFirstName(policy);
   const namePath = join(folder, "policy-name");
-  await writeLine(join(folder, "policy"), known);
-  if (known !== policy || (await readLine(namePath)) !== null) await writeLine(namePath, policy);
+  await writeLine(computer, join(folder, "policy"), known);
+  if (known !== policy || (await readLine(computer, namePath)) !== null)
+    await writeLine(computer, namePath, policy);
 }
 
-async function readLine(path: string): Promise<string | null> {
+async function readLine(computer: Computer, path: string): Promise<string | null> {
   // Opening the journal says what is wrong with the folder.
-  return (await COMPUTER.readFile(path, "utf8").catch(() => null))?.trim() ?? null;
+  return (await computer.readFile(path, "utf8").catch(() => null))?.trim() ?? null;
 }
 
-async function writeLine(path: string, line: string): Promise<void> {
+async function writeLine(computer: Computer, path: string, line: string): Promise<void> {
   const draft = `${path}.new`;
-  const file = await COMPUTER.open(draft, "w+");
+  const file = await computer.open(draft, "w+");
   try {
     await file.writeFile(`${line}\n`);
     await file.sync();
   } finally {
     await file.close();
   }
-  await COMPUTER.rename(draft, path);
+  await computer.rename(draft, path);
 }

@@ -1,12 +1,12 @@
 /** Makes of a server's settings a node: one alone, or one of a cluster. */
 import { policyOf } from "./policy-setting.ts";
-import { createSystemClock } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
-import { joinCluster } from "../cluster/join-cluster.ts";
+import { joinClusterOn } from "../cluster/join-cluster.ts";
 import type { Problem } from "../cluster/problems.ts";
 import { readCopies } from "../storage/wal/copies-file.ts";
-import { createFileDisk } from "../storage/wal/file-disk.ts";
+import { createFileDiskOn } from "../storage/wal/file-disk.ts";
+import type { Computer } from "../storage/wal/file-system.ts";
 import { openCache, readJournal } from "../node/open-cache.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import { messageOf } from "../base/errors.ts";
@@ -15,6 +15,7 @@ import { importRecovered } from "./backup/recovered-values.ts";
 import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
 import { capacityOptionsOf, DEFAULT_POLICY, isAlone } from "./node-options.ts";
+import { type Platform, systemPlatform } from "./platform.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { identitiesOf } from "./tls.ts";
 import { UsageError } from "./usage-error.ts";
@@ -55,44 +56,55 @@ export async function startNode(
   log: Log,
   onProblem: (problem: Problem) => void,
   further: FurtherOptions = {},
+  platform: Platform = systemPlatform(),
 ): Promise<RunningNode> {
   const { journal } = settings;
-  const noted = journal === undefined ? null : await readPolicy(journal);
+  const { computer } = platform;
+  const noted = journal === undefined ? null : await readPolicy(computer, journal);
   const before = noted ?? DEFAULT_POLICY;
   const { policy = before } = settings;
-  const node = await startUnder(policy, settings, log, onProblem, further);
-  if (journal === undefined) return node;
-  const savePolicy = (): Promise<void> =>
-    notePolicy(journal, policy).catch((error: unknown) =>
-      log(
-        "warn",
-        `the policy could not be saved in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
-      ),
-    );
-  if (noted !== null && withFirstName(noted) !== withFirstName(policy))
-    log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
-  if (policy !== before) await savePolicy();
-  // If the folder was emptied while the node ran, the rewritten log needs its policy again.
-  const restorePolicy = async (): Promise<void> => {
-    if ((await readPolicy(journal).catch(() => null)) === null) await savePolicy();
-  };
-  if (policy !== DEFAULT_POLICY)
-    node.cache.subscribe(() => void restorePolicy(), { type: "cache.disk.writable" });
-  await importRecovered(node.cache, journal, log, further.signal).catch(async (error: unknown) => {
-    await node.leave();
-    throw error;
-  });
-  return node;
+
+  async function prepare(cache: Cache): Promise<void> {
+    if (journal === undefined) return;
+    const savePolicy = (): Promise<void> =>
+      notePolicy(computer, journal, policy).catch((error: unknown) =>
+        log(
+          "warn",
+          `the policy could not be saved in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
+        ),
+      );
+    if (noted !== null && withFirstName(noted) !== withFirstName(policy))
+      log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
+    if (policy !== before) await savePolicy();
+    // If the folder was emptied while the node ran, the rewritten log needs its policy again.
+    const restorePolicy = async (): Promise<void> => {
+      if ((await readPolicy(computer, journal).catch(() => null)) === null) await savePolicy();
+    };
+    if (policy !== DEFAULT_POLICY)
+      cache.subscribe(() => void restorePolicy(), { type: "cache.disk.writable" });
+    await importRecovered(platform, cache, journal, log, further.signal);
+  }
+
+  return startUnder(policy, settings, { log, onProblem, platform, prepare }, further);
+}
+
+interface StartContext {
+  readonly log: Log;
+  readonly onProblem: (problem: Problem) => void;
+  readonly platform: Platform;
+  /** Runs before the node counts as started. */
+  readonly prepare: (cache: Cache) => Promise<void>;
 }
 
 /** A member that starts alone would take the replication factor for 1, and drop the keys that this assigns to its peers. */
 async function requireNoPeers(
+  computer: Computer,
   folder: string,
   { clock, eviction }: Pick<Parameters<typeof readJournal>[2], "clock" | "eviction">,
 ): Promise<void> {
-  const replication = await readCopies(folder);
+  const replication = await readCopies(folder, computer);
   if (replication === null) return;
-  const disk = createFileDisk(folder);
+  const disk = createFileDiskOn(computer, folder);
   const { life } = await readJournal(disk, replication, { clock, eviction }).finally(() => disk.close());
   const members = life?.membership?.configuration.members ?? [];
   if (members.length <= 1) return;
@@ -104,8 +116,7 @@ async function requireNoPeers(
 async function startUnder(
   policy: string,
   settings: Settings,
-  log: Log,
-  onProblem: (problem: Problem) => void,
+  { log, onProblem, platform: { computer, clock, cluster }, prepare }: StartContext,
   { signal, ...further }: FurtherOptions,
 ): Promise<RunningNode> {
   const { members, listen, expect, secret, name, zone, advertise, proxy, replication, journal } = settings;
@@ -113,7 +124,7 @@ async function startUnder(
   const common = {
     ...policyOf(policy),
     ...further,
-    clock: createSystemClock({ standsStill: true }),
+    clock,
     ...capacity,
     limits: { ...capacity.limits, ...further.limits },
   };
@@ -126,17 +137,22 @@ async function startUnder(
         `this node is alone: without --members it belongs to no cluster, so these have no effect: ${flags}`,
       );
     }
-    if (journal !== undefined) await requireNoPeers(journal, common);
-    const disk = journal === undefined ? undefined : createFileDisk(journal);
+    if (journal !== undefined) await requireNoPeers(computer, journal, common);
+    const disk = journal === undefined ? undefined : createFileDiskOn(computer, journal);
     const cache = await openCache({ ...common, ...(disk && { disk, durability: "journal" }) });
     const leave = async (): Promise<void> => {
       await cache.stop();
       await disk?.close();
     };
+    await prepare(cache).catch(async (error: unknown) => {
+      await leave();
+      throw error;
+    });
     return { cache, leave };
   }
-  const cache = await joinCluster({
+  const options: ClusterOptions = {
     ...common,
+    ...cluster,
     listen: listen ?? LISTEN_PORT,
     members,
     expect,
@@ -154,6 +170,7 @@ async function startUnder(
       log(code === "lost-memory" ? "error" : "warn", message, { problem: code });
       onProblem(problem);
     },
-  });
-  return { cache, leave: (options) => cache.leave(options) };
+  };
+  const cache = await joinClusterOn(computer, options, prepare);
+  return { cache, leave: (limits) => cache.leave(limits) };
 }

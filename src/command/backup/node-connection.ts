@@ -3,8 +3,10 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { createInterface } from "node:readline";
+import type { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { messageOf } from "../../base/errors.ts";
+import type { Platform } from "../platform.ts";
 import type { Settings } from "../settings.ts";
 import { readPem } from "../tls.ts";
 import { UsageError } from "../usage-error.ts";
@@ -23,11 +25,12 @@ const SILENCE_MS_MAX = 60_000;
 const LOOPBACK_FOR: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 /** @throws UsageError */
-export async function connectToNode(settings: Settings): Promise<NodeConnection> {
+export async function connectToNode(settings: Settings, platform: Platform): Promise<NodeConnection> {
   const { host: given = "127.0.0.1", port = 6379, password } = settings;
   const host = LOOPBACK_FOR[given] ?? given;
   const address = `${host}:${port}`;
-  const socket = await openSocket({ host, port }, settings).catch((error: unknown) => {
+  const opening: Promise<Duplex> = platform.connect?.({ host, port }) ?? openSocket({ host, port }, settings);
+  const socket = await opening.catch((error: unknown) => {
     if (error instanceof UsageError) throw error;
     throw new UsageError(
       `cannot connect to ${address}: ${messageOf(error).trim()}. Check that the node is ready, and check --host, --port and the TLS flags`,
@@ -38,10 +41,17 @@ export async function connectToNode(settings: Settings): Promise<NodeConnection>
     Symbol.asyncIterator
   ]();
 
-  async function nextLine(detail = ". If the node uses TLS, pass --tls-ca or --tls-cert"): Promise<string> {
-    const { done, value } = await lines.next();
+  let advice =
+    "If the node uses TLS, pass --tls-ca or --tls-cert. Otherwise, repeat the command when the node is ready";
+
+  async function nextLine(): Promise<string> {
+    const { done, value } = await lines.next().catch((error: unknown) => {
+      throw new Error(`the connection to ${address} failed: ${messageOf(error)}. ${advice}`, {
+        cause: error,
+      });
+    });
     if (done !== true) return value;
-    throw new Error(`${address} closed the connection${detail}`);
+    throw new Error(`${address} closed the connection. ${advice}`);
   }
 
   async function send(...words: readonly string[]): Promise<string> {
@@ -52,7 +62,7 @@ export async function connectToNode(settings: Settings): Promise<NodeConnection>
     if (header.startsWith("+")) return header.slice(1);
     if (!header.startsWith("$")) throw errorOf(address, Buffer.from(header, "latin1").toString());
     let body = await nextLine();
-    while (body.length < Number(header.slice(1))) body += `\r\n${await nextLine(" during a reply")}`;
+    while (body.length < Number(header.slice(1))) body += `\r\n${await nextLine()}`;
     return Buffer.from(body, "latin1").toString();
   }
 
@@ -62,6 +72,7 @@ export async function connectToNode(settings: Settings): Promise<NodeConnection>
     socket.destroy();
     throw new UsageError(messageOf(error));
   }
+  advice = "Repeat the command when the node is ready, or with another node";
   return { send, close: () => void socket.destroy() };
 }
 

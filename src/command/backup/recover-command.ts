@@ -1,9 +1,10 @@
 /**
  * `recover` turns a stopped node's write-ahead log into a snapshot, and moves the log aside. The node then starts like a new one, founds a
- * cluster with other empty nodes, and imports the snapshot (`recovered-values.ts`). No vote, term or identity of the old cluster carries over.
+ * cluster with other empty nodes, and imports the snapshot (`recovered-values.ts`). No vote or term of the old cluster carries over,
+ * and the snapshot's header names the identity that the node must not join again (`src/cluster/recovery.ts`).
  */
 import { join } from "node:path";
-import { type Clock, createSystemClock } from "@phyxius/clock";
+import type { Clock } from "@phyxius/clock";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import { formatVersion } from "../../base/version.ts";
 import { readJournal } from "../../node/open-cache.ts";
@@ -11,16 +12,23 @@ import { heldValues, type Lookup, NO_GROUP } from "../../operations/held-values.
 import { createAbsoluteTtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { readCopies } from "../../storage/wal/copies-file.ts";
 import { UnopenedError } from "../../storage/wal/disk.ts";
-import { createFileDisk } from "../../storage/wal/file-disk.ts";
-import { COMPUTER } from "../../storage/wal/file-system.ts";
+import { createFileDiskOn } from "../../storage/wal/file-disk.ts";
+import type { Computer } from "../../storage/wal/file-system.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
 import type { IncarnationState } from "../../storage/wal/log-format.ts";
 import type { FoundLog } from "../../storage/wal/read-log.ts";
+import {
+  readOwnRecovery,
+  readRecoveryMarker,
+  recoveredSnapshotIn,
+  type Recovery,
+  recoveryMarkerIn,
+  snapshotsOn,
+} from "../../storage/wal/recovery-files.ts";
 import { type SnapshotEntry, writeSnapshot } from "../../storage/wal/snapshot-format.ts";
+import { type Platform, systemPlatform } from "../platform.ts";
 import type { Settings } from "../settings.ts";
 import { UsageError } from "../usage-error.ts";
-import { recoveredSnapshotIn } from "./recovered-values.ts";
-import { LOCAL_FILES } from "./restore-snapshot.ts";
 
 interface RecoverOptions {
   readonly isConfirmed: boolean;
@@ -29,24 +37,24 @@ interface RecoverOptions {
 
 const DEFAULT_REPLICATION = 3;
 const NEXT_STEP =
-  "Do not recover a second node. Start this node as before, and the other nodes with empty folders. This node is ready once it has imported the values.";
+  "Start this node as before, and the other nodes with empty folders. The cluster is ready once this node has imported the values.";
 
 /** @throws UsageError, DiskError */
-export async function runRecover(settings: Settings, { isConfirmed, print }: RecoverOptions): Promise<void> {
+export async function runRecover(
+  settings: Settings,
+  { isConfirmed, print }: RecoverOptions,
+  { computer, clock }: Platform = systemPlatform(),
+): Promise<void> {
   const { journal: folder } = settings;
   if (folder === undefined)
     throw new UsageError("recover needs the folder of the surviving node: pass --journal FOLDER");
-  const snapshot = recoveredSnapshotIn(folder);
-  if ((await COMPUTER.stat(snapshot).catch(() => null)) !== null)
-    throw new UsageError(
-      `${snapshot} has values of an earlier recovery that are not imported yet: start the nodes to import them, or move that file away`,
-    );
-  const clock = createSystemClock();
-  const replication = (await readCopies(folder)) ?? settings.replication ?? DEFAULT_REPLICATION;
+  const replication = (await readCopies(folder, computer)) ?? settings.replication ?? DEFAULT_REPLICATION;
+  const oldLog = join(folder, `log.before-recovery-${Math.trunc(clock.now().wallMs)}`);
   // The open disk locks the folder, so no node can start on it meanwhile.
-  const disk = createFileDisk(folder);
+  const disk = createFileDiskOn(computer, folder);
   try {
     const found = await readJournal(disk, replication, { clock });
+    await requireNoRecovery(computer, folder, found);
     const state = requireUsable(folder, found);
     let count = 0;
     for await (const _ of liveValues(found.records, clock)) count++;
@@ -61,16 +69,51 @@ export async function runRecover(settings: Settings, { isConfirmed, print }: Rec
       throw new UsageError(
         "nothing was changed. If the other disks are permanently lost, repeat the command with --yes",
       );
-    await writeSnapshot(LOCAL_FILES, snapshot, ".new", liveValues(found.records, clock));
+    const recovery: Recovery = {
+      id: `${Math.trunc(clock.now().wallMs).toString(36)}-${computer.drawDigits()}`,
+      survivor: state.node,
+      leftClusterId: state.cluster?.id ?? null,
+    };
+    const values = liveValues(found.records, clock);
+    await writeSnapshot(snapshotsOn(computer), recoveredSnapshotIn(folder), ".new", values, { recovery });
+    await computer.rename(join(folder, "log"), oldLog);
+    await syncFolder(computer, folder);
   } catch (error) {
-    await disk.close();
     if (!(error instanceof UnopenedError)) throw error;
     throw new UsageError(`${error.message}. Stop the node first, and run this command as the node's user`);
+  } finally {
+    await disk.close();
   }
-  const oldLog = join(folder, `log.before-recovery-${Math.trunc(clock.now().wallMs)}`);
-  await COMPUTER.rename(join(folder, "log"), oldLog).finally(() => disk.close());
-  await syncFolder(COMPUTER, folder);
-  print(`The old log is now ${oldLog}. Delete it when the new cluster works.\n${NEXT_STEP}`);
+  print(
+    `The old log is now ${oldLog}. Delete it when the new cluster works.\nDo not recover a second node. ${NEXT_STEP}`,
+  );
+}
+
+/** While a recovery is incomplete, the logs of the new cluster have only some of the values. */
+async function requireNoRecovery(
+  computer: Computer,
+  folder: string,
+  { status, life }: FoundLog,
+): Promise<void> {
+  const snapshot = recoveredSnapshotIn(folder);
+  if ((await computer.stat(snapshot).catch(() => null)) === null) {
+    const survivor = (await readRecoveryMarker(computer, folder))?.survivor;
+    if (survivor === undefined) return;
+    throw new UsageError(
+      `this node was waiting for "${survivor}" to import the values of an earlier recovery, and may have only some of them: recover "${survivor}" instead. If its folder is lost, delete ${recoveryMarkerIn(folder)} and repeat this command`,
+    );
+  }
+  const problem = `${snapshot} has values of an earlier recovery that are not imported yet`;
+  if (status === "none") throw new UsageError(`${problem}. ${NEXT_STEP}`);
+  const isInterrupted =
+    life !== null &&
+    (await readOwnRecovery(computer, folder))?.leftClusterId === (life.cluster?.id ?? null) &&
+    // A single server has no identity before or after a recovery.
+    (life.cluster !== undefined || (life.membership?.configuration.members.length ?? 1) > 1);
+  if (isInterrupted) return;
+  throw new UsageError(
+    `${problem}: start the nodes to resume the import. If the other folders were lost or emptied since it began, delete ${join(folder, "log")} first, and start the other nodes with empty folders. To give up these values, move that file away`,
+  );
 }
 
 function requireUsable(folder: string, { status, life, problem }: FoundLog): IncarnationState {

@@ -1,14 +1,12 @@
 /** The second half of `recover`: a starting node imports the snapshot that the command left in its folder. */
-import { join } from "node:path";
 import { messageOf } from "../../base/errors.ts";
 import type { Cache } from "../../node/cache.ts";
 import { replicaOf } from "../../node/replica.ts";
-import { COMPUTER } from "../../storage/wal/file-system.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
+import { recoveredSnapshotIn } from "../../storage/wal/recovery-files.ts";
 import type { Log } from "../log.ts";
+import type { Platform } from "../platform.ts";
 import { restoreSnapshot, summaryOf } from "./restore-snapshot.ts";
-
-export const recoveredSnapshotIn = (folder: string): string => join(folder, "recovered.snapshot");
 
 const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
@@ -18,23 +16,25 @@ const CONFLICT =
  * @throws Error if values are left, because readiness tells the operator that the recovery is complete
  */
 export async function importRecovered(
+  platform: Platform,
   cache: Cache,
   folder: string,
   log: Log,
   signal?: AbortSignal,
 ): Promise<void> {
+  const { computer } = platform;
   const file = recoveredSnapshotIn(folder);
-  if ((await COMPUTER.stat(file).catch(() => null)) === null) return;
+  if ((await computer.stat(file).catch(() => null)) === null) return;
   const backups = replicaOf(cache)?.backups;
   if (backups === undefined) return;
   log("info", `importing the values that were recovered from the previous cluster`, { file });
   try {
-    const counts = await restoreSnapshot(file, (entries) => {
+    const counts = await restoreSnapshot(platform, file, (entries) => {
       signal?.throwIfAborted();
       return backups.importBatch(entries, "keep-newer");
     });
-    await COMPUTER.rm(file);
-    await syncFolder(COMPUTER, folder);
+    await computer.rm(file);
+    await syncFolder(computer, folder);
     if (counts.superseded === 0) log("info", summaryOf(file, counts));
     else log("warn", `${summaryOf(file, counts)} ${CONFLICT}`);
   } catch (error) {

@@ -1,54 +1,65 @@
 /** `backup` and `restore`, which work through a running node. Each returns a summary for the operator. */
-import { createSystemClock } from "@phyxius/clock";
+import { type Clock, ms } from "@phyxius/clock";
 import { messageOf } from "../../base/errors.ts";
 import type { ImportResult } from "../../operations/backup/backups.ts";
 import type { ValuePage } from "../../operations/backup/cluster-values.ts";
 import type { ImportMode } from "../../operations/backup/import-entry.ts";
-import { COMPUTER } from "../../storage/wal/file-system.ts";
+import { snapshotsOn } from "../../storage/wal/recovery-files.ts";
 import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../storage/wal/snapshot-format.ts";
+import { type Platform, systemPlatform } from "../platform.ts";
 import type { Settings } from "../settings.ts";
 import { connectToNode, type NodeConnection, ReplyError } from "./node-connection.ts";
-import { LOCAL_FILES, restoreSnapshot, RETRY_PAUSES_MS, sleep, summaryOf } from "./restore-snapshot.ts";
+import { restoreSnapshot, RETRY_PAUSES_MS, summaryOf } from "./restore-snapshot.ts";
 
 /** A scheduled backup that runs just after a loss of data must not destroy the only copy of that data. */
 const SHRINK_FACTOR_MAX = 10;
 
-export async function runBackup(settings: Settings, file: string): Promise<string> {
-  const node = await connectToNode(settings);
+export async function runBackup(
+  settings: Settings,
+  file: string,
+  platform = systemPlatform(),
+): Promise<string> {
+  const node = await connectToNode(settings, platform);
   try {
     // With a shared name, one of two overlapping backups could install the unfinished file of the other.
-    const suffix = `.${COMPUTER.drawDigits()}.partial`;
-    return `Saved ${await writeSnapshot(LOCAL_FILES, file, suffix, clusterValues(node, file))} values to ${file}.`;
+    const suffix = `.${platform.computer.drawDigits()}.partial`;
+    const values = clusterValues(platform, node, file);
+    return `Saved ${await writeSnapshot(snapshotsOn(platform.computer), file, suffix, values)} values to ${file}.`;
   } finally {
     node.close();
   }
 }
 
-async function* clusterValues(node: NodeConnection, file: string): AsyncGenerator<SnapshotEntry> {
+async function* clusterValues(
+  platform: Platform,
+  node: NodeConnection,
+  file: string,
+): AsyncGenerator<SnapshotEntry> {
   let count = 0;
   for (let cursor: number | null = 0; cursor !== null;) {
-    const page: ValuePage = await readPage(node, cursor, RETRY_PAUSES_MS);
+    const page: ValuePage = await readPage(platform.clock, node, cursor, RETRY_PAUSES_MS);
     yield* page.entries;
     count += page.entries.length;
     cursor = page.next;
   }
   // A missing or damaged file needs no protection.
-  const previous = await countUnexpired(file).catch(() => 0);
+  const previous = await countUnexpired(platform, file).catch(() => 0);
   if (previous > count * SHRINK_FACTOR_MAX)
     throw new Error(
       `${file} was not replaced: it has ${previous} unexpired values, but the cluster has only ${count}. If the cluster has lost data, restore that file. Otherwise delete it, or choose another name`,
     );
 }
 
-async function countUnexpired(file: string): Promise<number> {
-  const { wallMs } = createSystemClock().now();
+async function countUnexpired({ computer, clock }: Platform, file: string): Promise<number> {
+  const { wallMs } = clock.now();
   let count = 0;
-  for await (const entries of readSnapshot(LOCAL_FILES, file))
+  for await (const entries of readSnapshot(snapshotsOn(computer), file))
     count += entries.filter(({ untilMs }) => untilMs > wallMs).length;
   return count;
 }
 
 async function readPage(
+  clock: Clock,
   node: NodeConnection,
   cursor: number,
   [pauseMs, ...laterPausesMs]: readonly number[],
@@ -56,23 +67,28 @@ async function readPage(
   try {
     return JSON.parse(await node.send("SNAPSHOT.READ", String(cursor))) as ValuePage;
   } catch (error) {
-    if (pauseMs === undefined || !(error instanceof ReplyError))
-      throw new Error(`the backup failed, and any previous file is unchanged: ${messageOf(error)}`, {
-        cause: error,
-      });
-    await sleep(pauseMs);
-    return readPage(node, cursor, laterPausesMs);
+    const problem = `the backup failed, and any previous file is unchanged: ${messageOf(error)}`;
+    if (!(error instanceof ReplyError)) throw new Error(problem, { cause: error });
+    if (pauseMs === undefined)
+      throw new Error(`${problem}. Fix that, and repeat the backup`, { cause: error });
+    await clock.sleep(ms(pauseMs));
+    return readPage(clock, node, cursor, laterPausesMs);
   }
 }
 
-export async function runRestore(settings: Settings, file: string, mode: ImportMode): Promise<string> {
-  const node = await connectToNode(settings);
+export async function runRestore(
+  settings: Settings,
+  file: string,
+  mode: ImportMode,
+  platform = systemPlatform(),
+): Promise<string> {
+  const node = await connectToNode(settings, platform);
   try {
     const evictedBefore = await evictionsOf(node);
     let evicted = 0;
     const evictionNote = (): string =>
       `The node evicted ${evicted} values meanwhile, so restored values may be missing: raise --max-memory, and repeat the restore with --overwrite`;
-    const counts = await restoreSnapshot(file, async (entries) => {
+    const counts = await restoreSnapshot(platform, file, async (entries) => {
       const reply = await node.send("SNAPSHOT.IMPORT", mode, JSON.stringify(entries));
       evicted = (await evictionsOf(node)) - evictedBefore;
       return JSON.parse(reply) as ImportResult[];

@@ -1,16 +1,13 @@
 /** Sends the values of a snapshot file to a cluster in batches, and accounts for every one of them. */
-import { createSystemClock, ms } from "@phyxius/clock";
+import { ms } from "@phyxius/clock";
 import { messageOf } from "../../base/errors.ts";
-import { SIZES } from "../../base/sizes.ts";
 import type { ImportResult } from "../../operations/backup/backups.ts";
-import { COMPUTER_FILES } from "../../storage/wal/snapshot-file.ts";
-import { readSnapshot, type SnapshotEntry, type SnapshotPlace } from "../../storage/wal/snapshot-format.ts";
-
-export const LOCAL_FILES: SnapshotPlace = { files: COMPUTER_FILES, bytesPerPart: SIZES.snapshotBytesPerPart };
+import { snapshotsOn } from "../../storage/wal/recovery-files.ts";
+import { readSnapshot, type SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
+import type { Platform } from "../platform.ts";
 
 /** Pauses before each new attempt. Together they outlast a failover. */
 export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
-export const sleep = (delayMs: number): Promise<void> => createSystemClock().sleep(ms(delayMs));
 
 type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
 type Counts = Record<"total" | "stored" | "present" | "expired" | "superseded", number>;
@@ -23,12 +20,13 @@ const UNDECIDABLE =
  * @throws InvalidArgumentError for a damaged file, before anything is sent; Error if a value could not be stored
  */
 export async function restoreSnapshot(
+  { computer, clock }: Platform,
   file: string,
   importBatch: ImportBatch,
-  pause = sleep,
 ): Promise<Counts> {
+  const snapshots = snapshotsOn(computer);
   let total = 0;
-  for await (const entries of readSnapshot(LOCAL_FILES, file)) total += entries.length;
+  for await (const entries of readSnapshot(snapshots, file)) total += entries.length;
   const counts: Counts = { total, stored: 0, present: 0, expired: 0, superseded: 0 };
 
   async function send(
@@ -46,7 +44,7 @@ export async function restoreSnapshot(
     const failure = results.find((result) => typeof result !== "string");
     if (failure === undefined) return;
     if (pauseMs === undefined) throw new Error(`${failure.error}. Fix that, and repeat the restore`);
-    await pause(pauseMs);
+    await clock.sleep(ms(pauseMs));
     await send(
       entries.filter((_, index) => typeof results[index] !== "string"),
       laterPausesMs,
@@ -55,7 +53,7 @@ export async function restoreSnapshot(
   }
 
   try {
-    for await (const entries of readSnapshot(LOCAL_FILES, file)) {
+    for await (const entries of readSnapshot(snapshots, file)) {
       for (let start = 0; start < entries.length; start += BATCH_ENTRIES_MAX)
         await send(entries.slice(start, start + BATCH_ENTRIES_MAX), RETRY_PAUSES_MS);
     }

@@ -47,9 +47,13 @@ const NO_BYTES = new Uint8Array(0);
 
 /** @param folder made when it is missing, with those above it */
 export function createFileDisk(folder: string): FileDisk {
+  return createFileDiskOn(COMPUTER, folder);
+}
+
+export function createFileDiskOn(computer: Computer, folder: string): FileDisk {
   // The log must stay where it is if the process changes its working directory.
   const fixed = typeof folder === "string" && folder !== "" ? absolutePath(folder) : folder;
-  return createDiskOn(COMPUTER, fixed, SIZES.journalBytesPerPart);
+  return createDiskOn(computer, fixed, SIZES.journalBytesPerPart);
 }
 
 /** @param bytesPerPart how much is written at a time when the file is replaced */

@@ -6,6 +6,7 @@
 import { InvalidArgumentError } from "../../base/errors.ts";
 import type { Tags } from "../store/stored-value.ts";
 import { checksumOf } from "../../wire/checksum.ts";
+import { DiskError } from "./disk.ts";
 import type { SnapshotFiles } from "./snapshot-file.ts";
 
 /** One value. */
@@ -37,6 +38,7 @@ export interface SnapshotPlace {
 /**
  * Writes the file whole or not at all: see `SnapshotFiles`.
  *
+ * @param header further fields for the first line, which readers of the values ignore
  * @returns how many values there are
  */
 export async function writeSnapshot(
@@ -44,11 +46,12 @@ export async function writeSnapshot(
   path: string,
   suffix: string,
   entries: AsyncIterable<SnapshotEntry>,
+  header: object = {},
 ): Promise<number> {
   let count = 0;
 
   async function* parts(): AsyncGenerator<string> {
-    let part = lineOf({ format: FORMAT, version: VERSION });
+    let part = lineOf({ format: FORMAT, version: VERSION, ...header });
     for await (const entry of entries) {
       part += lineOf(entry);
       count++;
@@ -94,6 +97,19 @@ export async function* readSnapshot(
   }
   if (line === 0) throw refusal(path, "it is empty");
   if (!isWhole) throw refusal(path, `it was cut off after ${count} values`);
+}
+
+/** The fields of the first line. Undefined if the file cannot be read, or if that line is damaged. */
+export async function readSnapshotHeader(
+  { files, bytesPerPart }: SnapshotPlace,
+  path: string,
+): Promise<Content | undefined> {
+  try {
+    for await (const [first = ""] of linesOf(files.read(path, bytesPerPart))) return contentOf(first);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+  return undefined;
 }
 
 type Content = Readonly<Record<string, unknown>>;

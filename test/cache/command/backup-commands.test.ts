@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { runRecover } from "../../../src/command/backup/recover-command.ts";
 import { runBackup, runRestore } from "../../../src/command/backup/remote-commands.ts";
 import { restoreSnapshot } from "../../../src/command/backup/restore-snapshot.ts";
+import { systemPlatform } from "../../../src/command/platform.ts";
 import { startNode } from "../../../src/command/start-node.ts";
 import { createCache } from "../../../src/index.ts";
 import { createNodeSockets, type ServerOptions, startServer } from "../../../src/server/index.ts";
@@ -14,7 +15,8 @@ import { connectRaw } from "../../support/raw-client.ts";
 const newFile = () => join(emptyFolder(), "cache.snapshot");
 const certificate = (name: string) => join(import.meta.dirname, "../../support/certificates", name);
 const ignore = () => {};
-const noPause = async () => {};
+const platform = systemPlatform();
+const withoutPauses = { ...platform, clock: { ...platform.clock, sleep: async () => {} } };
 
 async function serve(options: Partial<ServerOptions> = {}, setup: Parameters<typeof createCache>[0] = {}) {
   const cache = createCache({ policy: "paxos", ...setup });
@@ -102,7 +104,7 @@ describe("backup and restore", () => {
     ]);
     await cache.exportTo(file);
     const restore = (results: (count: number) => readonly unknown[]) =>
-      restoreSnapshot(file, async ({ length }) => results(length) as never, noPause);
+      restoreSnapshot(withoutPauses, file, async ({ length }) => results(length) as never);
     const failure = { error: "no leader" };
     expect(await restore((count) => (count === 2 ? [failure, "stored"] : ["present"]))).toMatchObject({
       stored: 2,

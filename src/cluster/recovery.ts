@@ -1,0 +1,130 @@
+/**
+ * The rules for nodes that take part in a recovery from a lost majority, or meet one. See `docs/decisions/0081-cluster-identity.md`.
+ *
+ * The survivor announces its recovery in its notices. No node that hears of it joins the cluster that the survivor has left. The
+ * identity of the new cluster names the recovery, and its nodes pass the announcement on, and stay unready, until the import is complete.
+ */
+import type { Recovery } from "../storage/wal/recovery-files.ts";
+import type { Neighbour } from "./neighbours.ts";
+import type { Notice } from "./notice.ts";
+
+type Linked = ReadonlyMap<string, Neighbour>;
+
+const SEPARATOR = "/recovery-";
+const RUNBOOK = "docs/cache/runbooks.md#lost-majority";
+
+/** The identity of a cluster that is founded for a recovery. Earlier releases treat it like any other identity. */
+export function clusterIdFor(drawnId: string, recovery: Recovery | undefined): string {
+  return recovery === undefined ? drawnId : drawnId + SEPARATOR + recovery.id;
+}
+
+function recoveryIdOf(clusterId: string | null): string | undefined {
+  return clusterId?.split(SEPARATOR)[1];
+}
+
+/** The recoveries that this node and its peers announce, each of them once. */
+export function recoveriesAmong(own: Recovery | null, linked: Linked): readonly Recovery[] {
+  const announced = [own, ...[...linked.values()].map(({ notice }) => notice?.recovery ?? null)];
+  return [...new Map(announced.flatMap((each) => (each === null ? [] : [[each.id, each]]))).values()];
+}
+
+/** Why no cluster may be founded or joined, if several nodes have run `recover`. Their values would be mixed at random. */
+export function conflictOf(recoveries: readonly Recovery[]): string | null {
+  if (recoveries.length < 2) return null;
+  const names = recoveries.map(({ survivor }) => `"${survivor}"`).sort();
+  return (
+    `"phyxius-cache recover" has run on several nodes (${names.join(", ")}), but a new cluster takes the values of only one. ` +
+    `Choose the node that served clients last. Stop all other nodes, empty their folders, and only then start them again (${RUNBOOK})`
+  );
+}
+
+/** Why this cluster must not be continued, if a survivor has left it. */
+export function abandonmentOf(clusterId: string | null, recoveries: readonly Recovery[]): string | null {
+  const survivor = recoveries.find(({ leftClusterId }) => leftClusterId === clusterId)?.survivor;
+  if (survivor === undefined) return null;
+  return (
+    `"${survivor}" has left its cluster with "phyxius-cache recover", but other nodes still have folders of that cluster. ` +
+    `Stop all nodes except "${survivor}", empty their folders, and only then start them again. ` +
+    `If the old cluster still has most of its disks, empty the folder of "${survivor}" instead (${RUNBOOK})`
+  );
+}
+
+/** Why the survivor must not import its values into this cluster, if the cluster was founded for another recovery. */
+export function rivalryOf(clusterId: string | null, own: Recovery | null): string | null {
+  if (own === null || (recoveryIdOf(clusterId) ?? own.id) === own.id) return null;
+  return (
+    `"phyxius-cache recover" has run on "${own.survivor}", but the running cluster was recovered from another node's values. ` +
+    `To join it, stop "${own.survivor}", empty its folder, and start it again. To use the values of "${own.survivor}" instead, ` +
+    `stop all other nodes, empty their folders, and only then start them again (${RUNBOOK})`
+  );
+}
+
+export interface RecoveryStart {
+  /** Set on the survivor, until it has imported its values. */
+  readonly own: Recovery | null;
+  /** The recovery for which this node was waiting when it stopped. */
+  readonly marked: Recovery | null;
+  /** Makes the recovery for which this node waits durable. */
+  readonly mark: (recovery: Recovery | null) => Promise<void>;
+}
+
+export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async () => {} };
+
+/** Knows whether the cluster of one node is still being recovered. */
+export class RecoveryState {
+  /** Set on the survivor, until it has imported its values. */
+  own: Recovery | null;
+  /** The incomplete recovery for which this node waits. */
+  private pending: Recovery | null;
+  private readonly mark: RecoveryStart["mark"];
+
+  constructor({ own, marked, mark }: RecoveryStart) {
+    this.own = own;
+    this.pending = marked;
+    this.mark = mark;
+  }
+
+  /** The part of this node's notice. Only the nodes of a recovered cluster have to say that no recovery is going on. */
+  announcement(clusterId: string | null): Pick<Notice, "recovery"> {
+    const recoveryId = recoveryIdOf(clusterId);
+    const recovery = this.own ?? (this.pending?.id === recoveryId ? this.pending : null);
+    return recovery === null && recoveryId === undefined ? {} : { recovery };
+  }
+
+  /**
+   * Call this before the node announces the cluster's identity.
+   * @returns the write that must end before the node writes its log, or null if none is needed
+   */
+  enter(clusterId: string | null, linked: Linked, hasLog: boolean): Promise<void> | null {
+    // The survivor's snapshot is its marker, so that deleting it ends the recovery in one step.
+    if (this.own !== null) return null;
+    const marked = this.pending;
+    // A node with a log of this cluster and no marker has seen the end of the recovery, which a peer may have missed.
+    const known = [marked, ...(hasLog ? [] : recoveriesAmong(null, linked))];
+    this.pending = known.find((each) => each !== null && each.id === recoveryIdOf(clusterId)) ?? null;
+    return this.pending === marked ? null : this.mark(this.pending);
+  }
+
+  /** Why this node may not serve clients yet, or null. The survivor goes on, because it has to import the values. */
+  whyIncomplete(linked: Linked): string | null {
+    if (this.pending === null || this.own !== null) return null;
+    const { id, survivor } = this.pending;
+    const isComplete = [...linked].some(([name, { notice }]) => {
+      if (notice === null || recoveryIdOf(notice.clusterId ?? null) !== id) return false;
+      // An earlier release announces nothing, so nobody can wait for a survivor that was rolled back.
+      return notice.recovery === null || (name === survivor && notice.recovery === undefined);
+    });
+    if (isComplete) return null;
+    return (
+      `the cluster is being recovered, and "${survivor}" has not imported all values yet. Start that node if it is down. ` +
+      'If its folder is lost, restore a backup, or delete the file "recovering" from the folder of this node and restart it to go on with the values imported so far'
+    );
+  }
+
+  /** Call this when the node is ready, and on the survivor when it has also imported the values. */
+  async complete(): Promise<void> {
+    if (this.pending !== null) await this.mark(null);
+    this.own = null;
+    this.pending = null;
+  }
+}
