@@ -5,10 +5,9 @@
  * identity of the new cluster names the recovery, and its nodes pass the announcement on, and stay unready, until the import is complete.
  */
 import type { Recovery } from "../storage/wal/recovery-files.ts";
-import type { Neighbour } from "./neighbours.ts";
 import type { Notice } from "./notice.ts";
 
-type Linked = ReadonlyMap<string, Neighbour>;
+type Linked = ReadonlyMap<string, { readonly notice: Notice | null }>;
 
 const SEPARATOR = "/recovery-";
 const RUNBOOK = "docs/cache/runbooks.md#lost-majority";
