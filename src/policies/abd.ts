@@ -21,7 +21,7 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
 import type { QuorumCall, Granted } from "../replication/quorum/quorum-call.ts";
 import { HEDGE } from "../replication/quorum/hedging.ts";
-import { createRevisions, type Reason } from "../replication/quorum/revisions.ts";
+import { createRevisions, type Reason, type Revisions } from "../replication/quorum/revisions.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
 import { isLarger } from "../base/records/record-bytes.ts";
@@ -33,9 +33,10 @@ import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { MAJORITY_BUDGET, REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
-import { buryByFill, tombstoneForMiss } from "./bury.ts";
+import { tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
-import { createTouches, type EndOf } from "./touches.ts";
+import { type Coordinator, operationsOf } from "./coordinator.ts";
+import type { EndOf } from "./touches.ts";
 
 export const abd: Policy = {
   name: "abd",
@@ -55,151 +56,96 @@ export const abd: Policy = {
 };
 
 function createAbd(kit: PolicyKit): PolicyNode {
-  const { self, ttl, incarnation, incarnations } = kit;
-  const { catchUp, placement, rpc, store, hooks } = kit;
-  const majority = majorityOf(placement.replication);
+  return {
+    ...operationsOf(new AbdCoordinator(kit), kit.ttl),
+    answer(from, request) {
+      if (request.type === "read") return answerRead(kit, request);
+      return request.type === "store" ? answerStore(kit, from, request) : null;
+    },
+  };
+}
+
+class AbdCoordinator implements Coordinator {
+  private readonly kit: PolicyKit;
+  private readonly majority: number;
   /** The highest counter that this incarnation has issued. Two concurrent sets must not get the same version. */
-  let lastCounter = 0;
-  const revisions = createRevisions(self, incarnation);
+  private lastCounter = 0;
+  private readonly revisions: Revisions;
   /** True if a replica recently reported that it is full. A fill then checks capacity before storing, as a set does. */
-  let isShortOfRoom = false;
+  private isCapacityShort = false;
 
-  function askReplicas(operation: Operation, wants: "record" | "version"): QuorumCall {
-    const { key } = operation;
-    return kit.gather(operation, {
-      needed: majority,
-      request: { type: "read", incarnation, request: rpc.nextRequest(), key, wants },
-    });
+  constructor(kit: PolicyKit) {
+    const { placement, self, incarnation } = kit;
+    this.kit = kit;
+    this.majority = majorityOf(placement.replication);
+    this.revisions = createRevisions(self, incarnation);
   }
 
-  /** @param holders responses of the replicas that already hold the record */
-  async function storeAtMajority(
-    operation: Operation,
-    record: CacheRecord,
-    holders?: Granted,
-  ): Promise<void> {
-    const quorumCall = kit.gather(operation, {
-      needed: majority,
-      request: { type: "store", incarnation, request: rpc.nextRequest(), record },
-      granted: holders,
-    });
-    const end = await quorumCall.ended;
-    reportReplication(operation, quorumCall);
-    if (end === "complete") {
-      hooks.crashpoint("before-acknowledge");
-      return;
-    }
-    throw fullError(operation, quorumCall);
-  }
-
-  function reportReplication(operation: Operation, { targets, replies }: QuorumCall): void {
-    const { id, key } = operation;
-    for (let place = 0; place < targets.length; place++) {
-      const nodeId = targets[place] as string;
-      const reply = replies[place];
-      if (nodeId === self || reply?.type !== "store-reply") continue;
-      if (reply.isStored) kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
-      else {
-        const error = "the store is full";
-        kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
-      }
-    }
-  }
-
-  async function write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
+  async write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
+    const { store, hooks, self, incarnation } = this.kit;
     const { key, number } = operation;
     requireFit(store, operation, value);
-    const versions = askReplicas(operation, "version");
+    const versions = this.askReplicas(operation, "version");
     await versions.ended;
-    requireRoom(operation, versions, value);
+    this.requireCapacity(operation, versions, value);
     const newest = newestVersion(versions.replies);
-    lastCounter = Math.max(lastCounter, newest?.counter ?? 0) + (hooks.maybe("skip-counters") ? 1001 : 1);
-    const version: Version = { counter: lastCounter, node: self, incarnation };
+    this.lastCounter =
+      Math.max(this.lastCounter, newest?.counter ?? 0) + (hooks.maybe("skip-counters") ? 1001 : 1);
+    const version: Version = { counter: this.lastCounter, node: self, incarnation };
     hooks.crashpoint("before-store");
     operation.mayHaveHappened = true;
-    await storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
+    await this.storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
   }
 
-  /** Stores a revision of the version `seen`. The revision sorts before any set that has happened since. */
-  async function revise(
-    operation: Operation,
-    reason: Reason,
-    seen: Version | null,
-    value: string | null,
-    expireAtMs: number,
-  ): Promise<void> {
-    const { key, number } = operation;
-    const version = revisions.after(seen, reason, operation.forgotten);
-    operation.mayHaveHappened = true;
-    await storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
-  }
-
-  async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {
+  async retime(operation: Operation, endOf: EndOf): Promise<boolean> {
+    const { ttl, hooks } = this.kit;
     for (;;) {
       const askedMs = ttl.nowMs();
-      const quorumCall = askReplicas(operation, "record");
+      const quorumCall = this.askReplicas(operation, "record");
       await quorumCall.ended;
       const nowMs = ttl.nowMs();
       const newest = newestRecord(quorumCall.replies);
       if (newest === null) return false;
       const { value } = newest;
       if (isValue(value) && ttl.isServable(newest, nowMs)) {
-        await revise(operation, "touch", newest.version, value, endOf(newest));
+        await this.revise(operation, "touch", newest.version, value, endOf(newest));
         return true;
       }
       // Reporting a miss counts as a read, so write back first: no later read may find an older value.
-      await agree(operation, quorumCall, newest);
+      await this.writeBack(operation, quorumCall, newest);
       if (!isValue(value) || !ttl.isServable(newest, askedMs)) return false;
       hooks.sometimes("read-again");
     }
   }
 
-  /** Writes the record back to a majority, unless every responding replica holds it. An evicted value gets a tombstone. */
-  async function agree(operation: Operation, quorumCall: QuorumCall, newest: CacheRecord): Promise<void> {
-    const tombstone = tombstoneForMiss(store, revisions, operation, newest);
-    if (tombstone !== null) return storeAtMajority(operation, tombstone);
-    const holders = quorumCall.grant((reply) => holds(reply, newest.version));
-    const isAgreed = count(holders.replies) === count(quorumCall.replies);
-    if (!isAgreed) hooks.sometimes("answers-differ");
-    if (!isAgreed || hooks.maybe("write-back")) {
-      await storeAtMajority(operation, newest, isAgreed ? undefined : holders);
-    }
-  }
-
-  /** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
-  function requireRoom(operation: Operation, versions: QuorumCall, value: string | null): void {
-    if (value === null) return;
-    const isUseless = (reply: ReplyMessage): boolean => {
-      const held = fullWith(reply);
-      return held === null || (held !== undefined && isLarger({ key: operation.key, value }, held));
-    };
-    if (versions.isBlockedBy(isUseless)) throw noRoomError(operation);
-  }
-
-  async function fill(
+  async fill(
     operation: Operation,
     value: string | null,
     ttlMs: number,
     seen: Version | null,
   ): Promise<boolean> {
-    requireFit(store, operation, value);
-    if (isShortOfRoom) {
-      const versions = askReplicas(operation, "version");
+    requireFit(this.kit.store, operation, value);
+    if (this.isCapacityShort) {
+      const versions = this.askReplicas(operation, "version");
       await versions.ended;
-      isShortOfRoom = versions.replies.some((reply) => fullWith(reply) !== undefined);
-      requireRoom(operation, versions, value);
+      this.isCapacityShort = versions.replies.some((reply) => fullWith(reply) !== undefined);
+      this.requireCapacity(operation, versions, value);
     }
-    await revise(operation, value === null ? "burial" : "fill", seen, value, ttl.endMs(operation, ttlMs));
+    const reason = value === null ? "burial" : "fill";
+    await this.revise(operation, reason, seen, value, this.kit.ttl.endMs(operation, ttlMs));
     return true;
   }
 
-  async function get(operation: Operation): Promise<Found | null> {
+  async get(operation: Operation): Promise<Found | null> {
+    const { ttl, store, hooks } = this.kit;
     for (;;) {
       const askedMs = ttl.nowMs();
-      const quorumCall = askReplicas(operation, "record");
+      const quorumCall = this.askReplicas(operation, "record");
       await quorumCall.ended;
       const newest = newestRecord(quorumCall.replies);
-      isShortOfRoom ||= quorumCall.replies.some((reply) => reply?.type === "read-reply" && reply.isFull);
+      this.isCapacityShort ||= quorumCall.replies.some(
+        (reply) => reply?.type === "read-reply" && reply.isFull,
+      );
       operation.seen = newest === null ? null : newest.version;
       if (newest === null) {
         operation.forgotten = forgottenBy(quorumCall);
@@ -208,7 +154,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
       const isHeldHere =
         compareMaybeVersions(store.get(operation.key)?.version ?? null, newest.version) === 0;
       // Write back expired records and tombstones too, so that a later get cannot find an older value.
-      await agree(operation, quorumCall, newest);
+      await this.writeBack(operation, quorumCall, newest);
       if (newest.value === null) {
         hooks.sometimes("deleted-read");
         return null;
@@ -229,59 +175,129 @@ function createAbd(kit: PolicyKit): PolicyNode {
     }
   }
 
-  function answerRead({ request, incarnation: requester, key, wants }: ReadRequest): ReadReply | null {
-    if (!catchUp.mayVote(key)) {
-      hooks.sometimes("no-vote");
-      return null;
+  private askReplicas(operation: Operation, wants: "record" | "version"): QuorumCall {
+    const { incarnation, rpc } = this.kit;
+    const { key } = operation;
+    return this.kit.gather(operation, {
+      needed: this.majority,
+      request: { type: "read", incarnation, request: rpc.nextRequest(), key, wants },
+    });
+  }
+
+  /** @param holders responses of the replicas that already hold the record */
+  private async storeAtMajority(operation: Operation, record: CacheRecord, holders?: Granted): Promise<void> {
+    const { incarnation, rpc, hooks } = this.kit;
+    const quorumCall = this.kit.gather(operation, {
+      needed: this.majority,
+      request: { type: "store", incarnation, request: rpc.nextRequest(), record },
+      granted: holders,
+    });
+    const end = await quorumCall.ended;
+    this.reportReplication(operation, quorumCall);
+    if (end === "complete") {
+      hooks.crashpoint("before-acknowledge");
+      return;
     }
-    const record = store.get(key);
-    const isFull = store.isFull(record);
-    const wantsRecord = wants === "record";
-    const held = record?.version ?? null;
-    // A fill after a miss is versioned after the forgotten counter of that time. The next write must exceed any such counter.
-    const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
-    const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
-    const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
-    // A full replica sends its record, so the writer can compare sizes. A message carries only one version: that of the record.
-    const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
-    return {
-      type: "read-reply",
-      incarnation,
-      request,
-      requester,
-      known: incarnations.restarted,
-      version,
-      record: !isSent ? null : version === held ? record : { ...record, version },
-      isFull: isFull && (wantsRecord || record === undefined),
+    throw fullError(operation, quorumCall);
+  }
+
+  private reportReplication(operation: Operation, { targets, replies }: QuorumCall): void {
+    const { id, key } = operation;
+    for (let place = 0; place < targets.length; place++) {
+      const nodeId = targets[place] as string;
+      const reply = replies[place];
+      if (nodeId === this.kit.self || reply?.type !== "store-reply") continue;
+      if (reply.isStored) this.kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
+      else {
+        const error = "the store is full";
+        this.kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
+      }
+    }
+  }
+
+  /** Stores a revision of the version `seen`. The revision sorts before any set that has happened since. */
+  private async revise(
+    operation: Operation,
+    reason: Reason,
+    seen: Version | null,
+    value: string | null,
+    expireAtMs: number,
+  ): Promise<void> {
+    const { key, number } = operation;
+    const version = this.revisions.after(seen, reason, operation.forgotten);
+    operation.mayHaveHappened = true;
+    await this.storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
+  }
+
+  /** Writes the record back to a majority, unless every responding replica holds it. An evicted value gets a tombstone. */
+  private async writeBack(operation: Operation, quorumCall: QuorumCall, newest: CacheRecord): Promise<void> {
+    const { store, hooks } = this.kit;
+    const tombstone = tombstoneForMiss(store, this.revisions, operation, newest);
+    if (tombstone !== null) return this.storeAtMajority(operation, tombstone);
+    const holders = quorumCall.grant((reply) => holds(reply, newest.version));
+    const isAgreed = count(holders.replies) === count(quorumCall.replies);
+    if (!isAgreed) hooks.sometimes("answers-differ");
+    if (!isAgreed || hooks.maybe("write-back")) {
+      await this.storeAtMajority(operation, newest, isAgreed ? undefined : holders);
+    }
+  }
+
+  /** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
+  private requireCapacity(operation: Operation, versions: QuorumCall, value: string | null): void {
+    if (value === null) return;
+    const isUseless = (reply: ReplyMessage): boolean => {
+      const held = fullWith(reply);
+      return held === null || (held !== undefined && isLarger({ key: operation.key, value }, held));
     };
+    if (versions.isBlockedBy(isUseless)) throw noRoomError(operation);
   }
+}
 
-  /** Always stores the record, but acknowledges it only if this replica may vote. */
-  function answerStore(
-    from: string,
-    { request, incarnation: requester, record }: StoreRequest,
-  ): StoreReply | null {
-    const isStored = store.apply(record);
-    hooks.crashpoint(from === self ? "after-own-store" : "before-confirm");
-    if (!catchUp.mayVote(record.key)) {
-      hooks.sometimes("no-vote");
-      return null;
-    }
-    return { type: "store-reply", incarnation, request, requester, known: incarnations.restarted, isStored };
+function answerRead(
+  kit: PolicyKit,
+  { request, incarnation: requester, key, wants }: ReadRequest,
+): ReadReply | null {
+  const { catchUp, hooks, store, self, incarnation, incarnations } = kit;
+  if (!catchUp.mayVote(key)) {
+    hooks.sometimes("no-vote");
+    return null;
   }
-
+  const record = store.get(key);
+  const isFull = store.isFull(record);
+  const wantsRecord = wants === "record";
+  const held = record?.version ?? null;
+  // A fill after a miss is versioned after the forgotten counter of that time. The next write must exceed any such counter.
+  const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
+  const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
+  const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
+  // A full replica sends its record, so the writer can compare sizes. A message carries only one version: that of the record.
+  const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
   return {
-    get,
-    set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
-    delete: (operation) => write(operation, null, operation.startedMs),
-    fill,
-    bury: buryByFill(get, fill),
-    ...createTouches(ttl, retime),
-    answer(from, request) {
-      if (request.type === "read") return answerRead(request);
-      return request.type === "store" ? answerStore(from, request) : null;
-    },
+    type: "read-reply",
+    incarnation,
+    request,
+    requester,
+    known: incarnations.restarted,
+    version,
+    record: !isSent ? null : version === held ? record : { ...record, version },
+    isFull: isFull && (wantsRecord || record === undefined),
   };
+}
+
+/** Always stores the record, but acknowledges it only if this replica may vote. */
+function answerStore(
+  kit: PolicyKit,
+  from: string,
+  { request, incarnation: requester, record }: StoreRequest,
+): StoreReply | null {
+  const { store, hooks, self, catchUp, incarnation, incarnations } = kit;
+  const isStored = store.apply(record);
+  hooks.crashpoint(from === self ? "after-own-store" : "before-confirm");
+  if (!catchUp.mayVote(record.key)) {
+    hooks.sometimes("no-vote");
+    return null;
+  }
+  return { type: "store-reply", incarnation, request, requester, known: incarnations.restarted, isStored };
 }
 
 function newestVersion(replies: readonly (ReplyMessage | null)[]): Version | null {

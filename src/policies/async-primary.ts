@@ -24,12 +24,12 @@
 import { StoreFullError } from "../base/errors.ts";
 import type { Operation } from "../replication/operation.ts";
 import { countDeposed, countTakeover } from "../base/observe/counting.ts";
-import { createAsking } from "./primary/asking.ts";
+import { type AskPrimary, createAsking } from "./primary/asking.ts";
 import { epochOf } from "./primary/epochs.ts";
-import { createLeadership } from "./primary/leadership.ts";
+import { createLeadership, type Leadership } from "./primary/leadership.ts";
 import { type PrimaryReply, type AskKind, isAsk, readAsk, readBase, readEpoch } from "./primary/messages.ts";
 import { createServing } from "./primary/serving.ts";
-import { createWriteStream } from "./primary/stream.ts";
+import { createWriteStream, type WriteStream } from "./primary/stream.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { formatVersion, type Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
@@ -41,7 +41,7 @@ import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
-import { createTouches } from "./touches.ts";
+import { createTouches, type EndOf } from "./touches.ts";
 
 /** Guarantees that hold as long as every new primary has reached the previous one. */
 const WHILE_HANDED_OVER: readonly PolicyPromise[] = ["linearizable", "acknowledged-writes-survive"];
@@ -102,8 +102,8 @@ type Written = Extract<PrimaryReply, { readonly version: string | null }> & {
 };
 
 function createAsyncPrimary(kit: PolicyKit): PolicyNode {
-  const { self, ttl, incarnation, membership, state, store, hooks } = kit;
-  const ask = createAsking(kit);
+  const { self, ttl, membership, state, hooks } = kit;
+  const forwarder = new Forwarder(kit);
   const leadership = createLeadership({
     kit,
     isSuspected: (node) => state.deref().nodes.get(node)?.isSuspected === true,
@@ -128,11 +128,61 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       leadership.leadOf(key) === null ? null : membership.ownersOf(key).filter((replica) => replica !== self),
     );
   });
+  const backup = new Backup(kit, leadership, stream);
+  const get = forwarder.get.bind(forwarder);
+  const fill = forwarder.fill.bind(forwarder);
 
-  async function get(operation: Operation): Promise<Found | null> {
+  return {
+    get,
+    async set(operation, value, ttlMs) {
+      await forwarder.write(operation, "set", value, ttl.endMs(operation, ttlMs));
+    },
+    async delete(operation) {
+      await forwarder.write(operation, "delete", null, operation.startedMs);
+    },
+    fill,
+    termLed: (key) => leadership.leadOf(key)?.first ?? null,
+    bury: buryByFill(get, fill),
+    async touch(operation, ttlMs) {
+      // A touch sends no value, because the primary keeps the one that it holds.
+      const answer = await forwarder.write(operation, "touch", null, ttl.endMs(operation, ttlMs));
+      return answer.outcome === "done";
+    },
+    // Primaries of earlier releases cannot shorten a TTL with a touch, so use compare-and-set.
+    expire: createTouches(ttl, (operation, endOf) => forwarder.retime(operation, endOf)).expire,
+    async compareAndSet(operation, expected, value, ttlMs) {
+      const answer = await forwarder.write(operation, "swap", value, ttl.endMs(operation, ttlMs), expected);
+      return { isSet: answer.outcome === "done", version: answer.version, value: answer.held?.value ?? null };
+    },
+    answer(from, request) {
+      if (request.type !== "policy") return null;
+      const { kind, key, record } = request;
+      if (kind === "append") return record?.key === key ? backup.append(from, request, record) : null;
+      if (kind === "lead") {
+        const epoch = readEpoch(request);
+        return epoch === null ? null : backup.follow(from, request, epoch);
+      }
+      const asked = isAsk(kind) ? readAsk(request) : null;
+      return isAsk(kind) && asked !== null ? serve(from, request, kind, asked) : null;
+    },
+  };
+}
+
+/** Runs the operations of this node's clients by forwarding them to the primary. */
+class Forwarder {
+  private readonly kit: PolicyKit;
+  private readonly ask: AskPrimary;
+
+  constructor(kit: PolicyKit) {
+    this.kit = kit;
+    this.ask = createAsking(kit);
+  }
+
+  async get(operation: Operation): Promise<Found | null> {
+    const { ttl, self, hooks } = this.kit;
     for (;;) {
       const askedMs = ttl.nowMs();
-      const { answer, record, from } = await ask(operation, "get", null);
+      const { answer, record, from } = await this.ask(operation, "get", null);
       if (answer.outcome === "done") operation.forgotten = answer.forgotten ?? 0;
       operation.seen = record === null ? null : record.version;
       if (record === null || record.value === null) return null;
@@ -149,39 +199,78 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     }
   }
 
-  async function write(
+  async write(
     operation: Operation,
     kind: Exclude<AskKind, "get">,
     value: string | null,
     expireAtMs: number,
     expected: string | null = null,
   ): Promise<Written> {
+    const { hooks, self, incarnation } = this.kit;
     const { key, number } = operation;
     hooks.crashpoint("before-store");
     operation.mayHaveHappened = true;
     // This version is a placeholder. The primary assigns the real one.
     const version = { counter: 0, node: self, incarnation };
     const record: CacheRecord = { key, version, value, expireAtMs, operation: number };
-    const { answer, from, record: held } = await ask(operation, kind, record, expected);
+    const { answer, from, record: held } = await this.ask(operation, kind, record, expected);
     if (answer.outcome === "done" || answer.outcome === "differs") return { ...answer, held };
     throw new StoreFullError(
       `${from}, the primary of ${keyText(key)}, has no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit, or make room on its disk`,
     );
   }
 
+  async fill(
+    operation: Operation,
+    value: string | null,
+    ttlMs: number,
+    seen: Version | null,
+  ): Promise<boolean> {
+    const expected = seen === null ? null : formatVersion(seen);
+    const answer = await this.write(operation, "fill", value, this.kit.ttl.endMs(operation, ttlMs), expected);
+    return answer.outcome === "done";
+  }
+
+  async retime(operation: Operation, endOf: EndOf): Promise<boolean> {
+    for (;;) {
+      const found = await this.get(operation);
+      if (found === null || !isValue(found.value)) return false;
+      const { value, version, expireAtMs = 0 } = found;
+      const answer = await this.write(operation, "swap", value, endOf({ value, expireAtMs }), version);
+      if (answer.outcome === "done") return true;
+      operation.mayHaveHappened = false;
+    }
+  }
+}
+
+/** The backup side: follows the primaries of keys, and stores their writes. */
+class Backup {
+  private readonly kit: PolicyKit;
+  private readonly leadership: Leadership;
+  private readonly stream: WriteStream;
+
+  constructor(kit: PolicyKit, leadership: Leadership, stream: WriteStream) {
+    this.kit = kit;
+    this.leadership = leadership;
+    this.stream = stream;
+  }
+
   /** Responds to a replica that wants to become the key's primary. */
-  function follow(from: string, request: PolicyRequest, epoch: number): PolicyReply {
+  follow(from: string, request: PolicyRequest, epoch: number): PolicyReply {
+    const { leadership, stream, kit } = this;
     const { key } = request;
     const isFollowing = leadership.follow(key, epoch);
     if (isFollowing) stream.drop(key, epoch);
     const body: Json = isFollowing
       ? { outcome: "follows" }
       : { outcome: "refuses", epoch: leadership.epochHeard(key) };
-    return replyTo(kit, request, body, store.get(key) ?? null);
+    return replyTo(kit, request, body, kit.store.get(key) ?? null);
   }
 
   /** Stores a record that the key's primary has replicated to this node. */
-  function append(from: string, request: PolicyRequest, record: CacheRecord): PolicyReply | null {
+  append(from: string, request: PolicyRequest, record: CacheRecord): PolicyReply | null {
+    const { leadership, kit } = this;
+    const { hooks, store } = this.kit;
     const { key } = record;
     const epoch = epochOf(record.version.counter);
     leadership.settle(key, epoch, from, readBase(request));
@@ -189,12 +278,12 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       hooks.sometimes("outdated-primary");
       return replyTo(kit, request, { outcome: "refuses", epoch: leadership.epochHeard(key) });
     }
-    if (!store.wants(record)) return appended(request, store.apply(record));
+    if (!store.wants(record)) return this.appended(request, store.apply(record));
     let reply: PolicyReply | null = null;
     let isLate = false;
     kit.keep(record, (end) => {
       if (end === "failed") return;
-      const message = appended(request, end === "kept");
+      const message = this.appended(request, end === "kept");
       if (isLate) kit.reply(from, message);
       else reply = message;
     });
@@ -202,63 +291,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     return reply;
   }
 
-  function appended(request: PolicyRequest, isStored: boolean): PolicyReply {
-    hooks.crashpoint("before-confirm");
-    return replyTo(kit, request, { outcome: isStored ? "follows" : "full" });
+  private appended(request: PolicyRequest, isStored: boolean): PolicyReply {
+    this.kit.hooks.crashpoint("before-confirm");
+    return replyTo(this.kit, request, { outcome: isStored ? "follows" : "full" });
   }
-
-  async function fill(
-    operation: Operation,
-    value: string | null,
-    ttlMs: number,
-    seen: Version | null,
-  ): Promise<boolean> {
-    const expected = seen === null ? null : formatVersion(seen);
-    const answer = await write(operation, "fill", value, ttl.endMs(operation, ttlMs), expected);
-    return answer.outcome === "done";
-  }
-
-  return {
-    get,
-    async set(operation, value, ttlMs) {
-      await write(operation, "set", value, ttl.endMs(operation, ttlMs));
-    },
-    async delete(operation) {
-      await write(operation, "delete", null, operation.startedMs);
-    },
-    fill,
-    termLed: (key) => leadership.leadOf(key)?.first ?? null,
-    bury: buryByFill(get, fill),
-    async touch(operation, ttlMs) {
-      // A touch sends no value, because the primary keeps the one that it holds.
-      const answer = await write(operation, "touch", null, ttl.endMs(operation, ttlMs));
-      return answer.outcome === "done";
-    },
-    // Primaries of earlier releases cannot shorten a TTL with a touch, so use compare-and-set.
-    expire: createTouches(ttl, async (operation, endOf) => {
-      for (;;) {
-        const found = await get(operation);
-        if (found === null || !isValue(found.value)) return false;
-        const { value, version, expireAtMs = 0 } = found;
-        const answer = await write(operation, "swap", value, endOf({ value, expireAtMs }), version);
-        if (answer.outcome === "done") return true;
-        operation.mayHaveHappened = false;
-      }
-    }).expire,
-    async compareAndSet(operation, expected, value, ttlMs) {
-      const answer = await write(operation, "swap", value, ttl.endMs(operation, ttlMs), expected);
-      return { isSet: answer.outcome === "done", version: answer.version, value: answer.held?.value ?? null };
-    },
-    answer(from, request) {
-      if (request.type !== "policy") return null;
-      const { kind, key, record } = request;
-      if (kind === "append") return record?.key === key ? append(from, request, record) : null;
-      if (kind === "lead") {
-        const epoch = readEpoch(request);
-        return epoch === null ? null : follow(from, request, epoch);
-      }
-      const asked = isAsk(kind) ? readAsk(request) : null;
-      return isAsk(kind) && asked !== null ? serve(from, request, kind, asked) : null;
-    },
-  };
 }

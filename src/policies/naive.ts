@@ -83,7 +83,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
         const value = reply.type === "read-reply" ? reply.record?.value : null;
         if (typeof value === "string") return value;
       } catch (error) {
-        noteNodeError(operation, id, "cache.node.error", error);
+        noteNodeError(kit, operation, id, "cache.node.error", error);
       }
     }
     return null;
@@ -94,7 +94,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
     // Defect: the value is stored locally before any peer has acknowledged it, and stays if none does.
     updateLocal(kit, record);
     operation.mayHaveHappened = true;
-    await replicate(operation, (request) => ({ type: "store", incarnation, request, record }));
+    await replicate(kit, operation, (request) => ({ type: "store", incarnation, request, record }));
   }
 
   async function remove(operation: Operation): Promise<void> {
@@ -102,75 +102,82 @@ function createNaive(kit: PolicyKit): PolicyNode {
     state.swap((current) => withParts(current, { records: current.records.delete(operation.key) }));
     operation.mayHaveHappened = true;
     const { key } = operation;
-    await replicate(operation, (request) => ({ type: "erase", incarnation, request, key }));
+    await replicate(kit, operation, (request) => ({ type: "erase", incarnation, request, key }));
   }
 
-  async function replicate(operation: Operation, requestOf: (request: number) => DataRequest): Promise<void> {
-    // Defect: the targets are the first nodes that look healthy from here, so nodes with different views write to different
-    // places.
-    const healthy = healthyNodes(state.deref());
-    const targetCount = Math.min(state.deref().replicationFactor, healthy.length);
-    const targets = healthy.slice(0, targetCount);
-    // Defect: waits for every target, without a timeout.
-    const results = await Promise.allSettled(
-      targets.map(async ({ id }) => {
-        try {
-          await rpc.ask(id, requestOf(rpc.nextRequest()));
-        } catch (error) {
-          noteNodeError(operation, id, "cache.replication.failure", error);
-          throw error;
-        }
-        kit.emit({
-          type: "cache.replication.success",
-          operation: operation.id,
-          key: operation.key,
-          nodeId: id,
-        });
-      }),
-    );
-    const successes = results.filter(({ status }) => status === "fulfilled").length;
-    // Defect: half of the healthy-looking nodes is not a majority. With no healthy node, zero acknowledgements succeed.
-    if (successes < Math.ceil(targetCount / 2)) {
-      // Defect: the write is reported as failed, but the stored copies remain.
-      throw new CacheError(
-        "replication-failed",
-        `Replication failed: only ${successes}/${targetCount} nodes succeeded`,
-      );
-    }
-  }
+  return { get, set, delete: remove, answer: (_from, request) => answer(kit, request) };
+}
 
-  function noteNodeError(
-    operation: Operation,
-    nodeId: string,
-    type: "cache.node.error" | "cache.replication.failure",
-    problem: unknown,
-  ): void {
-    const error = problem instanceof Error ? problem.message : String(problem);
-    recordNodeError(kit, nodeId, error);
-    kit.emit({ type, operation: operation.id, key: operation.key, nodeId, error });
-  }
-
-  function answer(request: DataRequest): ReplyMessage | null {
-    const head = { incarnation, request: request.request, requester: request.incarnation };
-    const { restarted: known } = kit.incarnations;
-    switch (request.type) {
-      case "read": {
-        const held = state.deref().records.get(request.key);
-        const record = held !== undefined && isLive(held, clock.now().wallMs) ? held : null;
-        return { type: "read-reply", ...head, known, version: null, record, isFull: false };
+async function replicate(
+  kit: PolicyKit,
+  operation: Operation,
+  requestOf: (request: number) => DataRequest,
+): Promise<void> {
+  const { state, rpc } = kit;
+  // Defect: the targets are the first nodes that look healthy from here, so nodes with different views write to different
+  // places.
+  const healthy = healthyNodes(state.deref());
+  const targetCount = Math.min(state.deref().replicationFactor, healthy.length);
+  const targets = healthy.slice(0, targetCount);
+  // Defect: waits for every target, without a timeout.
+  const results = await Promise.allSettled(
+    targets.map(async ({ id }) => {
+      try {
+        await rpc.ask(id, requestOf(rpc.nextRequest()));
+      } catch (error) {
+        noteNodeError(kit, operation, id, "cache.replication.failure", error);
+        throw error;
       }
-      case "store":
-        updateLocal(kit, request.record);
-        return { type: "store-reply", ...head, known, isStored: true };
-      case "erase":
-        state.swap((current) => withParts(current, { records: current.records.delete(request.key) }));
-        return { type: "store-reply", ...head, known, isStored: true };
-      case "policy":
-        return null;
-    }
+      kit.emit({
+        type: "cache.replication.success",
+        operation: operation.id,
+        key: operation.key,
+        nodeId: id,
+      });
+    }),
+  );
+  const successes = results.filter(({ status }) => status === "fulfilled").length;
+  // Defect: half of the healthy-looking nodes is not a majority. With no healthy node, zero acknowledgements succeed.
+  if (successes < Math.ceil(targetCount / 2)) {
+    // Defect: the write is reported as failed, but the stored copies remain.
+    throw new CacheError(
+      "replication-failed",
+      `Replication failed: only ${successes}/${targetCount} nodes succeeded`,
+    );
   }
+}
 
-  return { get, set, delete: remove, answer: (_from, request) => answer(request) };
+function noteNodeError(
+  kit: PolicyKit,
+  operation: Operation,
+  nodeId: string,
+  type: "cache.node.error" | "cache.replication.failure",
+  problem: unknown,
+): void {
+  const error = problem instanceof Error ? problem.message : String(problem);
+  recordNodeError(kit, nodeId, error);
+  kit.emit({ type, operation: operation.id, key: operation.key, nodeId, error });
+}
+
+function answer(kit: PolicyKit, request: DataRequest): ReplyMessage | null {
+  const { incarnation, state, clock } = kit;
+  const head = { incarnation, request: request.request, requester: request.incarnation };
+  const { restarted: known } = kit.incarnations;
+  switch (request.type) {
+    case "read": {
+      const held = state.deref().records.get(request.key);
+      const record = held !== undefined && isLive(held, clock.now().wallMs) ? held : null;
+      return { type: "read-reply", ...head, known, version: null, record, isFull: false };
+    }
+    case "store":
+      updateLocal(kit, request.record);
+      return { type: "store-reply", ...head, known, isStored: true };
+    case "erase":
+      state.swap((current) => withParts(current, { records: current.records.delete(request.key) }));
+      return { type: "store-reply", ...head, known, isStored: true };
+    case "policy":
+      return null;
+  }
 }
 
 function healthyNodes(state: CacheState): NodeInfo[] {

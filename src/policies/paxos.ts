@@ -69,9 +69,9 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const acceptor = parts.createAcceptor(kit, promises, ballots.note);
   const proposer = parts.createProposer(kit, ballots, promises.lowest);
   const register = createRegister(kit, proposer, promises.lowest, parts);
-  const put = createPuts(register, hooks);
+  const put = createPuts({ change: register.change.bind(register) }, hooks);
   const read = createSharedReads(clock, kit.timing.retryMs, (operation) => register.read(operation), hooks);
-  const alone = createAlone(kit, ballots, promises, register.isFree, parts);
+  const alone = createAlone(kit, ballots, promises, (key) => register.isFree(key), parts);
   membership.onMove(() => promises.dropAll());
   membership.onLeave((next) => {
     // A record also acts as a promise, so keep its counter when a fenced node discards it.

@@ -5,12 +5,16 @@ import { type CacheError, IndeterminateError } from "../base/errors.ts";
 import type { HitSource } from "../base/observe/events.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
-import { createHybridClock } from "../replication/quorum/hybrid-clock.ts";
-import { createLateAnswers, type LateListener } from "../replication/quorum/late-answers.ts";
+import { createHybridClock, type HybridClock } from "../replication/quorum/hybrid-clock.ts";
+import {
+  createLateAnswers,
+  type LateAnswers,
+  type LateListener,
+} from "../replication/quorum/late-answers.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
 import { ReadRepair } from "../replication/quorum/read-repair.ts";
-import { createRevisions, type Reason } from "../replication/quorum/revisions.ts";
+import { createRevisions, type Reason, type Revisions } from "../replication/quorum/revisions.ts";
 import { isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -19,10 +23,11 @@ import { wallNotSetBack } from "../storage/ttl/wall-watch.ts";
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../base/messages.ts";
 import type { Found, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { buryByFill, tombstoneForMiss } from "./bury.ts";
+import { tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
-import { createTouches, type EndOf } from "./touches.ts";
+import { type Coordinator, operationsOf } from "./coordinator.ts";
+import type { EndOf } from "./touches.ts";
 
 interface Newest {
   readonly record: CacheRecord;
@@ -30,47 +35,104 @@ interface Newest {
 }
 
 export function createQuorum(kit: PolicyKit): PolicyNode {
-  const { self, clock, ttl, timing, incarnation, incarnations, parameters } = kit;
-  const { catchUp, handOver, hints, hooks, rpc, store } = kit;
-  const { read = 1, write = 1 } = parameters;
+  const { clock, ttl, timing } = kit;
   const stamps = createHybridClock({
     nowMs: () => clock.now().wallMs,
     latestMs: wallNotSetBack(clock, timing.stampAheadMs),
     aheadMsMax: timing.stampAheadMs,
   });
-  const lateAnswers = createLateAnswers(rpc, clock, {
-    patienceMs: timing.deadlineMs,
-    lateMsMax: timing.graceMs * IN_FLIGHT.lateAnswers,
-    waitingMax: sizeOf(hooks, "lateAnswers"),
-    fence: kit.fence,
-  });
-  const revisions = createRevisions(self, incarnation);
-  hooks.holds?.("quorum calls whose late answers are awaited", () => lateAnswers.size());
-  kit.underWay.include(() => lateAnswers.oldestMs());
-  kit.onStop(() => lateAnswers.stop());
+  const coordinator = new QuorumCoordinator(kit, stamps);
+  const replica = new QuorumReplica(kit, stamps);
+  return {
+    ...operationsOf(coordinator, ttl),
+    answer(from, request) {
+      if (request.type === "read") return replica.answerRead(request);
+      return request.type === "store" ? replica.answerStore(from, request) : null;
+    },
+    admits: (record) => replica.isInTime(record) && replica.hasCapacityFor(record),
+  };
+}
+
+class QuorumCoordinator implements Coordinator {
+  private readonly kit: PolicyKit;
+  private readonly stamps: HybridClock;
+  private readonly readQuorum: number;
+  private readonly writeQuorum: number;
+  private readonly lateAnswers: LateAnswers;
+  private readonly revisions: Revisions;
+
+  constructor(kit: PolicyKit, stamps: HybridClock) {
+    const { rpc, clock, timing, hooks, self, incarnation } = kit;
+    this.kit = kit;
+    this.stamps = stamps;
+    this.readQuorum = kit.parameters["read"] ?? 1;
+    this.writeQuorum = kit.parameters["write"] ?? 1;
+    this.lateAnswers = createLateAnswers(rpc, clock, {
+      patienceMs: timing.deadlineMs,
+      lateMsMax: timing.graceMs * IN_FLIGHT.lateAnswers,
+      waitingMax: sizeOf(hooks, "lateAnswers"),
+      fence: kit.fence,
+    });
+    this.revisions = createRevisions(self, incarnation);
+    hooks.holds?.("quorum calls whose late answers are awaited", () => this.lateAnswers.size());
+    kit.underWay.include(() => this.lateAnswers.oldestMs());
+    kit.onStop(() => this.lateAnswers.stop());
+  }
 
   /**
    * Stores a value, and stores it once more if a replica held a newer version, which may have been acknowledged before this
    * operation began. A newer version in the second round must be concurrent, or the first round would have reported it. Retrying
    * further would let two concurrent writers outbid each other forever.
    */
-  async function change(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
+  async write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
+    const { store, hooks } = this.kit;
     requireFit(store, operation, value);
-    if (!store.hasRoomFor({ key: operation.key, value })) await requireRoom(operation, value);
-    const overtaker = await changeOnce(operation, value, expireAtMs);
+    if (!store.hasRoomFor({ key: operation.key, value })) await this.requireCapacity(operation, value);
+    const overtaker = await this.writeOnce(operation, value, expireAtMs);
     if (overtaker !== null) {
       hooks.sometimes("overtaken");
-      if (!stamps.observe(overtaker.version.counter)) throw clockBehind(operation, overtaker.quorumCall);
-      await changeOnce(operation, value, expireAtMs);
+      if (!this.stamps.observe(overtaker.version.counter)) throw clockBehind(operation, overtaker.quorumCall);
+      await this.writeOnce(operation, value, expireAtMs);
     }
     hooks.crashpoint("before-acknowledge");
   }
 
+  fill(operation: Operation, value: string | null, ttlMs: number, seen: Version | null): Promise<boolean> {
+    const reason = value === null ? "burial" : "fill";
+    return this.revise(operation, reason, seen, value, this.kit.ttl.endMs(operation, ttlMs));
+  }
+
+  async retime(operation: Operation, endOf: EndOf): Promise<boolean> {
+    const record = (await this.readPresent(operation))?.record;
+    if (record === undefined || !isValue(record.value) || !this.isServable(record)) return false;
+    await this.revise(operation, "touch", record.version, record.value, endOf(record));
+    return true;
+  }
+
+  async get(operation: Operation): Promise<Found | null> {
+    const newest = await this.readPresent(operation);
+    operation.seen = newest === null ? null : newest.record.version;
+    if (newest === null) return null;
+    const { record, source } = newest;
+    const { value, version, expireAtMs } = record;
+    // A deleted or expired record is still the newest, so report a miss rather than an older value.
+    if (value === null) {
+      this.kit.hooks.sometimes("deleted-read");
+      return null;
+    }
+    if (!this.isServable(record)) {
+      this.kit.hooks.sometimes("expired-read");
+      return null;
+    }
+    return { value, source, version: formatVersion(version), expireAtMs };
+  }
+
   /** If this node is full, the replicas may be too. Checking them first avoids a write with an indeterminate outcome. */
-  async function requireRoom(operation: Operation, value: string | null): Promise<void> {
+  private async requireCapacity(operation: Operation, value: string | null): Promise<void> {
+    const { incarnation, rpc } = this.kit;
     const { key } = operation;
-    const quorumCall = kit.gather(operation, {
-      needed: write,
+    const quorumCall = this.kit.gather(operation, {
+      needed: this.writeQuorum,
       request: { type: "read", incarnation, request: rpc.nextRequest(), key, wants: "record" },
     });
     await quorumCall.ended;
@@ -82,36 +144,42 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /** @returns the newest version that a replica held instead, if any */
-  async function changeOnce(
+  private async writeOnce(
     operation: Operation,
     value: string | null,
     expireAtMs: number,
   ): Promise<{ readonly version: Version; readonly quorumCall: QuorumCall } | null> {
+    const { self, incarnation, hooks } = this.kit;
     const { key, number } = operation;
-    const version: Version = { counter: stamps.next(), node: self, incarnation };
+    const version: Version = { counter: this.stamps.next(), node: self, incarnation };
     hooks.crashpoint("before-store");
     const record = { key, version, value, expireAtMs, operation: number };
-    const quorumCall = await storeAtReplicas(operation, record);
+    const quorumCall = await this.storeAtReplicas(operation, record);
     const newest = newestHeld(quorumCall);
     return newest === null ? null : { version: newest, quorumCall };
   }
 
-  function storeAtReplicas(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
+  private storeAtReplicas(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
     operation.mayHaveHappened = true;
-    return replicate(operation, record);
+    return this.replicate(operation, record);
   }
 
-  async function replicate(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
-    const quorumCall = kit.gather(operation, {
-      needed: write,
+  private async replicate(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
+    const { incarnation, rpc } = this.kit;
+    const quorumCall = this.kit.gather(operation, {
+      needed: this.writeQuorum,
       request: { type: "store", incarnation, request: rpc.nextRequest(), record },
       lingers: true,
       outlivesFlush: record.version.revision === undefined,
     });
     const end = await quorumCall.ended;
-    report(operation, quorumCall);
+    this.report(operation, quorumCall);
     if (end === "refused") throw refusal(operation, quorumCall);
-    lateAnswers.add(quorumCall, hintsFor(operation, record, quorumCall.epoch), operation.startedMonoMs);
+    this.lateAnswers.add(
+      quorumCall,
+      this.hintsFor(operation, record, quorumCall.epoch),
+      operation.startedMonoMs,
+    );
     return quorumCall;
   }
 
@@ -119,7 +187,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
    * Stores a revision of the version `seen`. A newer record on a replica rightly supersedes it, so there is no second round.
    * @returns whether no replica held a newer record
    */
-  async function revise(
+  private async revise(
     operation: Operation,
     reason: Reason,
     seen: Version | null,
@@ -127,35 +195,20 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     expireAtMs: number,
   ): Promise<boolean> {
     const { key, number } = operation;
-    requireFit(store, operation, value);
-    const version = revisions.after(seen, reason, operation.forgotten);
+    requireFit(this.kit.store, operation, value);
+    const version = this.revisions.after(seen, reason, operation.forgotten);
     const record = { key, version, value, expireAtMs, operation: number };
-    return newestHeld(await storeAtReplicas(operation, record)) === null;
+    return newestHeld(await this.storeAtReplicas(operation, record)) === null;
   }
 
-  function fill(
-    operation: Operation,
-    value: string | null,
-    ttlMs: number,
-    seen: Version | null,
-  ): Promise<boolean> {
-    return revise(operation, value === null ? "burial" : "fill", seen, value, ttl.endMs(operation, ttlMs));
-  }
-
-  async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {
-    const record = (await readPresent(operation))?.record;
-    if (record === undefined || !isValue(record.value) || !isServable(record)) return false;
-    await revise(operation, "touch", record.version, record.value, endOf(record));
-    return true;
-  }
-
-  function hintsFor(operation: Operation, record: CacheRecord, epoch: number): LateListener {
+  private hintsFor(operation: Operation, record: CacheRecord, epoch: number): LateListener {
+    const { membership, placement, hints, hooks } = this.kit;
     return {
       onLate() {},
       onSilent(replicas) {
-        if (kit.membership.isFlushed(record.key, epoch)) return;
+        if (membership.isFlushed(record.key, epoch)) return;
         // The membership may have changed since the request was sent.
-        const present = kit.placement.ownersOf(record.key);
+        const present = placement.ownersOf(record.key);
         for (const replica of replicas) {
           if (!present.includes(replica)) continue;
           if (hints.add(replica, record, operation.startedMonoMs)) hooks.sometimes("hint-kept");
@@ -165,9 +218,10 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /** Returns the newest record among R replicas, even if deleted or expired, and starts read repair for the others. */
-  async function readNewest(operation: Operation): Promise<Newest | null> {
-    const quorumCall = kit.gather(operation, {
-      needed: read,
+  private async readNewest(operation: Operation): Promise<Newest | null> {
+    const { incarnation, rpc, store } = this.kit;
+    const quorumCall = this.kit.gather(operation, {
+      needed: this.readQuorum,
       request: { type: "read", incarnation, request: rpc.nextRequest(), key: operation.key, wants: "record" },
       lingers: true,
     });
@@ -175,9 +229,9 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     const record = newestRecord(quorumCall.replies);
     // Look up the local version before read repair updates it.
     const held = store.get(operation.key)?.version ?? null;
-    lateAnswers.add(
+    this.lateAnswers.add(
       quorumCall,
-      new ReadRepair(quorumCall, record, repairAfter(quorumCall)),
+      new ReadRepair(quorumCall, record, this.repairAfter(quorumCall)),
       operation.startedMonoMs,
     );
     if (record === null) {
@@ -185,73 +239,68 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
       return null;
     }
     // Advance the hybrid clock, so that this node's next write sorts after the record it has read.
-    stamps.observe(record.version.counter);
+    this.stamps.observe(record.version.counter);
     return { record, source: compareMaybeVersions(held, record.version) === 0 ? "local" : "remote" };
   }
 
   /** Like `readNewest`, but retries if the value expired during the read, since it may have been touched or replaced before that. */
-  async function readPresent(operation: Operation): Promise<Newest | null> {
+  private async readPresent(operation: Operation): Promise<Newest | null> {
+    const { ttl, store, hooks } = this.kit;
     for (;;) {
       const askedMs = ttl.nowMs();
-      const newest = await readNewest(operation);
+      const newest = await this.readNewest(operation);
       // Skip the tombstone if W > R, because writing it would make reads less available.
       const tombstone =
-        newest !== null && write <= read
-          ? tombstoneForMiss(store, revisions, operation, newest.record)
+        newest !== null && this.writeQuorum <= this.readQuorum
+          ? tombstoneForMiss(store, this.revisions, operation, newest.record)
           : null;
       if (tombstone !== null) {
-        await replicate(operation, tombstone);
+        await this.replicate(operation, tombstone);
         return newest;
       }
-      if (newest === null || isServable(newest.record) || !ttl.isServable(newest.record, askedMs))
+      if (newest === null || this.isServable(newest.record) || !ttl.isServable(newest.record, askedMs))
         return newest;
       hooks.sometimes("read-again");
     }
   }
 
-  async function get(operation: Operation): Promise<Found | null> {
-    const newest = await readPresent(operation);
-    operation.seen = newest === null ? null : newest.record.version;
-    if (newest === null) return null;
-    const { record, source } = newest;
-    const { value, version, expireAtMs } = record;
-    // A deleted or expired record is still the newest, so report a miss rather than an older value.
-    if (value === null) {
-      hooks.sometimes("deleted-read");
-      return null;
-    }
-    if (!isServable(record)) {
-      hooks.sometimes("expired-read");
-      return null;
-    }
-    return { value, source, version: formatVersion(version), expireAtMs };
+  private isServable(record: CacheRecord): boolean {
+    return this.kit.ttl.isServable(record, this.kit.ttl.nowMs());
   }
 
-  function isServable(record: CacheRecord): boolean {
-    return ttl.isServable(record, ttl.nowMs());
-  }
-
-  function repairAfter({ epoch }: QuorumCall): (replica: string, record: CacheRecord) => void {
+  private repairAfter({ epoch }: QuorumCall): (replica: string, record: CacheRecord) => void {
     return (replica, record) => {
-      if (kit.membership.isFlushed(record.key, epoch)) return;
-      hooks.sometimes("read-repaired");
-      handOver(replica, record);
+      if (this.kit.membership.isFlushed(record.key, epoch)) return;
+      this.kit.hooks.sometimes("read-repaired");
+      this.kit.handOver(replica, record);
     };
   }
 
-  function report({ id, key }: Operation, { targets, replies }: QuorumCall): void {
+  private report({ id, key }: Operation, { targets, replies }: QuorumCall): void {
     for (const [place, reply] of replies.entries()) {
       const nodeId = targets[place] as string;
-      if (nodeId === self || reply?.type !== "store-reply") continue;
-      if (reply.isStored) kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
+      if (nodeId === this.kit.self || reply?.type !== "store-reply") continue;
+      if (reply.isStored) this.kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
       else {
         const error = reply.isAhead === true ? "the stamp is ahead of its clock" : "the store is full";
-        kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
+        this.kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
       }
     }
   }
+}
 
-  function answerRead({ request, incarnation: requester, key }: ReadRequest): ReadReply | null {
+/** Responds to the reads and stores of coordinators. */
+class QuorumReplica {
+  private readonly kit: PolicyKit;
+  private readonly stamps: HybridClock;
+
+  constructor(kit: PolicyKit, stamps: HybridClock) {
+    this.kit = kit;
+    this.stamps = stamps;
+  }
+
+  answerRead({ request, incarnation: requester, key }: ReadRequest): ReadReply | null {
+    const { catchUp, hooks, store, incarnation, incarnations, self } = this.kit;
     if (!catchUp.mayVote(key)) {
       hooks.sometimes("no-vote");
       return null;
@@ -270,22 +319,20 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
   }
 
   /** Stores the record unless its timestamp is implausibly far ahead. Acknowledges it only if this replica may vote. */
-  function answerStore(
-    from: string,
-    { request, incarnation: requester, record }: StoreRequest,
-  ): StoreReply | null {
-    const isAhead = !isInTime(record);
+  answerStore(from: string, { request, incarnation: requester, record }: StoreRequest): StoreReply | null {
+    const { hooks, store, self, catchUp, incarnation, incarnations } = this.kit;
+    const isAhead = !this.isInTime(record);
     if (isAhead) {
       hooks.sometimes("stamp-ahead");
-      kit.countStampAhead();
+      this.kit.countStampAhead();
     }
-    const isStored = !isAhead && hasRoomFor(record) && store.apply(record);
+    const isStored = !isAhead && this.hasCapacityFor(record) && store.apply(record);
     hooks.crashpoint(from === self ? "after-own-store" : "before-confirm");
     if (!catchUp.mayVote(record.key)) {
       hooks.sometimes("no-vote");
       return null;
     }
-    const newer = isStored ? newerThan(record) : null;
+    const newer = isStored ? this.newerThan(record) : null;
     return {
       type: "store-reply",
       incarnation,
@@ -298,41 +345,28 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     };
   }
 
+  isInTime({ version }: CacheRecord): boolean {
+    return this.stamps.observe(version.counter);
+  }
+
+  /** Replicas check capacity on arrival, because a write in this policy usually has no earlier phase that does. */
+  hasCapacityFor(record: CacheRecord): boolean {
+    return !this.kit.store.wants(record) || this.kit.store.hasRoomFor(record);
+  }
+
   /**
    * Returns a version that supersedes the record: the stored one, or the highest forgotten one. The latter counts because a fill
    * after a miss is versioned after it, and would replace a write with a lower timestamp.
    */
-  function newerThan({ key, version }: CacheRecord): Version | null {
+  private newerThan({ key, version }: CacheRecord): Version | null {
+    const { store, self, incarnation } = this.kit;
     const held = store.get(key)?.version ?? null;
     const newer = compareMaybeVersions(held, version) > 0 ? held : null;
     const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
     // After the clocks are set back, the forgotten counter may stay ahead of them for a long time, so ignore it then.
-    if (forgotten < (newer ?? version).counter || !stamps.observe(forgotten)) return newer;
+    if (forgotten < (newer ?? version).counter || !this.stamps.observe(forgotten)) return newer;
     return forgottenVersion(forgotten, self, incarnation);
   }
-
-  function isInTime({ version }: CacheRecord): boolean {
-    return stamps.observe(version.counter);
-  }
-
-  /** Replicas check capacity on arrival, because a write in this policy usually has no earlier phase that does. */
-  function hasRoomFor(record: CacheRecord): boolean {
-    return !store.wants(record) || store.hasRoomFor(record);
-  }
-
-  return {
-    get,
-    set: (operation, value, ttlMs) => change(operation, value, ttl.endMs(operation, ttlMs)),
-    delete: (operation) => change(operation, null, operation.startedMs),
-    fill,
-    bury: buryByFill(get, fill),
-    ...createTouches(ttl, retime),
-    answer(from, request) {
-      if (request.type === "read") return answerRead(request);
-      return request.type === "store" ? answerStore(from, request) : null;
-    },
-    admits: (record) => isInTime(record) && hasRoomFor(record),
-  };
 }
 
 /** Returns the newest superseding version that a replica reported with its acknowledgement, or null if none did. */

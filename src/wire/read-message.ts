@@ -3,7 +3,13 @@ import type { CacheRecord } from "../base/record.ts";
 import { readCount, readHeldVersions, readVersion } from "./fields.ts";
 import { readKnown } from "./known-incarnations.ts";
 import type { FrameReader } from "./frame-reader.ts";
-import type { Json, Message } from "../base/messages.ts";
+import {
+  isReply,
+  type Json,
+  type Message,
+  type ReplyMessage,
+  type RequestMessage,
+} from "../base/messages.ts";
 import { readConfiguration, readMaybeConfiguration, readVotes } from "./membership-codec.ts";
 import { readPullCounter } from "./pull-counter.ts";
 import { readFinite, readMaybeRecord, readRecord } from "./record-codec.ts";
@@ -12,18 +18,97 @@ import { readBranches, readRanges } from "./tree-codec.ts";
 import { TYPE_BYTES } from "./type-bytes.ts";
 import { WireError } from "./wire-error.ts";
 
+const REPLY_BYTES: ReadonlySet<number> = new Set(
+  Object.entries(TYPE_BYTES).flatMap(([type, byte]) => (isReply({ type } as Message) ? [byte] : [])),
+);
+
 export function readMessage(reader: FrameReader): Message {
   const type = reader.byte();
   const incarnation = reader.varint();
   const request = reader.varint();
+  const read = REPLY_BYTES.has(type) ? readReply : readRequest;
+  return read(reader, type, incarnation, request);
+}
+
+function readRequest(
+  reader: FrameReader,
+  type: number,
+  incarnation: number,
+  request: number,
+): RequestMessage {
   switch (type) {
     case TYPE_BYTES.read: {
       const key = reader.text();
       return { type: "read", incarnation, request, key, wants: reader.flag() ? "record" : "version" };
     }
+    case TYPE_BYTES.store:
+      return { type: "store", incarnation, request, record: readRecord(reader) };
+    case TYPE_BYTES.erase:
+      return { type: "erase", incarnation, request, key: reader.text() };
+    case TYPE_BYTES.ping:
+      return { type: "ping", incarnation, request };
+    case TYPE_BYTES.tree:
+      return { type: "tree", incarnation, request, ranges: readRanges(reader) };
+    case TYPE_BYTES.fetch: {
+      const keys: string[] = [];
+      for (let left = readCount(reader); left > 0; left--) keys.push(reader.text());
+      return { type: "fetch", incarnation, request, keys };
+    }
+    case TYPE_BYTES.pull: {
+      const after = readMaybeText(reader);
+      const upTo = readMaybeText(reader);
+      return { type: "pull", incarnation, request, after, upTo, held: readHeldVersions(reader) };
+    }
+    case TYPE_BYTES.settle: {
+      const records: CacheRecord[] = [];
+      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
+      return { type: "settle", incarnation, request, records };
+    }
+    case TYPE_BYTES.forget:
+      return { type: "forget", incarnation, request, held: readHeldVersions(reader) };
+    case TYPE_BYTES.inform:
+      return { type: "inform", incarnation, request, configuration: readConfiguration(reader) };
+    case TYPE_BYTES.vote: {
+      const epoch = reader.varint();
+      const ballot = readVersion(reader);
+      const configuration = readMaybeConfiguration(reader);
+      return { type: "vote", incarnation, request, epoch, ballot, configuration };
+    }
+    case TYPE_BYTES["take-over"]:
+      return { type: "take-over", incarnation, request, epoch: reader.varint() };
+    case TYPE_BYTES.watch:
+      return { type: "watch", incarnation, request, key: reader.text(), version: readVersion(reader) };
+    case TYPE_BYTES.renew:
+      return { type: "renew", incarnation, request };
+    case TYPE_BYTES.invalidate: {
+      const holder = reader.varint();
+      const channel = reader.varint();
+      const sequence = reader.varint();
+      return { type: "invalidate", incarnation, request, holder, channel, sequence, key: reader.text() };
+    }
+    case TYPE_BYTES.policy: {
+      const kind = reader.text();
+      const key = reader.text();
+      const record = readMaybeRecord(reader);
+      const body = readJson(reader);
+      // A batch takes more than one byte. A single trailing byte is left for the wire format to read or reject.
+      if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
+      const records: CacheRecord[] = [];
+      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
+      if (records.length === 0)
+        throw new WireError("malformed", "an empty batch after the end of the message");
+      return { type: "policy", incarnation, request, kind, key, record, body, records };
+    }
+    default:
+      throw unknownType(type);
+  }
+}
+
+function readReply(reader: FrameReader, type: number, incarnation: number, request: number): ReplyMessage {
+  const requester = reader.varint();
+  const known = readKnown(reader);
+  switch (type) {
     case TYPE_BYTES["read-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const isFull = reader.flag();
       const form = reader.byte();
       if (form > 2) throw new WireError("malformed", `a read reply of form ${form}`);
@@ -31,11 +116,7 @@ export function readMessage(reader: FrameReader): Message {
       const version = record !== null ? record.version : form === 1 ? readVersion(reader) : null;
       return { type: "read-reply", incarnation, request, requester, known, version, record, isFull };
     }
-    case TYPE_BYTES.store:
-      return { type: "store", incarnation, request, record: readRecord(reader) };
     case TYPE_BYTES["store-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const end = readStoreEnd(reader);
       const reply = {
         type: "store-reply",
@@ -47,32 +128,11 @@ export function readMessage(reader: FrameReader): Message {
       } as const;
       return end.newer === undefined && end.isAhead === undefined ? reply : Object.assign(reply, end);
     }
-    case TYPE_BYTES.erase:
-      return { type: "erase", incarnation, request, key: reader.text() };
-    case TYPE_BYTES.ping:
-      return { type: "ping", incarnation, request };
     case TYPE_BYTES.pong:
-      return { type: "pong", incarnation, request, requester: reader.varint(), known: readKnown(reader) };
-    case TYPE_BYTES.tree:
-      return { type: "tree", incarnation, request, ranges: readRanges(reader) };
-    case TYPE_BYTES["tree-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
+      return { type: "pong", incarnation, request, requester, known };
+    case TYPE_BYTES["tree-reply"]:
       return { type: "tree-reply", incarnation, request, requester, known, branches: readBranches(reader) };
-    }
-    case TYPE_BYTES.fetch: {
-      const keys: string[] = [];
-      for (let left = readCount(reader); left > 0; left--) keys.push(reader.text());
-      return { type: "fetch", incarnation, request, keys };
-    }
-    case TYPE_BYTES.pull: {
-      const after = readMaybeText(reader);
-      const upTo = readMaybeText(reader);
-      return { type: "pull", incarnation, request, after, upTo, held: readHeldVersions(reader) };
-    }
     case TYPE_BYTES["pull-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const missing: string[] = [];
       for (let left = readCount(reader); left > 0; left--) missing.push(reader.text());
       const coveredTo = readMaybeText(reader);
@@ -93,31 +153,12 @@ export function readMessage(reader: FrameReader): Message {
       } as const;
       return reader.remaining() > 0 ? Object.assign(reply, readPullCounter(reader)) : reply;
     }
-    case TYPE_BYTES.settle: {
-      const records: CacheRecord[] = [];
-      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
-      return { type: "settle", incarnation, request, records };
-    }
     case TYPE_BYTES["settle-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const refused: string[] = [];
       for (let left = readCount(reader); left > 0; left--) refused.push(reader.text());
       return { type: "settle-reply", incarnation, request, requester, known, refused };
     }
-    case TYPE_BYTES.forget:
-      return { type: "forget", incarnation, request, held: readHeldVersions(reader) };
-    case TYPE_BYTES.inform:
-      return { type: "inform", incarnation, request, configuration: readConfiguration(reader) };
-    case TYPE_BYTES.vote: {
-      const epoch = reader.varint();
-      const ballot = readVersion(reader);
-      const configuration = readMaybeConfiguration(reader);
-      return { type: "vote", incarnation, request, epoch, ballot, configuration };
-    }
     case TYPE_BYTES["vote-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const isGranted = reader.flag();
       return {
         type: "vote-reply",
@@ -129,19 +170,11 @@ export function readMessage(reader: FrameReader): Message {
         votes: readVotes(reader),
       };
     }
-    case TYPE_BYTES["take-over"]:
-      return { type: "take-over", incarnation, request, epoch: reader.varint() };
     case TYPE_BYTES.configuration: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const configuration = readConfiguration(reader);
       return { type: "configuration", incarnation, request, requester, known, configuration };
     }
-    case TYPE_BYTES.watch:
-      return { type: "watch", incarnation, request, key: reader.text(), version: readVersion(reader) };
     case TYPE_BYTES["watch-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const channel = reader.varint();
       const sequence = reader.varint();
       const isWatched = reader.flag();
@@ -149,42 +182,21 @@ export function readMessage(reader: FrameReader): Message {
       const head = { incarnation, request, requester, known };
       return { type: "watch-reply", ...head, channel, sequence, isWatched, remainingMs };
     }
-    case TYPE_BYTES.renew:
-      return { type: "renew", incarnation, request };
     case TYPE_BYTES["renew-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const head = { incarnation, request, requester, known };
       return { type: "renew-reply", ...head, channel: reader.varint(), sequence: reader.varint() };
     }
-    case TYPE_BYTES.invalidate: {
-      const holder = reader.varint();
-      const channel = reader.varint();
-      const sequence = reader.varint();
-      return { type: "invalidate", incarnation, request, holder, channel, sequence, key: reader.text() };
-    }
-    case TYPE_BYTES.policy: {
-      const kind = reader.text();
-      const key = reader.text();
-      const record = readMaybeRecord(reader);
-      const body = readJson(reader);
-      // A batch takes more than one byte. A single trailing byte is left for the wire format to read or reject.
-      if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
-      const records: CacheRecord[] = [];
-      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
-      if (records.length === 0)
-        throw new WireError("malformed", "an empty batch after the end of the message");
-      return { type: "policy", incarnation, request, kind, key, record, body, records };
-    }
     case TYPE_BYTES["policy-reply"]: {
-      const requester = reader.varint();
-      const known = readKnown(reader);
       const record = readMaybeRecord(reader);
       return { type: "policy-reply", incarnation, request, requester, known, record, body: readJson(reader) };
     }
     default:
-      throw new WireError("type", `message type ${type} is unknown`);
+      throw unknownType(type);
   }
+}
+
+function unknownType(type: number): WireError {
+  return new WireError("type", `message type ${type} is unknown`);
 }
 
 /** Throws `WireError` if the text is not JSON, or is nested too deeply to parse. */

@@ -2,7 +2,7 @@
 import { writeHeldVersions, writeVersion } from "./fields.ts";
 import { writeKnown } from "./known-incarnations.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { Message, ReplyMessage } from "../base/messages.ts";
+import { isReply, type Message, type ReplyMessage, type RequestMessage } from "../base/messages.ts";
 import { writeConfiguration, writeMaybeConfiguration, writeVotes } from "./membership-codec.ts";
 import { writeMaybeRecord, writeRecord } from "./record-codec.ts";
 import { writePullCounter } from "./pull-counter.ts";
@@ -14,43 +14,26 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
   writer.byte(TYPE_BYTES[message.type]);
   writer.varint(message.incarnation);
   writer.varint(message.request);
+  if (isReply(message)) writeReply(writer, message);
+  else writeRequest(writer, message);
+}
+
+function writeRequest(writer: FrameWriter, message: RequestMessage): void {
   switch (message.type) {
     case "read":
       writer.text(message.key);
       writer.byte(message.wants === "record" ? 1 : 0);
       break;
-    case "read-reply":
-      writeReply(writer, message);
-      writer.byte(message.isFull ? 1 : 0);
-      if (message.record !== null) {
-        writer.byte(2);
-        writeRecord(writer, message.record);
-      } else if (message.version !== null) {
-        writer.byte(1);
-        writeVersion(writer, message.version);
-      } else writer.byte(0);
-      break;
     case "store":
       writeRecord(writer, message.record);
-      break;
-    case "store-reply":
-      writeReply(writer, message);
-      writeStoreEnd(writer, message);
       break;
     case "erase":
       writer.text(message.key);
       break;
     case "ping":
       break;
-    case "pong":
-      writeReply(writer, message);
-      break;
     case "tree":
       writeRanges(writer, message.ranges);
-      break;
-    case "tree-reply":
-      writeReply(writer, message);
-      writeBranches(writer, message.branches);
       break;
     case "fetch":
       writer.varint(message.keys.length);
@@ -61,24 +44,9 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
       writeMaybeText(writer, message.upTo);
       writeHeldVersions(writer, message.held);
       break;
-    case "pull-reply":
-      writeReply(writer, message);
-      writer.varint(message.missing.length);
-      for (const node of message.missing) writer.text(node);
-      writeMaybeText(writer, message.coveredTo);
-      writer.varint(message.records.length);
-      for (const record of message.records) writeRecord(writer, record);
-      writeVotes(writer, message.votes);
-      writePullCounter(writer, message);
-      break;
     case "settle":
       writer.varint(message.records.length);
       for (const record of message.records) writeRecord(writer, record);
-      break;
-    case "settle-reply":
-      writeReply(writer, message);
-      writer.varint(message.refused.length);
-      for (const key of message.refused) writer.text(key);
       break;
     case "forget":
       writeHeldVersions(writer, message.held);
@@ -91,36 +59,14 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
       writeVersion(writer, message.ballot);
       writeMaybeConfiguration(writer, message.configuration);
       break;
-    case "vote-reply":
-      writeReply(writer, message);
-      writer.byte(message.isGranted ? 1 : 0);
-      writeVotes(writer, message.votes);
-      break;
     case "take-over":
       writer.varint(message.epoch);
-      break;
-    case "configuration":
-      writeReply(writer, message);
-      writeConfiguration(writer, message.configuration);
       break;
     case "watch":
       writer.text(message.key);
       writeVersion(writer, message.version);
       break;
-    case "watch-reply":
-      writeReply(writer, message);
-      writer.varint(message.channel);
-      writer.varint(message.sequence);
-      writer.byte(message.isWatched ? 1 : 0);
-      writer.byte(message.remainingMs === null ? 0 : 1);
-      if (message.remainingMs !== null) writer.float64(message.remainingMs);
-      break;
     case "renew":
-      break;
-    case "renew-reply":
-      writeReply(writer, message);
-      writer.varint(message.channel);
-      writer.varint(message.sequence);
       break;
     case "invalidate":
       writer.varint(message.holder);
@@ -137,17 +83,67 @@ export function writeMessage(writer: FrameWriter, message: Message): void {
       writer.varint(message.records.length);
       for (const record of message.records) writeRecord(writer, record);
       break;
-    case "policy-reply":
-      writeReply(writer, message);
-      writeMaybeRecord(writer, message.record);
-      writer.text(JSON.stringify(message.body));
-      break;
   }
 }
 
 function writeReply(writer: FrameWriter, message: ReplyMessage): void {
   writer.varint(message.requester);
   writeKnown(writer, message.known);
+  switch (message.type) {
+    case "read-reply":
+      writer.byte(message.isFull ? 1 : 0);
+      if (message.record !== null) {
+        writer.byte(2);
+        writeRecord(writer, message.record);
+      } else if (message.version !== null) {
+        writer.byte(1);
+        writeVersion(writer, message.version);
+      } else writer.byte(0);
+      break;
+    case "store-reply":
+      writeStoreEnd(writer, message);
+      break;
+    case "pong":
+      break;
+    case "tree-reply":
+      writeBranches(writer, message.branches);
+      break;
+    case "pull-reply":
+      writer.varint(message.missing.length);
+      for (const node of message.missing) writer.text(node);
+      writeMaybeText(writer, message.coveredTo);
+      writer.varint(message.records.length);
+      for (const record of message.records) writeRecord(writer, record);
+      writeVotes(writer, message.votes);
+      writePullCounter(writer, message);
+      break;
+    case "settle-reply":
+      writer.varint(message.refused.length);
+      for (const key of message.refused) writer.text(key);
+      break;
+    case "vote-reply":
+      writer.byte(message.isGranted ? 1 : 0);
+      writeVotes(writer, message.votes);
+      break;
+    case "configuration":
+      writeConfiguration(writer, message.configuration);
+      break;
+    case "watch-reply":
+      writer.varint(message.channel);
+      writer.varint(message.sequence);
+      writer.byte(message.isWatched ? 1 : 0);
+      writer.byte(message.remainingMs === null ? 0 : 1);
+      if (message.remainingMs !== null) writer.float64(message.remainingMs);
+      break;
+    case "renew-reply":
+      writer.varint(message.channel);
+      writer.varint(message.sequence);
+      break;
+    case "policy-reply":
+      writeMaybeRecord(writer, message.record);
+      writer.text(JSON.stringify(message.body));
+      break;
+  }
 }
 
 function writeMaybeText(writer: FrameWriter, value: string | null): void {

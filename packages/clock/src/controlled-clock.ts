@@ -3,7 +3,7 @@ import type { Clock, Instant, Millis } from "./clock.ts";
 import { createClock } from "./create-clock.ts";
 import { InvalidArgumentError } from "./invalid-argument.ts";
 import { promiseBarrier } from "./promise-barrier.ts";
-import type { TimerHost } from "./timer-host.ts";
+import type { TimerHost, Track } from "./timer-host.ts";
 import { createTimerQueue, type QueueEntry } from "./timer-queue.ts";
 
 export interface ControlledClockOptions {
@@ -53,127 +53,144 @@ export function createControlledClock(options: number | ControlledClockOptions =
   }
   const { initialTime = 0, emit } = typeof options === "number" ? { initialTime: options } : options;
   requireFinite(initialTime, typeof options === "number" ? "initialTime" : "options.initialTime");
+  const time = new ControlledTime(initialTime, emit);
 
-  // Wall and monotonic timers have separate heaps, so that a wall clock jump reorders neither. A shared counter breaks ties.
-  const monoTimers = createTimerQueue<ControlledTimer>();
-  const wallTimers = createTimerQueue<ControlledTimer>();
-  let registrations = 0;
-
-  let monoMs = initialTime;
-  // Wall time advances in step with monotonic time from this pair of values, which each jump resets.
-  let wallBaseMs = initialTime;
-  let monoBaseMs = initialTime;
-  /** The cached, frozen result of `now`, valid until time moves. */
-  let instant: Instant | undefined;
-
-  function wallMsNow(): number {
-    return wallBaseMs + (monoMs - monoBaseMs);
-  }
-
-  function now(): Instant {
-    instant ??= Object.freeze({ wallMs: wallMsNow() as Millis, monoMs: monoMs as Millis });
-    return instant;
-  }
-
-  const host: TimerHost<ControlledTimer> = {
-    now,
-    start(track, atMs, ring) {
-      const isOnWall = track === "wall";
-      const timer = { due: atMs, tie: registrations++, sequence: 0, place: -1, ring, isOnWall };
-      (isOnWall ? wallTimers : monoTimers).push(timer);
-      return timer;
+  return {
+    ...createClock(time, { emit }),
+    now: () => time.now(),
+    advanceBy: (duration) => time.advanceBy(duration),
+    advance: (duration) => time.advanceBy(duration),
+    advanceTo(targetMonoMs) {
+      requireFinite(targetMonoMs, "monoMs");
+      time.runUntil(targetMonoMs);
     },
-    restart(timer, atMs) {
-      timer.due = atMs;
-      (timer.isOnWall ? wallTimers : monoTimers).push(timer);
-    },
-    stop(timer) {
-      (timer.isOnWall ? wallTimers : monoTimers).remove(timer);
-    },
+    tick: () => time.tick(),
+    jumpWallTime: (wallMs) => time.jumpWallTime(wallMs),
+    getPendingTimerCount: () => time.countPending(),
+    flush: promiseBarrier,
   };
+}
 
-  /** Returns the monotonic time at which a timer is due, given the current wall clock offset. */
-  function dueMonoMs(timer: ControlledTimer): number {
-    return timer.isOnWall ? monoBaseMs + (timer.due - wallBaseMs) : timer.due;
+class ControlledTime implements TimerHost<ControlledTimer> {
+  private readonly emit: EmitFn<ClockEvent> | undefined;
+  // Wall and monotonic timers have separate heaps, so that a wall clock jump reorders neither. A shared counter breaks ties.
+  private readonly monoTimers = createTimerQueue<ControlledTimer>();
+  private readonly wallTimers = createTimerQueue<ControlledTimer>();
+  private registrations = 0;
+  private monoMs: number;
+  // Wall time advances in step with monotonic time from this pair of values, which each jump resets.
+  private wallBaseMs: number;
+  private monoBaseMs: number;
+  /** The cached, frozen result of `now`, valid until time moves. */
+  private instant: Instant | undefined;
+
+  constructor(initialTime: number, emit: EmitFn<ClockEvent> | undefined) {
+    this.emit = emit;
+    this.monoMs = initialTime;
+    this.wallBaseMs = initialTime;
+    this.monoBaseMs = initialTime;
   }
 
-  function nextTimer(): ControlledTimer | undefined {
-    const onMono = monoTimers.peek();
-    const onWall = wallTimers.peek();
-    if (onMono === undefined || onWall === undefined) return onMono ?? onWall;
-    const aheadMs = dueMonoMs(onWall) - onMono.due;
-    return aheadMs < 0 || (aheadMs === 0 && onWall.tie < onMono.tie) ? onWall : onMono;
+  now(): Instant {
+    this.instant ??= Object.freeze({ wallMs: this.wallMsNow() as Millis, monoMs: this.monoMs as Millis });
+    return this.instant;
   }
 
-  /** Never moves time backwards, since a callback may have advanced the clock past the next timer's due time. */
-  function moveTo(targetMonoMs: number): void {
-    if (targetMonoMs <= monoMs) return;
-    monoMs = targetMonoMs;
-    instant = undefined;
-  }
-
-  function runUntil(targetMonoMs: number): void {
-    if (targetMonoMs <= monoMs) return;
-    emit?.({
+  runUntil(targetMonoMs: number): void {
+    if (targetMonoMs <= this.monoMs) return;
+    this.emit?.({
       type: "time:advance",
-      byMs: targetMonoMs - monoMs,
-      fromMono: monoMs,
+      byMs: targetMonoMs - this.monoMs,
+      fromMono: this.monoMs,
       toMono: targetMonoMs,
     });
-    fireUntil(targetMonoMs);
+    this.fireUntil(targetMonoMs);
   }
 
-  function fireUntil(targetMonoMs: number): void {
-    for (;;) {
-      const timer = nextTimer();
-      if (timer === undefined) break;
-      const dueMs = dueMonoMs(timer);
-      if (dueMs > targetMonoMs) break;
-      (timer.isOnWall ? wallTimers : monoTimers).pop();
-      moveTo(dueMs);
-      timer.ring();
-    }
-    moveTo(targetMonoMs);
-  }
-
-  function advanceBy(duration: number): void {
+  advanceBy(duration: number): void {
     if (!Number.isInteger(duration) || duration < 0) {
       const rule = "Time advances by whole milliseconds, never backwards";
       throw new InvalidArgumentError(rule, "duration", duration);
     }
-    runUntil(monoMs + duration);
+    this.runUntil(this.monoMs + duration);
   }
 
-  return {
-    ...createClock(host, { emit }),
-    now,
-    advanceBy,
-    advance: advanceBy,
-    advanceTo(targetMonoMs) {
-      requireFinite(targetMonoMs, "monoMs");
-      runUntil(targetMonoMs);
-    },
-    tick() {
-      const timer = nextTimer();
-      if (timer === undefined) return;
-      const dueMs = dueMonoMs(timer);
-      if (dueMs > monoMs) runUntil(dueMs);
-      else fireUntil(monoMs);
-    },
-    jumpWallTime(wallMs) {
-      requireFinite(wallMs, "wallMs");
-      emit?.({ type: "time:wall_jump", fromWall: wallMsNow(), toWall: wallMs, monoMs });
-      wallBaseMs = wallMs;
-      monoBaseMs = monoMs;
-      instant = undefined;
-      for (;;) {
-        const timer = wallTimers.peek();
-        if (timer === undefined || timer.due > wallMsNow()) break;
-        wallTimers.pop();
-        timer.ring();
-      }
-    },
-    getPendingTimerCount: () => monoTimers.size + wallTimers.size,
-    flush: promiseBarrier,
-  };
+  tick(): void {
+    const timer = this.nextTimer();
+    if (timer === undefined) return;
+    const dueMs = this.dueMonoMs(timer);
+    if (dueMs > this.monoMs) this.runUntil(dueMs);
+    else this.fireUntil(this.monoMs);
+  }
+
+  jumpWallTime(wallMs: number): void {
+    requireFinite(wallMs, "wallMs");
+    this.emit?.({ type: "time:wall_jump", fromWall: this.wallMsNow(), toWall: wallMs, monoMs: this.monoMs });
+    this.wallBaseMs = wallMs;
+    this.monoBaseMs = this.monoMs;
+    this.instant = undefined;
+    for (;;) {
+      const timer = this.wallTimers.peek();
+      if (timer === undefined || timer.due > this.wallMsNow()) break;
+      this.wallTimers.pop();
+      timer.ring();
+    }
+  }
+
+  countPending(): number {
+    return this.monoTimers.size + this.wallTimers.size;
+  }
+
+  start(track: Track, atMs: number, ring: () => void): ControlledTimer {
+    const isOnWall = track === "wall";
+    const timer = { due: atMs, tie: this.registrations++, sequence: 0, place: -1, ring, isOnWall };
+    (isOnWall ? this.wallTimers : this.monoTimers).push(timer);
+    return timer;
+  }
+
+  restart(timer: ControlledTimer, atMs: number): void {
+    timer.due = atMs;
+    (timer.isOnWall ? this.wallTimers : this.monoTimers).push(timer);
+  }
+
+  stop(timer: ControlledTimer): void {
+    (timer.isOnWall ? this.wallTimers : this.monoTimers).remove(timer);
+  }
+
+  private wallMsNow(): number {
+    return this.wallBaseMs + (this.monoMs - this.monoBaseMs);
+  }
+
+  /** Returns the monotonic time at which a timer is due, given the current wall clock offset. */
+  private dueMonoMs(timer: ControlledTimer): number {
+    return timer.isOnWall ? this.monoBaseMs + (timer.due - this.wallBaseMs) : timer.due;
+  }
+
+  private nextTimer(): ControlledTimer | undefined {
+    const onMono = this.monoTimers.peek();
+    const onWall = this.wallTimers.peek();
+    if (onMono === undefined || onWall === undefined) return onMono ?? onWall;
+    const aheadMs = this.dueMonoMs(onWall) - onMono.due;
+    return aheadMs < 0 || (aheadMs === 0 && onWall.tie < onMono.tie) ? onWall : onMono;
+  }
+
+  /** Never moves time backwards, since a callback may have advanced the clock past the next timer's due time. */
+  private moveTo(targetMonoMs: number): void {
+    if (targetMonoMs <= this.monoMs) return;
+    this.monoMs = targetMonoMs;
+    this.instant = undefined;
+  }
+
+  private fireUntil(targetMonoMs: number): void {
+    for (;;) {
+      const timer = this.nextTimer();
+      if (timer === undefined) break;
+      const dueMs = this.dueMonoMs(timer);
+      if (dueMs > targetMonoMs) break;
+      (timer.isOnWall ? this.wallTimers : this.monoTimers).pop();
+      this.moveTo(dueMs);
+      timer.ring();
+    }
+    this.moveTo(targetMonoMs);
+  }
 }

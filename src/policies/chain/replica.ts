@@ -15,117 +15,143 @@ export interface Replica {
 }
 
 export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["onEnd"]): Replica {
-  const { self, store, membership, messages, rpc, hooks } = kit;
-  const isWhole = createStateTransfer(kit);
-  /** By key: a version that is known to be committed. Losing an entry costs a reader one pass through the chain. */
-  const committed = new Map<string, string>();
-  let sweep = committed.keys();
+  return new ChainReplica(kit, leases, onEnd);
+}
 
-  function noteCommitted(key: string, version: string): void {
-    const held = store.get(key);
+class ChainReplica implements Replica {
+  private readonly kit: PolicyKit;
+  private readonly leases: Leases;
+  private readonly onEnd: Requests["onEnd"];
+  private readonly isWhole: () => boolean;
+  /** By key: a version that is known to be committed. Losing an entry costs a reader one pass through the chain. */
+  private readonly committed = new Map<string, string>();
+  private sweep: Iterator<string, undefined>;
+
+  constructor(kit: PolicyKit, leases: Leases, onEnd: Requests["onEnd"]) {
+    this.kit = kit;
+    this.leases = leases;
+    this.onEnd = onEnd;
+    this.isWhole = createStateTransfer(kit);
+    this.sweep = this.committed.keys();
+  }
+
+  answer(from: string, message: PolicyRequest): PolicyReply | null {
+    const { rpc, membership, self } = this.kit;
+    const { kind, key, record, body } = message;
+    if (kind === "get" || kind === "version") return this.answerRead(from, message);
+    if (kind === "commit" || kind === "full") {
+      const [version, incarnation, request] = itemsOf(body);
+      if (typeof version === "string") this.noteCommitted(key, version);
+      if (incarnation === rpc.incarnation && isCount(request)) this.onEnd(request, kind);
+    } else if (
+      kind === "write" &&
+      record !== null &&
+      body === membership.epoch &&
+      this.leases.haveOldEnded()
+    ) {
+      const incarnation = from === self ? rpc.incarnation : message.incarnation;
+      this.take(record, { origin: from, incarnation, request: message.request, passed: [], isSame: true });
+    } else if (kind === "pass" && record !== null) {
+      const write = readWrite(body);
+      if (write !== null) this.take(record, write);
+    }
+    return null;
+  }
+
+  private noteCommitted(key: string, version: string): void {
+    const held = this.kit.store.get(key);
     if (held === undefined || formatVersion(held.version) !== version) return;
-    committed.set(key, version);
+    this.committed.set(key, version);
     // Sweep two entries for each one added, so that entries of dropped records cannot pile up.
-    const records = recordsOf(kit.state);
+    const records = recordsOf(this.kit.state);
     for (let step = 0; step < 2; step++) {
-      const { done, value } = sweep.next();
-      if (done === true) sweep = committed.keys();
-      else if (committed.size > records.size && records.get(value) === undefined) committed.delete(value);
+      const { done, value } = this.sweep.next();
+      if (done === true) this.sweep = this.committed.keys();
+      else if (this.committed.size > records.size && records.get(value) === undefined)
+        this.committed.delete(value);
     }
   }
 
-  function mayVote(key: string): boolean {
-    const isAllowed = membership.ownersOf(key).includes(self) && kit.catchUp.mayVote(key);
+  private mayVote(key: string): boolean {
+    const { membership, self, hooks } = this.kit;
+    const isAllowed = membership.ownersOf(key).includes(self) && this.kit.catchUp.mayVote(key);
     if (!isAllowed) hooks.sometimes("no-vote");
     return isAllowed;
   }
 
-  function heldOf({ kind, key }: PolicyRequest): Held {
+  private heldOf({ kind, key }: PolicyRequest): Held {
+    const { store } = this.kit;
     const held = store.get(key);
     const isFull = store.isFull(held);
     return {
       record: kind === "get" || isFull ? (held ?? null) : null,
-      isCommitted: held === undefined || committed.get(key) === formatVersion(held.version),
+      isCommitted: held === undefined || this.committed.get(key) === formatVersion(held.version),
       counter:
         kind === "get" ? store.forgotten() : Math.max(store.forgottenEver(), held?.version.counter ?? 0),
       isFull,
-      isWhole: isWhole(),
+      isWhole: this.isWhole(),
     };
   }
 
-  function answerRead(from: string, request: PolicyRequest): PolicyReply | null {
+  private answerRead(from: string, request: PolicyRequest): PolicyReply | null {
+    const { membership, messages } = this.kit;
+    const { leases, kit } = this;
     // A request from another epoch may have been sent to the wrong replicas.
-    if (request.body !== membership.epoch || !mayVote(request.key)) return null;
+    if (request.body !== membership.epoch || !this.mayVote(request.key)) return null;
     if (membership.configuration.previous !== null || leases.isHeld()) {
-      const held = heldOf(request);
+      const held = this.heldOf(request);
       return replyTo(kit, request, writeHeld(held), held.record);
     }
     const reply = messages.answerLater(from, request);
     leases.wait(() => {
-      const held = heldOf(request);
-      if (mayVote(request.key)) reply(writeHeld(held), held.record);
+      const held = this.heldOf(request);
+      if (this.mayVote(request.key)) reply(writeHeld(held), held.record);
     });
     return null;
   }
 
-  function take(record: CacheRecord, write: Write): void {
+  private take(record: CacheRecord, write: Write): void {
+    const { membership, self, messages, store } = this.kit;
     const { key } = record;
-    if (chainOf(membership, key)[write.passed.length] !== self || !mayVote(key)) return;
+    if (chainOf(membership, key)[write.passed.length] !== self || !this.mayVote(key)) return;
     const { epoch } = membership;
     const kept: Parameters<PolicyKit["keep"]>[1] = (end) => {
-      if (membership.epoch !== epoch || !mayVote(key)) return;
-      if (end === "kept") passOn(record, write);
+      if (membership.epoch !== epoch || !this.mayVote(key)) return;
+      if (end === "kept") this.passOn(record, write);
       else if (end === "full")
         messages.send(write.origin, { kind: "full", key, body: [null, write.incarnation, write.request] });
     };
-    if (kit.isDurable && !store.wants(record)) kept(store.apply(record) ? "kept" : "full");
-    else kit.keep(record, kept);
+    if (this.kit.isDurable && !store.wants(record)) kept(store.apply(record) ? "kept" : "full");
+    else this.kit.keep(record, kept);
   }
 
   /** Forwards this node's current record. Forwarding an older one could resurrect it after its tombstone is collected. */
-  function passOn({ key, version }: CacheRecord, write: Write): void {
+  private passOn({ key, version }: CacheRecord, write: Write): void {
+    const { hooks, self, membership, store, rpc, messages } = this.kit;
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
     const record = store.get(key);
     // A replica that has restarted since may have caught up from this one before the write was here.
     const isLost = write.passed.some(
-      (incarnation, place) => incarnation < kit.incarnations.latestOf(chain[place] as string),
+      (incarnation, place) => incarnation < this.kit.incarnations.latestOf(chain[place] as string),
     );
     if (record === undefined || isLost) return;
     const isSame =
       write.passed.length === 0 || (write.isSame && compareVersions(record.version, version) === 0);
     const passed = [...write.passed, rpc.incarnation];
     const next = chain[passed.length];
-    if (next === undefined) acknowledge(key, isSame ? formatVersion(record.version) : null, write);
+    if (next === undefined) this.acknowledge(key, isSame ? formatVersion(record.version) : null, write);
     else messages.send(next, { kind: "pass", key, record, body: writeWrite({ ...write, passed, isSame }) });
   }
 
-  function acknowledge(key: string, version: string | null, { origin, incarnation, request }: Write): void {
-    if (version !== null) noteCommitted(key, version);
+  private acknowledge(key: string, version: string | null, { origin, incarnation, request }: Write): void {
+    const { messages, membership, self } = this.kit;
+    if (version !== null) this.noteCommitted(key, version);
     messages.send(origin, { kind: "commit", key, body: [version, incarnation, request] });
-    if (version === null || kit.parameters["craq"] !== 1) return;
+    if (version === null || this.kit.parameters["craq"] !== 1) return;
     for (const replica of chainOf(membership, key)) {
       if (replica !== self && replica !== origin)
         messages.send(replica, { kind: "commit", key, body: [version] });
     }
   }
-
-  return {
-    answer(from, message) {
-      const { kind, key, record, body } = message;
-      if (kind === "get" || kind === "version") return answerRead(from, message);
-      if (kind === "commit" || kind === "full") {
-        const [version, incarnation, request] = itemsOf(body);
-        if (typeof version === "string") noteCommitted(key, version);
-        if (incarnation === rpc.incarnation && isCount(request)) onEnd(request, kind);
-      } else if (kind === "write" && record !== null && body === membership.epoch && leases.haveOldEnded()) {
-        const incarnation = from === self ? rpc.incarnation : message.incarnation;
-        take(record, { origin: from, incarnation, request: message.request, passed: [], isSame: true });
-      } else if (kind === "pass" && record !== null) {
-        const write = readWrite(body);
-        if (write !== null) take(record, write);
-      }
-      return null;
-    },
-  };
 }

@@ -22,35 +22,69 @@ export function createAcceptor(
   promises: Promises,
   onBallot: (counter: number) => void,
 ): Accept {
-  const { self, catchUp, hooks, membership, store } = kit;
-  const sameEnds = createSameEnds();
+  const acceptor = new Acceptor(kit, promises, onBallot);
+  return (from, request) => acceptor.answer(from, request);
+}
 
-  function answerWith(
+class Acceptor {
+  private readonly kit: PolicyKit;
+  private readonly promises: Promises;
+  private readonly onBallot: (counter: number) => void;
+  private readonly sameEnds = createSameEnds();
+
+  constructor(kit: PolicyKit, promises: Promises, onBallot: (counter: number) => void) {
+    this.kit = kit;
+    this.promises = promises;
+    this.onBallot = onBallot;
+  }
+
+  answer(from: string, request: PolicyRequest): PolicyReply | null {
+    const { kind, key, record, body } = request;
+    switch (kind) {
+      case "look":
+        return this.answerHeld(request);
+      case "prepare": {
+        const ballot = readWriteVersion(body);
+        if (ballot === null) return null;
+        this.onBallot(ballot.counter);
+        return this.prepare(from, request, ballot);
+      }
+      case "accept":
+        if (record?.key !== key) return null;
+        this.onBallot(record.version.counter + 1);
+        return this.accept(from, request, record);
+      default:
+        return null;
+    }
+  }
+
+  private answerWith(
     request: PolicyRequest,
     answer: PaxosReply,
     record: CacheRecord | null = null,
   ): PolicyReply {
-    return replyTo(kit, request, { ...answer }, record);
+    return replyTo(this.kit, request, { ...answer }, record);
   }
 
   /** Responds with the key's current state, or returns null if this node may not vote. */
-  function answerHeld(request: PolicyRequest): PolicyReply | null {
+  private answerHeld(request: PolicyRequest): PolicyReply | null {
+    const { store } = this.kit;
     const { key } = request;
-    if (!mayVote(key)) return null;
+    if (!this.mayVote(key)) return null;
     const record = store.get(key);
     const answer: PaxosReply = {
       outcome: "holds",
-      isVoted: record !== undefined && promises.hasVotedFor(record),
-      forgotten: promises.forgotten(key),
+      isVoted: record !== undefined && this.promises.hasVotedFor(record),
+      forgotten: this.promises.forgotten(key),
       isFull: record === undefined && store.isFull(),
       ...(record !== undefined && store.isFull(record) && { isShort: true }),
     };
-    return answerWith(request, answer, record ?? null);
+    return this.answerWith(request, answer, record ?? null);
   }
 
-  function mayVote(key: string): boolean {
-    if (catchUp.mayVote(key)) return true;
-    hooks.sometimes("no-vote");
+  private mayVote(key: string): boolean {
+    if (this.kit.catchUp.mayVote(key)) return true;
+    this.kit.hooks.sometimes("no-vote");
     return false;
   }
 
@@ -58,83 +92,72 @@ export function createAcceptor(
    * Responds once a write is durable: through the return value if that is immediate, and otherwise with `kit.reply`.
    * @param keep starts the write, and calls back with a function that builds the response
    */
-  function whenKept(
+  private whenKept(
     from: string,
     keep: (done: (answer: () => PolicyReply | null) => void) => void,
   ): PolicyReply | null {
-    const { epoch } = membership;
+    const { epoch } = this.kit.membership;
     let reply: PolicyReply | null = null;
     let isLate = false;
     keep((answer) => {
       // Drop the response if the membership changed during the write.
-      const message = membership.epoch === epoch ? answer() : null;
+      const message = this.kit.membership.epoch === epoch ? answer() : null;
       if (!isLate) reply = message;
-      else if (message !== null) kit.reply(from, message);
+      else if (message !== null) this.kit.reply(from, message);
     });
     isLate = true;
     return reply;
   }
 
-  function prepare(from: string, request: PolicyRequest, ballot: Version): PolicyReply | null {
+  private prepare(from: string, request: PolicyRequest, ballot: Version): PolicyReply | null {
+    const { promises, kit } = this;
     const { key } = request;
-    if (!mayVote(key)) return null;
+    if (!this.mayVote(key)) return null;
     const counter = promises.obstacle(key, ballot);
-    if (counter !== null) return answerWith(request, { outcome: "refuses", counter });
+    if (counter !== null) return this.answerWith(request, { outcome: "refuses", counter });
     promises.make(key, ballot);
-    return whenKept(from, (done) => kit.keepPromise(ballot.counter, () => done(() => answerHeld(request))));
+    return this.whenKept(from, (done) =>
+      kit.keepPromise(ballot.counter, () => done(() => this.answerHeld(request))),
+    );
   }
 
-  function accept(from: string, request: PolicyRequest, asked: CacheRecord): PolicyReply | null {
+  private accept(from: string, request: PolicyRequest, asked: CacheRecord): PolicyReply | null {
+    const { store, hooks, self } = this.kit;
     const { key, version } = asked;
     const held = store.get(key);
     const endOf = readWriteVersion(request.body);
-    const record = endOf === null ? asked : sameEnds.withBestEnd(asked, held, endOf);
-    if (held !== undefined && compareVersions(held.version, version) === 0) return confirm(request, record);
-    const counter = promises.obstacle(key, version);
+    const record = endOf === null ? asked : this.sameEnds.withBestEnd(asked, held, endOf);
+    if (held !== undefined && compareVersions(held.version, version) === 0)
+      return this.confirm(request, record);
+    const counter = this.promises.obstacle(key, version);
     if (counter !== null) {
-      return mayVote(key) ? answerWith(request, { outcome: "refuses", counter }) : null;
+      return this.mayVote(key) ? this.answerWith(request, { outcome: "refuses", counter }) : null;
     }
-    return whenKept(from, (done) =>
-      kit.keep(record, (end) => {
+    return this.whenKept(from, (done) =>
+      this.kit.keep(record, (end) => {
         if (end === "failed") return;
         hooks.crashpoint(from === self ? "after-own-store" : "before-confirm");
-        done(() => (end === "kept" ? confirm(request, record) : refuseForRoom(request)));
+        done(() => (end === "kept" ? this.confirm(request, record) : this.rejectAsFull(request)));
       }),
     );
   }
 
-  function refuseForRoom(request: PolicyRequest): PolicyReply | null {
-    return mayVote(request.key) ? answerWith(request, { outcome: "full" }) : null;
+  private rejectAsFull(request: PolicyRequest): PolicyReply | null {
+    return this.mayVote(request.key) ? this.answerWith(request, { outcome: "full" }) : null;
   }
 
   /** Acknowledges a stored record, unless a newer record or a higher promise has arrived meanwhile. */
-  function confirm(request: PolicyRequest, { key, version }: CacheRecord): PolicyReply | null {
-    if (!mayVote(key)) return null;
-    const held = store.get(key);
+  private confirm(request: PolicyRequest, { key, version }: CacheRecord): PolicyReply | null {
+    const { promises } = this;
+    if (!this.mayVote(key)) return null;
+    const held = this.kit.store.get(key);
     if (held === undefined || compareVersions(held.version, version) !== 0 || !promises.hasVotedFor(held)) {
-      return answerWith(request, { outcome: "refuses", counter: promises.lowest(key) });
+      return this.answerWith(request, { outcome: "refuses", counter: promises.lowest(key) });
     }
     promises.noteVote(held);
-    return answerWith(request, { outcome: "accepts", ...(store.isFull(held) && { isShort: true }) });
+    return this.answerWith(request, {
+      outcome: "accepts",
+      ...(this.kit.store.isFull(held) && { isShort: true }),
+    });
   }
-
-  return (from, request) => {
-    const { kind, key, record, body } = request;
-    switch (kind) {
-      case "look":
-        return answerHeld(request);
-      case "prepare": {
-        const ballot = readWriteVersion(body);
-        if (ballot === null) return null;
-        onBallot(ballot.counter);
-        return prepare(from, request, ballot);
-      }
-      case "accept":
-        if (record?.key !== key) return null;
-        onBallot(record.version.counter + 1);
-        return accept(from, request, record);
-      default:
-        return null;
-    }
-  };
 }

@@ -141,26 +141,24 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
       // Advance the counter first, so that no ballot is used for two records even if no replica responds.
       ballots.note(record.version.counter);
       const quorumCall = await ask(operation, "accept", record, writeWriteVersion(endOf), votes);
-      report(quorumCall);
+      reportReplication(kit, operation, quorumCall);
       if (!quorumCall.isComplete) throw fullError(operation, quorumCall);
       const isAccepted = outbidBy(quorumCall) === null;
       if (isAccepted) hooks.witness?.confirmed(record);
       return isAccepted;
-
-      function report({ targets, replies }: QuorumCall): void {
-        const { id, key } = operation;
-        for (const [place, reply] of replies.entries()) {
-          const nodeId = targets[place] as string;
-          const outcome = readAnswer(reply)?.outcome;
-          if (nodeId === self) continue;
-          if (outcome === "accepts")
-            kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
-          else if (outcome === "full") {
-            const error = "the store is full";
-            kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
-          }
-        }
-      }
     },
   };
+}
+
+function reportReplication(kit: PolicyKit, { id, key }: Operation, { targets, replies }: QuorumCall): void {
+  for (const [place, reply] of replies.entries()) {
+    const nodeId = targets[place] as string;
+    const outcome = readAnswer(reply)?.outcome;
+    if (nodeId === kit.self) continue;
+    if (outcome === "accepts") kit.emit({ type: "cache.replication.success", operation: id, key, nodeId });
+    else if (outcome === "full") {
+      const error = "the store is full";
+      kit.emit({ type: "cache.replication.failure", operation: id, key, nodeId, error });
+    }
+  }
 }

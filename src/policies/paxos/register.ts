@@ -7,6 +7,7 @@
  *
  * A change is applied only once even if its acknowledgement is lost: see `record-changes.ts`.
  */
+import type { KnownIncarnation } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -14,12 +15,12 @@ import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { requireFit } from "../capacity.ts";
 import { sameChanges, touchOf } from "../../base/record-changes.ts";
-import type { Next } from "./own-records.ts";
+import type { Next, OwnRecords } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Proposer, MajorityAnswer } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./capacity.ts";
 import { lostSight } from "../register/lost-sight.ts";
-import { createTurns } from "../register/turns.ts";
+import { createTurns, type Turns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { isVoteFor } from "./votes.ts";
 
@@ -29,7 +30,7 @@ export interface Register {
   /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
   change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
   /** Whether no operation on this node is changing the key. */
-  readonly isFree: (key: string) => boolean;
+  isFree(key: string): boolean;
 }
 
 interface Attempt<Result> {
@@ -42,46 +43,63 @@ export function createRegister(
   kit: PolicyKit,
   proposer: Proposer,
   lowest: (key: string) => number,
-  { attemptIn, changesWith, createOwnRecords }: PaxosParts,
+  parts: PaxosParts,
 ): Register {
-  const { clock, hooks, incarnations, membership, state, store, ttl } = kit;
-  const turns = createTurns(hooks);
-  const own = createOwnRecords(clock, lowest, (key) => store.get(key), hooks);
-  membership.onMove(() => own.clear());
-  let knownIncarnations = incarnations.restarted;
+  return new PaxosRegister(kit, proposer, lowest, parts);
+}
 
-  /**
-   * Returns the state from which to skip the prepare phase, or null. Replicas that restart empty forget later changes and would
-   * accept an outdated guess. So there is no guess after a known restart, or while most replicas are suspected.
-   */
-  function guessAt(key: string): Next | null {
-    if (knownIncarnations !== incarnations.restarted) own.clear();
-    knownIncarnations = incarnations.restarted;
-    const guess = own.take(key);
-    if (guess === null) return null;
-    const { nodes } = state.deref();
-    const silent = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected === true);
-    return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
+class PaxosRegister implements Register {
+  private readonly kit: PolicyKit;
+  private readonly proposer: Proposer;
+  private readonly parts: PaxosParts;
+  private readonly turns: Turns;
+  private readonly own: OwnRecords;
+  private knownIncarnations: readonly KnownIncarnation[];
+
+  constructor(kit: PolicyKit, proposer: Proposer, lowest: (key: string) => number, parts: PaxosParts) {
+    const { hooks, clock, store, membership, incarnations } = kit;
+    this.kit = kit;
+    this.proposer = proposer;
+    this.parts = parts;
+    this.turns = createTurns(hooks);
+    this.own = parts.createOwnRecords(clock, lowest, (key) => store.get(key), hooks);
+    membership.onMove(() => this.own.clear());
+    this.knownIncarnations = incarnations.restarted;
   }
 
-  /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */
-  function isOver(record: CacheRecord): boolean {
-    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
+  isFree(key: string): boolean {
+    return this.turns.isFree(key);
+  }
+
+  async read(operation: Operation): Promise<MajorityAnswer> {
+    const answer = await this.lookAndHelp(operation);
+    if (answer.isDecided) return answer;
+    const record = await this.change(
+      operation,
+      (held) => ({ next: null, result: held !== null && this.isOver(held) ? ended(held, operation) : held }),
+      async () => {
+        const seen = await this.lookAndHelp(operation);
+        return seen.isDecided ? { result: seen.record } : null;
+      },
+    );
+    return { ...answer, record, isDecided: true };
   }
 
   /**
    * @param lookAgain for reads: returns the result if another proposer has decided meanwhile. Without it, concurrent readers
    * would keep outbidding each other.
    */
-  async function change<Result>(
+  async change<Result>(
     operation: Operation,
     decide: Decide<Result>,
     lookAgain?: () => Promise<{ readonly result: Result } | null>,
   ): Promise<Result> {
+    const { proposer } = this;
+    const { hooks, store, ttl, membership } = this.kit;
     const { key, number } = operation;
-    await turns.take(operation);
+    await this.turns.take(operation);
     const attempts: Attempt<Result>[] = [];
-    let guess = guessAt(key);
+    let guess = this.guessAt(key);
     const meanwhile: { found: { readonly result: Result } | null } = { found: null };
     const isSettled = lookAgain && (async () => (meanwhile.found = await lookAgain()) !== null);
     for (let round = 0; ; round++) {
@@ -89,7 +107,7 @@ export function createRegister(
       if (prepared === null && meanwhile.found !== null) return meanwhile.found.result;
       if (prepared === null) continue;
       const { ballot, record } = prepared;
-      const made = attemptIn(record, attempts);
+      const made = this.parts.attemptIn(record, attempts);
       if (made === "unknown") throw lostSight(operation);
       if (made !== null) hooks.sometimes("changed-already");
       const change: Change<Result> =
@@ -107,7 +125,7 @@ export function createRegister(
           continue;
         }
         const attempt = change.isTouch === true && record !== null ? touchOf(record, ballot) : ballot;
-        const changes = changesWith(attempt, record);
+        const changes = this.parts.changesWith(attempt, record);
         proposed = { key, operation: number, ...next, version: ballot, ...(changes && { changes }) };
         attempts.push({ version: attempt, result });
         hooks.crashpoint("before-store");
@@ -115,7 +133,7 @@ export function createRegister(
       } else {
         // The client will be told that nothing changed, so an earlier attempt that a replica has kept must be superseded.
         const isOpen = made === null && attempts.length > 0;
-        const hasEnded = made === null && record !== null && isOver(record);
+        const hasEnded = made === null && record !== null && this.isOver(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
         // Propose the same record again, keeping its original author.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
@@ -129,7 +147,7 @@ export function createRegister(
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
         const isFlushed = membership.isFlushed(key, operation.gather?.epoch ?? 0);
         // If the clock was set back meanwhile, the expiry time in `proposed` is too late, so do not remember it.
-        if (!isFlushed && !isShortOfRoom(operation) && ttl.setBackMs() === backMs) own.put(proposed);
+        if (!isFlushed && !isShortOfRoom(operation) && ttl.setBackMs() === backMs) this.own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }
@@ -140,12 +158,34 @@ export function createRegister(
     }
   }
 
+  /**
+   * Returns the state from which to skip the prepare phase, or null. Replicas that restart empty forget later changes and would
+   * accept an outdated guess. So there is no guess after a known restart, or while most replicas are suspected.
+   */
+  private guessAt(key: string): Next | null {
+    const { incarnations, state, membership } = this.kit;
+    if (this.knownIncarnations !== incarnations.restarted) this.own.clear();
+    this.knownIncarnations = incarnations.restarted;
+    const guess = this.own.take(key);
+    if (guess === null) return null;
+    const { nodes } = state.deref();
+    const silent = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected === true);
+    return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
+  }
+
+  /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */
+  private isOver(record: CacheRecord): boolean {
+    const { store, ttl } = this.kit;
+    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
+  }
+
   /** Reads a majority. If the newest record is not yet decided, tries to collect its missing votes. */
-  async function lookAndHelp(operation: Operation): Promise<MajorityAnswer> {
-    const answer = await proposer.look(operation);
+  private async lookAndHelp(operation: Operation): Promise<MajorityAnswer> {
+    const { hooks } = this.kit;
+    const answer = await this.proposer.look(operation);
     const { isDecided, quorumCall, record } = answer;
     if (record === null) return answer;
-    if (isOver(record)) {
+    if (this.isOver(record)) {
       hooks.sometimes("expired-read");
       return { ...answer, isDecided: false };
     }
@@ -153,26 +193,8 @@ export function createRegister(
     if (!isDecided) hooks.sometimes("answers-differ");
     // The record's proposer is usually about to succeed, and requesting the same votes helps it rather than competing.
     const votes = isDecided ? undefined : quorumCall.grant((reply) => isVoteFor(reply, record));
-    return { ...answer, isDecided: await proposer.accept(operation, record, votes) };
+    return { ...answer, isDecided: await this.proposer.accept(operation, record, votes) };
   }
-
-  return {
-    change,
-    isFree: turns.isFree,
-    async read(operation) {
-      const answer = await lookAndHelp(operation);
-      if (answer.isDecided) return answer;
-      const record = await change(
-        operation,
-        (held) => ({ next: null, result: held !== null && isOver(held) ? ended(held, operation) : held }),
-        async () => {
-          const seen = await lookAndHelp(operation);
-          return seen.isDecided ? { result: seen.record } : null;
-        },
-      );
-      return { ...answer, record, isDecided: true };
-    },
-  };
 }
 
 /**

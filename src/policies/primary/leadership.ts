@@ -17,9 +17,9 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { counterAt, epochOf, nextEpoch } from "./epochs.ts";
-import { createRights, leadersAmong } from "./rights.ts";
+import { createRights, leadersAmong, type Rights } from "./rights.ts";
 import { Takeover, type TakeoverEnd } from "./takeover.ts";
-import { createTicker } from "./ticker.ts";
+import { createTicker, type Ticker } from "./ticker.ts";
 import { keyText } from "../../base/key-names.ts";
 import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 
@@ -78,37 +78,129 @@ interface KeyState {
 }
 
 export function createLeadership(host: LeadershipHost): Leadership {
-  const { kit, onTakenOver, onDeposed } = host;
-  const { self, incarnation, membership, store, timing, clock, hooks } = kit;
-  const rights = createRights(kit);
-  const keys = new Map<string, KeyState>();
-  const takeovers = new Set<Takeover>();
-  let lastMove: Move = { isFirstReplica: () => true, next: null };
-  let mayBeFenced = false;
-  membership.onLeave((next) => (mayBeFenced = membership.mayBeFencedIn(next)));
-  hooks.holds?.(
-    "keys that are being taken over",
-    () => [...keys.values()].filter(({ takeover, move }) => takeover !== null && move === lastMove).length,
-  );
-  kit.underWay.include(() => oldestOf(takeovers, ({ sinceMs }) => sinceMs));
-  const ticker = createTicker(clock, timing.retryMs, () => {
-    for (const takeover of takeovers) takeover.tick();
-    return takeovers.size > 0;
-  });
-  /** The highest counter among the keys whose state was discarded. It keeps their versions from being issued again. */
-  let counterFloor = 0;
-  /** True once a known epoch was discarded. After that, a key without state may still have another leader. */
-  let hasClearedHeard = false;
-  /** No key state is discarded until there are this many keys. */
-  const keysKept = sizeOf(hooks, "ledKeys");
-  let clearAt = keysKept;
-  hooks.holds?.("led keys beyond the limit", () => Math.max(0, keys.size - clearAt));
-  /** The limit on requests that wait for one takeover. Further requests are dropped, and their senders retry. */
-  const waitingMax = sizeOf(hooks, "requestsWaiting");
-  kit.onStop(() => ticker.stop());
+  return new KeyLeadership(host);
+}
 
-  function known(key: string): KeyState | undefined {
-    const state = keys.get(key);
+class KeyLeadership implements Leadership {
+  private readonly host: LeadershipHost;
+  private readonly kit: PolicyKit;
+  private readonly rights: Rights;
+  private readonly keys = new Map<string, KeyState>();
+  private readonly takeovers = new Set<Takeover>();
+  private lastMove: Move = { isFirstReplica: () => true, next: null };
+  private mayBeFenced = false;
+  private readonly ticker: Ticker;
+  /** The highest counter among the keys whose state was discarded. It keeps their versions from being issued again. */
+  private counterFloor = 0;
+  /** True once a known epoch was discarded. After that, a key without state may still have another leader. */
+  private hasClearedHeard = false;
+  /** No key state is discarded until there are this many keys. */
+  private readonly keysKept: number;
+  private clearAt: number;
+  /** The limit on requests that wait for one takeover. Further requests are dropped, and their senders retry. */
+  private readonly waitingMax: number;
+
+  constructor(host: LeadershipHost) {
+    const { kit } = host;
+    const { membership, hooks, clock, timing } = kit;
+    this.host = host;
+    this.kit = kit;
+    this.rights = createRights(kit);
+    membership.onLeave((next) => (this.mayBeFenced = membership.mayBeFencedIn(next)));
+    hooks.holds?.(
+      "keys that are being taken over",
+      () =>
+        [...this.keys.values()].filter(({ takeover, move }) => takeover !== null && move === this.lastMove)
+          .length,
+    );
+    kit.underWay.include(() => oldestOf(this.takeovers, ({ sinceMs }) => sinceMs));
+    this.ticker = createTicker(clock, timing.retryMs, () => {
+      for (const takeover of this.takeovers) takeover.tick();
+      return this.takeovers.size > 0;
+    });
+    this.keysKept = sizeOf(hooks, "ledKeys");
+    this.clearAt = this.keysKept;
+    hooks.holds?.("led keys beyond the limit", () => Math.max(0, this.keys.size - this.clearAt));
+    this.waitingMax = sizeOf(hooks, "requestsWaiting");
+    kit.onStop(() => this.ticker.stop());
+  }
+
+  nextVersion(key: string, lead: Lead): Version | null {
+    const { store, self, incarnation } = this.kit;
+    const state = this.stateOf(key);
+    state.lead = lead;
+    state.heard = Math.max(state.heard, epochOf(lead.first));
+    lead.counter = Math.max(lead.counter, store.get(key)?.version.counter ?? 0) + 1;
+    const { heard } = state;
+    const mayLead = this.kit.failStop.holds(
+      epochOf(lead.counter) >= heard,
+      () =>
+        `this node leads ${keyText(key)} in epoch ${epochOf(lead.counter)}, and has heard of epoch ${heard}`,
+    );
+    if (!mayLead) return null;
+    lead.isWriting = true;
+    return { counter: lead.counter, node: self, incarnation };
+  }
+
+  takeOver(key: string, then: () => void): void {
+    const state = this.stateOf(key);
+    const isFirst = state.takeover === null;
+    state.takeover ??= this.begin(key);
+    const { takeover } = state;
+    if (takeover.waiting.length < this.waitingMax) takeover.waiting.push(then);
+    if (isFirst) takeover.start();
+  }
+
+  follow(key: string, epoch: number): boolean {
+    if (epoch < this.epochHeard(key)) return false;
+    if (epoch > 0) this.hear(key, epoch);
+    return true;
+  }
+
+  settle(key: string, epoch: number, leader: string, base: Version | null): void {
+    const state = this.known(key);
+    if (state === undefined) return;
+    this.retireIfBehind(state, epoch);
+    const { retired } = state;
+    if (retired === null || epoch <= epochOf(retired.counter)) return;
+    state.retired = null;
+    this.host.onDeposed(key, epoch, leader, lostOf(retired, base));
+  }
+
+  move(): void {
+    const { membership, self } = this.kit;
+    // The waiting requests belong to the old configuration, and their senders will retry.
+    for (const takeover of this.takeovers) takeover.cancel();
+    this.takeovers.clear();
+    const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
+    // A node that was fenced has lost its records, so it must take over each key again.
+    const keepsLeads = !this.mayBeFenced;
+    this.lastMove.next = {
+      isFirstReplica: (key) => keepsLeads && leadersAmong(placement.quorumsOf(key))[0] === self,
+      next: null,
+    };
+    this.lastMove = this.lastMove.next;
+  }
+
+  epochHeard(key: string): number {
+    const held = this.kit.store.get(key)?.version.counter ?? 0;
+    return Math.max(this.keys.get(key)?.heard ?? 0, epochOf(held));
+  }
+
+  leadOf(key: string): Lead | null {
+    const state = this.known(key);
+    if (state !== undefined && state.lead !== null) this.retireIfBehind(state, this.epochHeard(key));
+    if (state !== undefined && (state.lead !== null || state.heard > 0)) return state.lead;
+    const floor = this.floorOf(key);
+    if (this.hasClearedHeard || this.epochHeard(key) > 0 || epochOf(floor) > 0 || !this.rights.holds(key))
+      return null;
+    if (this.kit.membership.epoch > 1) this.kit.hooks.sometimes("led-by-right");
+    const counter = Math.max(this.counterFloor, floor);
+    return { counter, first: counter, base: null };
+  }
+
+  private known(key: string): KeyState | undefined {
+    const state = this.keys.get(key);
     if (state === undefined) return undefined;
     while (state.move.next !== null) {
       state.move = state.move.next;
@@ -118,177 +210,108 @@ export function createLeadership(host: LeadershipHost): Leadership {
     return state;
   }
 
-  function stateOf(key: string): KeyState {
-    let state = known(key);
+  private stateOf(key: string): KeyState {
+    let state = this.known(key);
     if (state === undefined) {
-      if (keys.size >= clearAt) clearAway();
-      keys.set(key, (state = { heard: 0, lead: null, retired: null, takeover: null, move: lastMove }));
+      if (this.keys.size >= this.clearAt) this.clearAway();
+      state = { heard: 0, lead: null, retired: null, takeover: null, move: this.lastMove };
+      this.keys.set(key, state);
     }
     return state;
   }
 
   /** Discards the state of idle keys that no longer have a record. */
-  function clearAway(): void {
+  private clearAway(): void {
     // Bypass the store, which would count each lookup as a use of the key.
-    const { records } = kit.state.deref();
-    for (const key of keys.keys()) {
-      const { heard, lead, takeover } = known(key) as KeyState;
+    const { records } = this.kit.state.deref();
+    for (const key of this.keys.keys()) {
+      const { heard, lead, takeover } = this.known(key) as KeyState;
       if (takeover !== null || lead?.isWriting === true || records.has(key)) continue;
-      keys.delete(key);
-      counterFloor = Math.max(counterFloor, lead?.counter ?? 0, counterAt(heard));
-      if (heard > 0) hasClearedHeard = true;
+      this.keys.delete(key);
+      this.counterFloor = Math.max(this.counterFloor, lead?.counter ?? 0, counterAt(heard));
+      if (heard > 0) this.hasClearedHeard = true;
     }
-    clearAt = Math.max(keysKept, keys.size * 2);
+    this.clearAt = Math.max(this.keysKept, this.keys.size * 2);
   }
 
-  function epochHeard(key: string): number {
-    const held = store.get(key)?.version.counter ?? 0;
-    return Math.max(keys.get(key)?.heard ?? 0, epochOf(held));
-  }
-
-  function retireIfBehind(state: KeyState, epoch: number): void {
+  private retireIfBehind(state: KeyState, epoch: number): void {
     const { lead } = state;
     if (lead === null || epochOf(lead.counter) >= epoch) return;
     state.lead = null;
     if (lead.counter > lead.first) state.retired = lead;
   }
 
-  function hear(key: string, epoch: number): void {
-    const state = stateOf(key);
+  private hear(key: string, epoch: number): void {
+    const state = this.stateOf(key);
     state.heard = Math.max(state.heard, epoch);
-    retireIfBehind(state, epoch);
+    this.retireIfBehind(state, epoch);
   }
 
   /**
    * Returns the counter that the key's next write must exceed. Forgotten records count too, because one that survives in a
    * write-ahead log or on another replica would otherwise replace that write.
    */
-  function floorOf(key: string): number {
-    return store.get(key)?.version.counter ?? store.forgotten();
+  private floorOf(key: string): number {
+    return this.kit.store.get(key)?.version.counter ?? this.kit.store.forgotten();
   }
 
-  function leadOf(key: string): Lead | null {
-    const state = known(key);
-    if (state !== undefined && state.lead !== null) retireIfBehind(state, epochHeard(key));
-    if (state !== undefined && (state.lead !== null || state.heard > 0)) return state.lead;
-    const floor = floorOf(key);
-    if (hasClearedHeard || epochHeard(key) > 0 || epochOf(floor) > 0 || !rights.holds(key)) return null;
-    if (membership.epoch > 1) hooks.sometimes("led-by-right");
-    const counter = Math.max(counterFloor, floor);
-    return { counter, first: counter, base: null };
-  }
-
-  function begin(key: string): Takeover {
+  private begin(key: string): Takeover {
+    const { membership, self } = this.kit;
     const replicas = membership.quorumsOf(key);
     const leaders = leadersAmong(replicas);
-    const floor = floorOf(key);
+    const floor = this.floorOf(key);
     // The node may reuse the epoch of its forgotten records. Otherwise each new key would use up an epoch.
-    const above = Math.max(epochHeard(key), epochOf(counterFloor), epochOf(floor) - 1);
-    const takeover = new Takeover(kit, host.isSuspected, key, {
+    const above = Math.max(this.epochHeard(key), epochOf(this.counterFloor), epochOf(floor) - 1);
+    const takeover = new Takeover(this.kit, this.host.isSuspected, key, {
       others: replicas.nodes.filter((replica) => replica !== self),
       epoch: nextEpoch(above, leaders.indexOf(self), leaders.length),
-      onEnd: (end) => ended(takeover, floor, end),
+      onEnd: (end) => this.ended(takeover, floor, end),
     });
-    takeovers.add(takeover);
-    ticker.start();
+    this.takeovers.add(takeover);
+    this.ticker.start();
     return takeover;
   }
 
-  function ended(
+  private ended(
     takeover: Takeover,
     floor: number,
     { isLeading, refusedIn, newest, isHandedOver }: TakeoverEnd,
   ): void {
     const { key } = takeover;
-    takeovers.delete(takeover);
-    const state = stateOf(key);
+    this.takeovers.delete(takeover);
+    const state = this.stateOf(key);
     const over = (): void => {
       state.takeover = null;
       for (const then of takeover.waiting) then();
     };
     if (refusedIn !== null) {
-      hear(key, refusedIn);
+      this.hear(key, refusedIn);
       over();
     } else if (!isLeading) state.takeover = null;
-    else if (newest === null || !isNews(newest)) begun(takeover, floor, isHandedOver, over);
+    else if (newest === null || !this.isNews(newest)) this.begun(takeover, floor, isHandedOver, over);
     else {
-      kit.keep(newest, (end) => {
-        if (known(key)?.takeover !== takeover) return;
-        if (end === "kept") begun(takeover, floor, isHandedOver, over);
+      this.kit.keep(newest, (end) => {
+        if (this.known(key)?.takeover !== takeover) return;
+        if (end === "kept") this.begun(takeover, floor, isHandedOver, over);
         else state.takeover = null;
       });
     }
   }
 
-  function isNews({ key, version }: CacheRecord): boolean {
-    return compareMaybeVersions(version, store.get(key)?.version ?? null) > 0;
+  private isNews({ key, version }: CacheRecord): boolean {
+    return compareMaybeVersions(version, this.kit.store.get(key)?.version ?? null) > 0;
   }
 
-  function begun({ key, epoch }: Takeover, floor: number, isHandedOver: boolean, over: () => void): void {
-    const state = stateOf(key);
-    if (epochHeard(key) <= epoch) {
+  private begun({ key, epoch }: Takeover, floor: number, isHandedOver: boolean, over: () => void): void {
+    const state = this.stateOf(key);
+    if (this.epochHeard(key) <= epoch) {
       const first = Math.max(counterAt(epoch), floor);
       state.heard = epoch;
-      state.lead = { counter: first, first, base: store.get(key)?.version ?? null };
-      onTakenOver(key, epoch, isHandedOver);
+      state.lead = { counter: first, first, base: this.kit.store.get(key)?.version ?? null };
+      this.host.onTakenOver(key, epoch, isHandedOver);
     }
     over();
   }
-
-  return {
-    leadOf,
-    epochHeard,
-    nextVersion(key, lead) {
-      const state = stateOf(key);
-      state.lead = lead;
-      state.heard = Math.max(state.heard, epochOf(lead.first));
-      lead.counter = Math.max(lead.counter, store.get(key)?.version.counter ?? 0) + 1;
-      const { heard } = state;
-      const mayLead = kit.failStop.holds(
-        epochOf(lead.counter) >= heard,
-        () =>
-          `this node leads ${keyText(key)} in epoch ${epochOf(lead.counter)}, and has heard of epoch ${heard}`,
-      );
-      if (!mayLead) return null;
-      lead.isWriting = true;
-      return { counter: lead.counter, node: self, incarnation };
-    },
-    takeOver(key, then) {
-      const state = stateOf(key);
-      const isFirst = state.takeover === null;
-      state.takeover ??= begin(key);
-      const { takeover } = state;
-      if (takeover.waiting.length < waitingMax) takeover.waiting.push(then);
-      if (isFirst) takeover.start();
-    },
-    follow(key, epoch) {
-      if (epoch < epochHeard(key)) return false;
-      if (epoch > 0) hear(key, epoch);
-      return true;
-    },
-    settle(key, epoch, leader, base) {
-      const state = known(key);
-      if (state === undefined) return;
-      retireIfBehind(state, epoch);
-      const { retired } = state;
-      if (retired === null || epoch <= epochOf(retired.counter)) return;
-      state.retired = null;
-      onDeposed(key, epoch, leader, lostOf(retired, base));
-    },
-    move() {
-      // The waiting requests belong to the old configuration, and their senders will retry.
-      for (const takeover of takeovers) takeover.cancel();
-      takeovers.clear();
-      const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
-      // A node that was fenced has lost its records, so it must take over each key again.
-      const keepsLeads = !mayBeFenced;
-      lastMove.next = {
-        isFirstReplica: (key) => keepsLeads && leadersAmong(placement.quorumsOf(key))[0] === self,
-        next: null,
-      };
-      lastMove = lastMove.next;
-    },
-  };
 }
 
 /** Counts the writes of a former leadership that the next leader missed, given the version that it started from. */

@@ -11,7 +11,7 @@ import { formatVersion } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
-import { createRevisions } from "../../replication/quorum/revisions.ts";
+import { createRevisions, type Revisions } from "../../replication/quorum/revisions.ts";
 import { tombstoneForMiss } from "../bury.ts";
 import type { Lead, Leadership } from "./leadership.ts";
 import { type PrimaryReply, type Ask, type AskKind } from "./messages.ts";
@@ -40,68 +40,70 @@ interface Outcome {
 }
 
 export function createServing(kit: PolicyKit, leadership: Leadership, stream: WriteStream): Serve {
-  const { self, ttl, rpc, membership, state, store, hooks } = kit;
-  const revisions = createRevisions(self, kit.incarnation);
-  const ledger = createRequestLedger<Outcome>();
+  const primary = new Primary(kit, leadership, stream);
+  return (from, request, kind, asked) => primary.serve(from, request, kind, asked);
+}
+
+class Primary {
+  private readonly kit: PolicyKit;
+  private readonly leadership: Leadership;
+  private readonly stream: WriteStream;
+  private readonly revisions: Revisions;
+  private readonly ledger = createRequestLedger<Outcome>();
   /** For each key, the write that is being persisted. */
-  const writing = new Map<string, Writing>();
-  const waitingMax = sizeOf(hooks, "requestsWaiting");
-  hooks.holds?.("outcomes of requests that are over", ledger.countOver);
-  hooks.holds?.("keys that are being written", () => writing.size);
+  private readonly writing = new Map<string, Writing>();
+  private readonly waitingMax: number;
 
-  function answerWith(
-    request: PolicyRequest,
-    answer: PrimaryReply,
-    record: CacheRecord | null = null,
-  ): PolicyReply {
-    return replyTo(kit, request, { ...answer }, record);
+  constructor(kit: PolicyKit, leadership: Leadership, stream: WriteStream) {
+    const { self, hooks } = kit;
+    this.kit = kit;
+    this.leadership = leadership;
+    this.stream = stream;
+    this.revisions = createRevisions(self, kit.incarnation);
+    this.waitingMax = sizeOf(hooks, "requestsWaiting");
+    hooks.holds?.("outcomes of requests that are over", this.ledger.countOver);
+    hooks.holds?.("keys that are being written", () => this.writing.size);
   }
 
-  /** Returns the replica to redirect to: an unsuspected one that ranks before this node, if any. */
-  function betterThan(key: string): string | undefined {
-    const { nodes } = state.deref();
-    const leaders = leadersAmong(membership.quorumsOf(key));
-    const place = leaders.indexOf(self);
-    if (place < 0) return leaders[0];
-    return leaders.slice(0, place).find((replica) => nodes.get(replica)?.isSuspected !== true);
-  }
-
-  function serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
+  serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
+    const { rpc, self, hooks, store, ttl } = this.kit;
     const { key } = request;
     const isWrite = kind !== "get";
     if (isWrite) {
-      if (asked.life !== rpc.incarnation) return answerWith(request, { outcome: "unknown" });
-      const known = ledger.look(from, request.incarnation, asked);
+      if (asked.life !== rpc.incarnation) return this.answerWith(request, { outcome: "unknown" });
+      const known = this.ledger.look(from, request.incarnation, asked);
       if (known === "over") return null;
       // Redirect even if this node leads the key again, because the sender has turned to another node meanwhile.
       if (known === "refused")
-        return answerWith(request, { outcome: "elsewhere", leader: betterThan(key) ?? self });
+        return this.answerWith(request, { outcome: "elsewhere", leader: this.betterThan(key) ?? self });
       if (known !== "fresh") {
         hooks.sometimes("asked-twice");
-        return answerWith(request, known.answer, known.held);
+        return this.answerWith(request, known.answer, known.held);
       }
     }
-    const ahead = writing.get(key);
+    const ahead = this.writing.get(key);
     // A read must wait too if the value has expired while a write extends it. Otherwise the value would reappear after a miss.
-    if (ahead !== undefined && (isWrite || (ahead.needsValue && !isThere(store.get(key))))) {
+    if (ahead !== undefined && (isWrite || (ahead.needsValue && !this.isThere(store.get(key))))) {
       const backMs = ttl.setBackMs();
-      wait(ahead, () => serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked));
+      this.wait(ahead, () =>
+        this.serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked),
+      );
       return null;
     }
-    const lead = leadership.leadOf(key);
+    const lead = this.leadership.leadOf(key);
     if (lead === null) {
-      const leader = betterThan(key);
+      const leader = this.betterThan(key);
       if (leader !== undefined) {
-        if (isWrite) ledger.refuse(from, asked);
-        return answerWith(request, { outcome: "elsewhere", leader });
+        if (isWrite) this.ledger.refuse(from, asked);
+        return this.answerWith(request, { outcome: "elsewhere", leader });
       }
-      return serveWhenLeading(from, request, kind, asked);
+      return this.serveWhenLeading(from, request, kind, asked);
     }
-    if (store.evicts && kind !== "set" && kind !== "delete" && kind !== "fill") buryEvicted(key);
+    if (store.evicts && kind !== "set" && kind !== "delete" && kind !== "fill") this.buryEvicted(key);
     if (!isWrite) {
       const record = store.get(key) ?? null;
       const forgotten = record === null ? store.forgotten() : 0;
-      return answerWith(
+      return this.answerWith(
         request,
         { outcome: "done", version: null, ...(forgotten > 0 && { forgotten }) },
         record,
@@ -109,26 +111,45 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     }
     let isLate = false;
     let reply: PolicyReply | null = null;
-    order(from, request, kind, asked, lead, (answer, held = null) => {
-      ledger.note(from, request.incarnation, asked.number, { answer, held });
+    this.order(from, request, kind, asked, lead, (answer, held = null) => {
+      this.ledger.note(from, request.incarnation, asked.number, { answer, held });
       hooks.crashpoint("before-acknowledge");
-      reply = answerWith(request, answer, held);
-      if (isLate) kit.reply(from, reply);
+      reply = this.answerWith(request, answer, held);
+      if (isLate) this.kit.reply(from, reply);
     });
     isLate = true;
     return reply;
   }
 
+  private answerWith(
+    request: PolicyRequest,
+    answer: PrimaryReply,
+    record: CacheRecord | null = null,
+  ): PolicyReply {
+    return replyTo(this.kit, request, { ...answer }, record);
+  }
+
+  /** Returns the replica to redirect to: an unsuspected one that ranks before this node, if any. */
+  private betterThan(key: string): string | undefined {
+    const { state, membership, self } = this.kit;
+    const { nodes } = state.deref();
+    const leaders = leadersAmong(membership.quorumsOf(key));
+    const place = leaders.indexOf(self);
+    if (place < 0) return leaders[0];
+    return leaders.slice(0, place).find((replica) => nodes.get(replica)?.isSuspected !== true);
+  }
+
   /** Replaces an evicted value's stub with a tombstone before a client sees the miss. Repair or handoff replicates it later. */
-  function buryEvicted(key: string): void {
+  private buryEvicted(key: string): void {
+    const { store, ttl } = this.kit;
     const held = store.peek(key);
     const tombstone =
-      held && tombstoneForMiss(store, revisions, { key, number: 0, startedMs: ttl.nowMs() }, held);
-    if (tombstone) kit.keep(tombstone, () => {});
+      held && tombstoneForMiss(store, this.revisions, { key, number: 0, startedMs: ttl.nowMs() }, held);
+    if (tombstone) this.kit.keep(tombstone, () => {});
   }
 
   /** Takes over the key, then serves the request. A sole replica leads immediately, and must then return the response directly. */
-  function serveWhenLeading(
+  private serveWhenLeading(
     from: string,
     request: PolicyRequest,
     kind: AskKind,
@@ -136,36 +157,36 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
   ): PolicyReply | null {
     let isLate = false;
     let reply: PolicyReply | null = null;
-    leadership.takeOver(request.key, () => {
-      if (isLate) serveLate(from, request, kind, asked);
-      else reply = serve(from, request, kind, asked);
+    this.leadership.takeOver(request.key, () => {
+      if (isLate) this.serveLate(from, request, kind, asked);
+      else reply = this.serve(from, request, kind, asked);
     });
     isLate = true;
     return reply;
   }
 
-  function serveLate(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): void {
-    const reply = serve(from, request, kind, asked);
-    if (reply !== null) kit.reply(from, reply);
+  private serveLate(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): void {
+    const reply = this.serve(from, request, kind, asked);
+    if (reply !== null) this.kit.reply(from, reply);
   }
 
   /** Whether a get would return this record's value. */
-  function isThere(held: CacheRecord | undefined): held is CacheRecord {
-    return held !== undefined && isValue(held.value) && ttl.isServable(held, ttl.nowMs());
+  private isThere(held: CacheRecord | undefined): held is CacheRecord {
+    return held !== undefined && isValue(held.value) && this.kit.ttl.isServable(held, this.kit.ttl.nowMs());
   }
 
-  function wait({ waiting }: Writing, then: () => void): void {
-    const { epoch } = membership;
+  private wait({ waiting }: Writing, then: () => void): void {
+    const { epoch } = this.kit.membership;
     // A request is dropped if the queue is full or the configuration changes. Its sender will retry.
-    if (waiting.length < waitingMax) {
+    if (waiting.length < this.waitingMax) {
       waiting.push(() => {
-        if (membership.epoch === epoch) then();
+        if (this.kit.membership.epoch === epoch) then();
       });
     }
   }
 
   /** Assigns a version to a write, stores it and replicates it. `notify` is not called if the outcome is unclear. */
-  function order(
+  private order(
     from: string,
     request: PolicyRequest,
     kind: Write,
@@ -173,10 +194,12 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     lead: Lead,
     notify: (answer: PrimaryReply, held?: CacheRecord | null) => void,
   ): void {
+    const { store, self, membership, hooks } = this.kit;
+    const { leadership, kit, stream } = this;
     const { key, record } = request;
     if (record === null || record.key !== key) return;
     const held = store.get(key);
-    const differs = differsFrom(held, kind, asked, lead);
+    const differs = this.differsFrom(held, kind, asked, lead);
     if (differs !== null || !store.hasRoomFor(contentOf(record, kind, held))) {
       if (differs === null) notify({ outcome: "full" });
       // Return the current record to a failed compare-and-set, so that the caller can retry with it.
@@ -190,10 +213,10 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     const ordered: CacheRecord = { ...contentOf(record, kind, held), version, operation };
     const needsValue = kind === "touch" || (kind === "swap" && asked.expected !== null);
     const waiting: Writing["waiting"] = [];
-    writing.set(key, { needsValue, waiting });
+    this.writing.set(key, { needsValue, waiting });
     const { epoch } = membership;
     kit.keep(ordered, (end) => {
-      writing.delete(key);
+      this.writing.delete(key);
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
@@ -211,14 +234,14 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
   }
 
   /** Checks a conditional write. Returns the `differs` response if its condition fails, and null if it may proceed. */
-  function differsFrom(
+  private differsFrom(
     held: CacheRecord | undefined,
     kind: Write,
     { expected }: Ask,
     { touched = Infinity }: Lead,
   ): Differs | null {
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
-    const isFound = isThere(held);
+    const isFound = this.isThere(held);
     if (kind === "touch") return isFound ? null : { outcome: "differs", version: null };
     // A swap compares with what a get would return. A fill compares with the record that it read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
@@ -235,12 +258,10 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     // A touch during the load has not changed the value that the loader saw.
     if (kind === "fill" && isMet && expected !== null && counterIn(expected) >= touched) return null;
     // A get reports a stale value as a miss, so a swap treats it as absent too.
-    const isNothing = kind === "swap" && isFound && isStale(held, ttl.remainingMs(held));
+    const isNothing = kind === "swap" && isFound && isStale(held, this.kit.ttl.remainingMs(held));
     if (isNothing && expected === null) return null;
     return { outcome: "differs", version: isNothing ? null : version };
   }
-
-  return serve;
 }
 
 /** Parses the counter at the start of a formatted version. */

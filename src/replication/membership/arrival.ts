@@ -5,13 +5,11 @@
  * the records of all other members. Usually that lets it catch up (see `CatchUpWatch`). If it has not caught up although every
  * member has sent everything or is down, waiting is pointless. There are two cases:
  *
- * - No member remembers an earlier incarnation of the node, so there is nothing to catch up on. This holds for a new node, and
- * for
- *   all nodes when a cluster starts or has lost everything.
+ * - No member remembers an earlier incarnation of the node, so there is nothing to catch up on. This holds for a new node,
+ *   and for all nodes when a cluster starts or has lost everything.
  * - A majority of some keys' replicas has lost its data, so the surviving records may be outdated. After a while, the node
- * deletes
- *   them with newer tombstones and starts voting, and the others catch up from it. No write can have happened meanwhile, because
- *   those keys had no voting majority.
+ *   deletes them with newer tombstones and starts voting, and the others catch up from it. No write can have happened
+ *   meanwhile, because those keys had no voting majority.
  *
  * A silent member may be partitioned and still have data. But if all other members are empty, and the silent ones are too few for
  * a quorum, that data is unusable. After a while their incarnations are declared over. When they return, they discard everything.
@@ -28,7 +26,7 @@ import type { Incarnations } from "./incarnations.ts";
 import type { Membership } from "./membership.ts";
 import { endOf, isEnd } from "./incarnation-numbers.ts";
 import { isSame, RollCall, type Standings } from "./roll-call.ts";
-import { createSilence } from "./silence.ts";
+import { createSilence, type Silence } from "./silence.ts";
 
 export interface Arrival {
   /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
@@ -73,50 +71,101 @@ export interface ArrivalOptions {
 type Gifts = ReadonlyMap<string, Pulled | null>;
 
 export function createArrival(options: ArrivalOptions): Arrival {
-  const { self, clock, rpc, membership, incarnations, catchUp, hooks } = options;
-  let call: RollCall | null = null;
-  let askedMs: number | null = null;
-  const silence = createSilence({
-    clock,
-    limitMs: options.silenceMs,
-    retryMs: options.retryMs,
-    ask: () => (catchUp.isDone() ? silence.stop() : ask()),
-  });
-  let stuckSinceMs: number | null = null;
+  return new BlankNodeArrival(options);
+}
+
+class BlankNodeArrival implements Arrival {
+  private readonly options: ArrivalOptions;
+  private call: RollCall | null = null;
+  private askedMs: number | null = null;
+  private readonly silence: Silence;
+  private stuckSinceMs: number | null = null;
+
+  constructor(options: ArrivalOptions) {
+    const { clock, catchUp, membership, incarnations } = options;
+    this.options = options;
+    this.silence = createSilence({
+      clock,
+      limitMs: options.silenceMs,
+      retryMs: options.retryMs,
+      ask: () => (catchUp.isDone() ? this.silence.stop() : this.ask()),
+    });
+    if (options.isPossible) {
+      // The new members may allow this node to catch up, so restart the wait.
+      membership.onMove(() => (this.stuckSinceMs = null));
+      catchUp.onProgress(() => this.consider());
+      incarnations.onChange(() => {
+        this.silence.end();
+        if (this.call?.others.some((node) => this.isOver(node)) === true) this.call.end();
+        if (this.askedMs !== null) this.ask();
+      });
+    }
+  }
+
+  stop(): void {
+    this.silence.stop();
+  }
+
+  startOver(): void {
+    this.silence.end();
+    // A node that is repeatedly declared over is on a slow network, so it should be more patient with others.
+    this.silence.doubleLimit();
+    this.ask();
+  }
+
+  ask(): void {
+    const { catchUp, clock, membership, incarnations } = this.options;
+    const { options } = this;
+    if (catchUp.isDone() || !options.isPossible) return;
+    const { monoMs } = clock.now();
+    const isAgain = this.askedMs !== null && monoMs - this.askedMs >= options.retryMs;
+    if (isAgain || this.askedMs === null) this.askedMs = monoMs;
+    if (isAgain && this.call?.isOver === false) this.call.send();
+    if (isAgain) this.silence.noteAsked();
+    for (const node of membership.others) {
+      if (incarnations.isDown(node)) continue;
+      const gift = catchUp.lastGift(node);
+      const isWhole = gift?.incarnation === incarnations.latestOf(node) && gift.missing.length === 0;
+      if (!isWhole) options.pull(node, isAgain);
+    }
+    this.consider();
+  }
 
   /** Returns the result of the last pull from the node's current incarnation: null if it is down, undefined if there is none. */
-  function giftOf(node: string): Pulled | null | undefined {
+  private lastPullFrom(node: string): Pulled | null | undefined {
+    const { incarnations, catchUp } = this.options;
     if (incarnations.isDown(node)) return null;
     const gift = catchUp.lastGift(node);
     return gift !== undefined && gift.incarnation < incarnations.latestOf(node) ? undefined : gift;
   }
 
   /** Returns the pull results of all other members that have responded or are down. */
-  function giftsOfAll(): Gifts {
+  private lastPulls(): Gifts {
     const gifts = new Map<string, Pulled | null>();
-    for (const node of membership.others) {
-      const gift = giftOf(node);
+    for (const node of this.options.membership.others) {
+      const gift = this.lastPullFrom(node);
       if (gift !== undefined) gifts.set(node, gift);
     }
     return gifts;
   }
 
-  function remembers(giver: string, { missing, known, hadNothing }: Pulled): boolean {
+  private remembers(giver: string, { missing, known, hadNothing }: Pulled): boolean {
     const isBlank = missing.includes(giver);
-    return !isBlank && hadNothing !== true && known.some(({ node }) => node === self);
+    return !isBlank && hadNothing !== true && known.some(({ node }) => node === this.options.self);
   }
 
-  function isOver(node: string): boolean {
-    return incarnations.isDown(node) && isEnd(incarnations.latestOf(node));
+  private isOver(node: string): boolean {
+    return this.options.incarnations.isDown(node) && isEnd(this.options.incarnations.latestOf(node));
   }
 
   /**
    * Whether any node has restarted since the cluster began. If so, the responding nodes may be empty by coincidence, and a silent
    * one may have all the data.
    */
-  function hasRestarted(): boolean {
+  private hasRestarted(): boolean {
+    const { membership, self, incarnations } = this.options;
     const isKnown = membership.others.some((node) =>
-      giftOf(node)?.known.some((known) => known.node === self),
+      this.lastPullFrom(node)?.known.some((known) => known.node === self),
     );
     return isKnown || incarnations.seenRestarted().length > 0;
   }
@@ -125,77 +174,83 @@ export function createArrival(options: ArrivalOptions): Arrival {
    * Declares the incarnations of silent members over, if it is safe to go on without them. The other members may have started
    * voting or been cut off since they responded, so they must first respond promptly to another roll call.
    */
-  function dropSilent({ standings }: RollCall): void {
+  private dropSilent({ standings }: RollCall): void {
+    const { incarnations, membership, catchUp, hooks, clock } = this.options;
     const present = [...standings.keys()].filter((node) => !incarnations.isDown(node));
-    const silent = membership.others.filter((node) => !isOver(node) && !standings.has(node));
-    const count = silent.length + membership.others.filter(isOver).length;
-    if (present.length === 0 || !catchUp.isBlank() || count > options.silentMax) return;
-    if (hasRestarted() && !silence.hasLasted(options.patienceMs.blank)) return;
-    call?.end();
-    callAll(present, (found) => {
+    const silent = membership.others.filter((node) => !this.isOver(node) && !standings.has(node));
+    const count = silent.length + membership.others.filter((node) => this.isOver(node)).length;
+    if (present.length === 0 || !catchUp.isBlank() || count > this.options.silentMax) return;
+    if (this.hasRestarted() && !this.silence.hasLasted(this.options.patienceMs.blank)) return;
+    this.call?.end();
+    this.callAll(present, (found) => {
       const isEmpty = [...found].every(([node, standing]) => standing?.missing.includes(node) === true);
-      const isLate = silence.hasLasted(silence.limitMs);
-      silence.end();
+      const isLate = this.silence.hasLasted(this.silence.limitMs);
+      this.silence.end();
       if (!isEmpty || isLate) return;
       hooks.sometimes("declared-over");
       for (const node of silent) incarnations.declareOver(node, endOf(incarnations.latestOf(node), clock));
     });
   }
 
-  function consider(): void {
-    if (catchUp.isDone()) call?.end();
+  private consider(): void {
+    const { catchUp, membership } = this.options;
+    if (catchUp.isDone()) this.call?.end();
     if (catchUp.isDone()) return;
     const isChanging = membership.configuration.previous !== null;
-    if (call !== null && !call.isOver) {
-      if (silence.isOverLimit() && !isChanging) dropSilent(call);
+    if (this.call !== null && !this.call.isOver) {
+      if (this.silence.isOverLimit() && !isChanging) this.dropSilent(this.call);
       return;
     }
-    const gifts = giftsOfAll();
+    const gifts = this.lastPulls();
     if (gifts.size < membership.others.length) {
       // A member that responded earlier may be silent by now.
-      if (silence.isOverLimit() && !isChanging) askWhetherToBegin(gifts, false);
+      if (this.silence.isOverLimit() && !isChanging) this.askWhetherToBegin(gifts, false);
       return;
     }
     const present = [...gifts].flatMap(([node, gift]) => (gift === null ? [] : [{ node, gift }]));
-    const isForgotten = !present.some(({ node, gift }) => remembers(node, gift));
+    const isForgotten = !present.some(({ node, gift }) => this.remembers(node, gift));
     // Without a quorum, wait. When another node starts, every node pulls again.
-    const isAlone = present.length + 1 < options.quorum;
-    if (isForgotten) stuckSinceMs = null;
+    const isAlone = present.length + 1 < this.options.quorum;
+    if (isForgotten) this.stuckSinceMs = null;
     // During a membership change, new members still lack their records, which is no reason to delete them.
-    if (isAlone || (!isForgotten && (isChanging || !hasLasted(present)))) return;
-    askWhetherToBegin(gifts, isForgotten);
+    if (isAlone || (!isForgotten && (isChanging || !this.hasLasted(present)))) return;
+    this.askWhetherToBegin(gifts, isForgotten);
   }
 
-  function askWhetherToBegin(gifts: Gifts, isForgotten: boolean): void {
-    const over = membership.others.filter(isOver);
-    const others = membership.others.filter((node) => !over.includes(node));
-    callAll(others, (found) => {
-      silence.end();
+  private askWhetherToBegin(gifts: Gifts, isForgotten: boolean): void {
+    const over = this.options.membership.others.filter((node) => this.isOver(node));
+    const others = this.options.membership.others.filter((node) => !over.includes(node));
+    this.callAll(others, (found) => {
+      this.silence.end();
       const changed = [...found].filter(([node, standing]) => !isSame(gifts.get(node), standing));
-      if (changed.length === 0 && over.every(isOver)) begin(isForgotten, gifts);
-      else for (const [node, standing] of changed) if (standing !== null) options.pull(node, false);
+      if (changed.length === 0 && over.every((node) => this.isOver(node))) this.begin(isForgotten, gifts);
+      else for (const [node, standing] of changed) if (standing !== null) this.options.pull(node, false);
     });
   }
 
-  function callAll(nodes: readonly string[], onEnd: (found: Standings) => void): void {
-    silence.begin();
+  private callAll(nodes: readonly string[], onEnd: (found: Standings) => void): void {
+    const { membership, incarnations, rpc } = this.options;
+    this.silence.begin();
     const over = membership.others
-      .filter(isOver)
+      .filter((node) => this.isOver(node))
       .map((node) => ({ node, incarnation: incarnations.latestOf(node) }));
-    call = new RollCall(rpc, nodes, over, onEnd);
-    call.send();
+    this.call = new RollCall(rpc, nodes, over, onEnd);
+    this.call.send();
   }
 
   /** Whether this node has been stuck for long enough to give up. Stuck nodes wait in order of their names, so that only one does. */
-  function hasLasted(present: readonly { readonly node: string; readonly gift: Pulled }[]): boolean {
+  private hasLasted(present: readonly { readonly node: string; readonly gift: Pulled }[]): boolean {
+    const { clock, self, catchUp } = this.options;
     const { monoMs } = clock.now();
-    stuckSinceMs ??= monoMs;
+    this.stuckSinceMs ??= monoMs;
     const before = present.filter(({ node, gift }) => node < self && gift.missing.length > 0).length;
-    const { blank, partial } = options.patienceMs;
-    return monoMs - stuckSinceMs >= (catchUp.isBlank() ? blank : partial) * (before + 1);
+    const { blank, partial } = this.options.patienceMs;
+    return monoMs - this.stuckSinceMs >= (catchUp.isBlank() ? blank : partial) * (before + 1);
   }
 
-  function begin(isForgotten: boolean, gifts: Gifts): void {
+  private begin(isForgotten: boolean, gifts: Gifts): void {
+    const { catchUp, membership, incarnations, hooks } = this.options;
+    const { options } = this;
     if (catchUp.isDone()) return;
     const voters = [...gifts].flatMap(([node, gift]) =>
       gift === null || gift.missing.includes(node) ? [] : [node],
@@ -208,41 +263,4 @@ export function createArrival(options: ArrivalOptions): Arrival {
     catchUp.begin(isForgotten);
     if (isForgotten) for (const node of voters) options.pull(node, false);
   }
-
-  function ask(): void {
-    if (catchUp.isDone() || !options.isPossible) return;
-    const { monoMs } = clock.now();
-    const isAgain = askedMs !== null && monoMs - askedMs >= options.retryMs;
-    if (isAgain || askedMs === null) askedMs = monoMs;
-    if (isAgain && call?.isOver === false) call.send();
-    if (isAgain) silence.noteAsked();
-    for (const node of membership.others) {
-      if (incarnations.isDown(node)) continue;
-      const gift = catchUp.lastGift(node);
-      const isWhole = gift?.incarnation === incarnations.latestOf(node) && gift.missing.length === 0;
-      if (!isWhole) options.pull(node, isAgain);
-    }
-    consider();
-  }
-
-  if (options.isPossible) {
-    // The new members may allow this node to catch up, so restart the wait.
-    membership.onMove(() => (stuckSinceMs = null));
-    catchUp.onProgress(consider);
-    incarnations.onChange(() => {
-      silence.end();
-      if (call?.others.some(isOver) === true) call.end();
-      if (askedMs !== null) ask();
-    });
-  }
-  return {
-    ask,
-    stop: () => silence.stop(),
-    startOver() {
-      silence.end();
-      // A node that is repeatedly declared over is on a slow network, so it should be more patient with others.
-      silence.doubleLimit();
-      ask();
-    },
-  };
 }

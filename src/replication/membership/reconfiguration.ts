@@ -75,22 +75,109 @@ export interface ReconfigurationOptions {
 }
 
 export function createReconfiguration(options: ReconfigurationOptions): Reconfiguration {
-  const { self, incarnation, clock, retryMs, retryMsMax, random, state, membership, handover, host } =
-    options;
-  const { rpc, hooks } = host;
+  return new ChangeCoordinator(options);
+}
+
+class ChangeCoordinator implements Reconfiguration {
+  private readonly options: ReconfigurationOptions;
+  private readonly host: QuorumCallHost;
   /** The highest ballot counter that this node has issued or seen. */
-  let lastBallot = 0;
+  private lastBallot = 0;
+
+  constructor(options: ReconfigurationOptions) {
+    this.options = options;
+    this.host = options.host;
+  }
+
+  async change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
+    const { membership } = this.options;
+    let own: Configuration | null = null;
+    const isUnchanged = ({ members }: Configuration): boolean =>
+      haveSameMembers(members, from) && !haveSameMembers(members, to);
+    for (;;) {
+      const current = membership.configuration;
+      if (current.previous !== null) await this.complete(context, current);
+      else if (own === null) {
+        // Another change may have finished while this node was completing one, and must not be overwritten.
+        this.requireMembers(from);
+        await this.untilWhole(context, current.epoch);
+        if (membership.epoch !== current.epoch) continue;
+        own = jointOf(current, to);
+        await this.agree(context, current, own, true);
+      } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
+        // A fencing change, which keeps the same members, was decided first. Propose again.
+        own = null;
+      } else break;
+    }
+    this.requireMembers(to);
+    await this.inform(context, () => nodesOf(membership.configuration), majorityOf);
+    await this.inform(
+      context,
+      () => drained,
+      (count) => count,
+    );
+    return membership.configuration;
+  }
+
+  async flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
+    const { membership, handover } = this.options;
+    // A flush that this node merely learns of may predate this call. Only one that follows its own proposal counts.
+    const proposed: { in: Configuration | null } = { in: null };
+    while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
+      const current = membership.configuration;
+      if (current.previous !== null) {
+        await this.complete(context, current);
+        continue;
+      }
+      await this.untilWhole(context, current.epoch);
+      if (!(await prepare())) return false;
+      await this.agree(context, current, flushOf(current), true, () => {
+        proposed.in = current;
+        onProposed();
+      });
+    }
+    let needed = 0;
+    await this.inform(
+      context,
+      () => nodesOf(membership.configuration),
+      (count) => {
+        needed = handover.fencesNeeded();
+        return needed + count - membership.configuration.members.length;
+      },
+    );
+    if (needed < handover.fencesWanted()) this.host.hooks.sometimes("took-over-part");
+    return true;
+  }
+
+  async finish(context: RunContext): Promise<void> {
+    this.host.hooks.sometimes("finished-change");
+    while (this.isPending()) {
+      const { configuration, votes } = this.options.state.deref().membership;
+      if (configuration.previous !== null) await this.complete(context, configuration);
+      else if (votes.accepted !== null)
+        await this.agree(context, configuration, votes.accepted.configuration);
+    }
+  }
+
+  isPending(): boolean {
+    const { state, self } = this.options;
+    const { configuration, votes } = state.deref().membership;
+    return configuration.previous !== null
+      ? includes(configuration.members, self) || includes(configuration.previous, self)
+      : votes.accepted !== null && includes(configuration.members, self);
+  }
 
   /**
    * Sends the request, and retries with backoff until the call ends.
    * @param needed returns the number of responses needed, which may change between retries
    */
-  async function ask(
+  private async ask(
     context: RunContext,
     targets: readonly string[],
     needed: () => number,
     request: MembershipRequest,
   ): Promise<{ readonly end: QuorumCallEnd; readonly quorumCall: QuorumCall }> {
+    const { host, clock, retryMs, retryMsMax, random } = this.options;
     const quorumCall = new QuorumCall(host, { targets, needed: needed(), request });
     quorumCall.start();
     const retries = new Backoff({ clock, firstMs: retryMs, maxMs: retryMsMax, random }, () => {
@@ -107,24 +194,23 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /** Waits for a random time, so that one of two competing proposers gets ahead. Never resolves once the context has ended. */
-  function backOff(context: RunContext): Promise<void> {
-    hooks.sometimes("refused-vote");
+  private backOff(context: RunContext): Promise<void> {
+    const { random, retryMs, clock } = this.options;
+    this.host.hooks.sometimes("refused-vote");
     const waitMs = 1 + Math.floor(random() * 2 * retryMs);
     return pause(clock, context, waitMs);
   }
 
-  function head() {
-    return { incarnation, request: rpc.nextRequest() };
+  private head(): { readonly incarnation: number; readonly request: number } {
+    const { incarnation } = this.options;
+    return { incarnation, request: this.host.rpc.nextRequest() };
   }
 
-  function votesOf({ replies }: QuorumCall): readonly Votes[] {
-    return replies.flatMap((reply) => (reply?.type === "vote-reply" ? [reply.votes] : []));
-  }
-
-  function nextBallot(): Ballot {
+  private nextBallot(): Ballot {
+    const { state, self, incarnation } = this.options;
     const { promised } = state.deref().membership.votes;
-    lastBallot = Math.max(lastBallot, promised?.counter ?? 0) + 1;
-    return { counter: lastBallot, node: self, incarnation };
+    this.lastBallot = Math.max(this.lastBallot, promised?.counter ?? 0) + 1;
+    return { counter: this.lastBallot, node: self, incarnation };
   }
 
   /**
@@ -132,89 +218,94 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
    * @param isNew true if no node has voted for `own` yet, so that the proposal can still be delayed
    * @param onProposed called before the voters are asked to accept `own`
    */
-  async function agree(
+  private async agree(
     context: RunContext,
     { epoch, members }: Configuration,
     own: Configuration,
     isNew = false,
     onProposed?: () => void,
-  ) {
+  ): Promise<void> {
+    const { host, membership } = this.options;
     const voters = members.map(({ id }) => id);
     const majority = (): number => majorityOf(voters.length);
     const knownIncarnations = host.incarnations.restarted;
     let mayWait = isNew;
     while (membership.epoch === epoch) {
-      const ballot = nextBallot();
+      const ballot = this.nextBallot();
       const request = { type: "vote", epoch, ballot } as const;
-      const asked = await ask(context, voters, majority, { ...head(), ...request, configuration: null });
+      const asked = await this.ask(context, voters, majority, {
+        ...this.head(),
+        ...request,
+        configuration: null,
+      });
       if (asked.end === "complete") {
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
         // The voters may have reported restarts that this node had missed.
         if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
-          await untilWhole(context, epoch);
+          await this.untilWhole(context, epoch);
           if (membership.epoch !== epoch) return;
         }
         mayWait = false;
         if (configuration === own) onProposed?.();
-        const put = await ask(context, voters, majority, { ...head(), ...request, configuration });
+        const put = await this.ask(context, voters, majority, { ...this.head(), ...request, configuration });
         if (put.end === "complete") {
-          hooks.crashpoint("after-decision");
-          adoptWithAll(configuration);
-          requireDecided(configuration);
+          this.host.hooks.crashpoint("after-decision");
+          this.adoptWithAll(configuration);
+          this.requireDecided(configuration);
           return;
         }
-        note(put.quorumCall);
-      } else note(asked.quorumCall);
-      if (membership.epoch === epoch) await backOff(context);
+        this.note(put.quorumCall);
+      } else this.note(asked.quorumCall);
+      if (membership.epoch === epoch) await this.backOff(context);
     }
   }
 
   /** Asserts that this node has the members that a majority has voted for, unless it is already in a later epoch. */
-  function requireDecided({ epoch, members }: Configuration): void {
-    const own = membership.configuration;
-    host.failStop.holds(own.epoch > epoch || haveSameMembers(own.members, members), () => {
+  private requireDecided({ epoch, members }: Configuration): void {
+    const own = this.options.membership.configuration;
+    this.host.failStop.holds(own.epoch > epoch || haveSameMembers(own.members, members), () => {
       const [held, decided] = [own.members, members].map((list) => list.map(({ id }) => id).join(", "));
       return `in epoch ${epoch} a majority has voted for the members ${decided}, and this node has ${held}`;
     });
   }
 
-  function note(quorumCall: QuorumCall): void {
+  private note(quorumCall: QuorumCall): void {
     const { promised } = votesOf(quorumCall).reduce(mergeVotes, NO_VOTES);
-    lastBallot = Math.max(lastBallot, promised?.counter ?? 0);
+    this.lastBallot = Math.max(this.lastBallot, promised?.counter ?? 0);
   }
 
   /** Waits for the new members' handover, then moves to the final configuration. Returns early if this node moves meanwhile. */
-  async function complete(context: RunContext, joint: Configuration): Promise<void> {
+  private async complete(context: RunContext, joint: Configuration): Promise<void> {
     const { epoch, members } = joint;
     const targets = members.map(({ id }) => id);
-    const { end } = await ask(context, targets, handover.takersNeeded, {
+    const { end } = await this.ask(context, targets, this.options.handover.takersNeeded, {
       type: "take-over",
-      ...head(),
+      ...this.head(),
       epoch,
     });
     if (end !== "complete") return;
     const configuration = finalOf(joint);
-    hooks.crashpoint("after-decision");
-    adoptWithAll(configuration, nodesOf(joint));
+    this.host.hooks.crashpoint("after-decision");
+    this.adoptWithAll(configuration, nodesOf(joint));
   }
 
   /**
    * Announces the configuration before adopting it. Adopting it resends open requests in the new epoch, which peers ignore until
    * they know it.
    */
-  function adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {
-    if (configuration.epoch > membership.epoch) announce(configuration, nodes);
-    membership.adopt(configuration);
+  private adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {
+    if (configuration.epoch > this.options.membership.epoch) this.announce(configuration, nodes);
+    this.options.membership.adopt(configuration);
   }
 
   /** Sends the configuration once. A node that misses it learns of it from the next message that it exchanges. */
-  function announce(configuration: Configuration, nodes = nodesOf(configuration)): void {
-    const frame = rpc.encode({ type: "inform", ...head(), configuration });
-    for (const node of nodes) if (node !== self) rpc.send(node, frame);
+  private announce(configuration: Configuration, nodes = nodesOf(configuration)): void {
+    const frame = this.host.rpc.encode({ type: "inform", ...this.head(), configuration });
+    for (const node of nodes) if (node !== this.options.self) this.host.rpc.send(node, frame);
   }
 
   /** Waits until enough of the nodes are in this node's configuration or a newer one. Starts again if this node moves on. */
-  async function inform(
+  private async inform(
     context: RunContext,
     whom: () => readonly string[],
     neededOf: (count: number) => number,
@@ -223,14 +314,14 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
     while (end === "superseded") {
       const targets = whom();
       if (targets.length === 0) return;
-      const { configuration } = membership;
-      const request = { type: "inform", ...head(), configuration } as const;
-      ({ end } = await ask(context, targets, () => neededOf(targets.length), request));
+      const { configuration } = this.options.membership;
+      const request = { type: "inform", ...this.head(), configuration } as const;
+      ({ end } = await this.ask(context, targets, () => neededOf(targets.length), request));
     }
   }
 
-  function requireMembers(expected: readonly Member[]): void {
-    const { members, epoch } = membership.configuration;
+  private requireMembers(expected: readonly Member[]): void {
+    const { members, epoch } = this.options.membership.configuration;
     if (haveSameMembers(members, expected)) return;
     const names = members.map(({ id }) => id).join(", ");
     throw new ConflictingChangeError(
@@ -240,13 +331,14 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
   }
 
   /** Whether enough members confirm within `waitMs` that they have all their records. */
-  function areWhole(context: RunContext, waitMs: number): Promise<boolean> {
+  private areWhole(context: RunContext, waitMs: number): Promise<boolean> {
+    const { membership, self, handover, clock } = this.options;
     const others = membership.configuration.members.flatMap(({ id }) => (id === self ? [] : [id]));
     return new Promise((resolve) => {
       const settle = (standings: Standings): void => {
         if (handover.canBegin(standings)) resolve(true);
       };
-      const call = new RollCall(rpc, others, [], settle, handover.canBegin);
+      const call = new RollCall(this.host.rpc, others, [], settle, handover.canBegin);
       context.defer(() => call.end());
       call.send();
       void pause(clock, context, waitMs).then(() => {
@@ -260,93 +352,19 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
    * Waits until a new change could complete, or another node has begun one. No roll call is needed if the change could complete
    * without all the nodes that have restarted.
    */
-  async function untilWhole(context: RunContext, epoch: number): Promise<void> {
+  private async untilWhole(context: RunContext, epoch: number): Promise<void> {
+    const { host, self, state, handover, membership, retryMs, retryMsMax } = this.options;
     const restarted = host.incarnations.seenRestarted();
     const catchesUp = ({ id }: Member): boolean =>
       id === self ? !state.deref().catchUp.isDone : restarted.includes(id);
     if (handover.canSpare(membership.configuration.members.filter(catchesUp).map(({ id }) => id))) return;
     for (let waitMs = retryMs; membership.epoch === epoch; waitMs = Math.min(2 * waitMs, retryMsMax)) {
-      if (await areWhole(context, waitMs)) return;
-      hooks.sometimes("change-waits");
+      if (await this.areWhole(context, waitMs)) return;
+      this.host.hooks.sometimes("change-waits");
     }
   }
+}
 
-  async function change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
-    let own: Configuration | null = null;
-    const isUnchanged = ({ members }: Configuration): boolean =>
-      haveSameMembers(members, from) && !haveSameMembers(members, to);
-    for (;;) {
-      const current = membership.configuration;
-      if (current.previous !== null) await complete(context, current);
-      else if (own === null) {
-        // Another change may have finished while this node was completing one, and must not be overwritten.
-        requireMembers(from);
-        await untilWhole(context, current.epoch);
-        if (membership.epoch !== current.epoch) continue;
-        own = jointOf(current, to);
-        await agree(context, current, own, true);
-      } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
-        // A fencing change, which keeps the same members, was decided first. Propose again.
-        own = null;
-      } else break;
-    }
-    requireMembers(to);
-    await inform(context, () => nodesOf(membership.configuration), majorityOf);
-    await inform(
-      context,
-      () => drained,
-      (count) => count,
-    );
-    return membership.configuration;
-  }
-
-  async function flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
-    // A flush that this node merely learns of may predate this call. Only one that follows its own proposal counts.
-    const proposed: { in: Configuration | null } = { in: null };
-    while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
-      const current = membership.configuration;
-      if (current.previous !== null) {
-        await complete(context, current);
-        continue;
-      }
-      await untilWhole(context, current.epoch);
-      if (!(await prepare())) return false;
-      await agree(context, current, flushOf(current), true, () => {
-        proposed.in = current;
-        onProposed();
-      });
-    }
-    let needed = 0;
-    await inform(
-      context,
-      () => nodesOf(membership.configuration),
-      (count) => {
-        needed = handover.fencesNeeded();
-        return needed + count - membership.configuration.members.length;
-      },
-    );
-    if (needed < handover.fencesWanted()) hooks.sometimes("took-over-part");
-    return true;
-  }
-
-  function isPending(): boolean {
-    const { configuration, votes } = state.deref().membership;
-    return configuration.previous !== null
-      ? includes(configuration.members, self) || includes(configuration.previous, self)
-      : votes.accepted !== null && includes(configuration.members, self);
-  }
-
-  return {
-    change,
-    flush,
-    isPending,
-    async finish(context) {
-      hooks.sometimes("finished-change");
-      while (isPending()) {
-        const { configuration, votes } = state.deref().membership;
-        if (configuration.previous !== null) await complete(context, configuration);
-        else if (votes.accepted !== null) await agree(context, configuration, votes.accepted.configuration);
-      }
-    },
-  };
+function votesOf({ replies }: QuorumCall): readonly Votes[] {
+  return replies.flatMap((reply) => (reply?.type === "vote-reply" ? [reply.votes] : []));
 }

@@ -36,113 +36,141 @@ const HOLD_MS = 1000;
 /** Followers poll continuously, so after this long without a request the log stops recording. */
 const SILENCE_MS_MAX = 30_000;
 
-/** @param incarnationNumber this node's incarnation */
 export function createChangeLog(
   clock: Clock,
-  incarnationNumber: number,
+  incarnation: number,
   valueBytesMax: number,
   hooks: Pick<Hooks, "sizes" | "holds"> = {},
 ): ChangeLog {
+  return new SegmentedChangeLog(clock, incarnation, valueBytesMax, hooks);
+}
+
+class SegmentedChangeLog implements ChangeLog {
+  private readonly clock: Clock;
+  private readonly incarnation: number;
   /** The limit on changes in each of the log's two segments. */
-  const changesMax = sizeOf(hooks, "changesTold");
+  private readonly changesMax: number;
   /** The limit on changes in one response. */
-  const answeredMax = sizeOf(hooks, "changesPerAnswer");
-  const answeredCharactersMax = Math.min(
-    CHARACTERS_MAX,
-    Math.max(ANSWERED_CHARACTERS_MIN, valueBytesMax / 8),
-  );
-  let askedMs = 0;
-  let older: RecordChange[] = [];
-  let newer: RecordChange[] = [];
-  let characters = 0;
+  private readonly answeredMax: number;
+  private readonly answeredCharactersMax: number;
+  isFollowed = false;
+  private askedMs = 0;
+  private older: RecordChange[] = [];
+  private newer: RecordChange[] = [];
+  private characters = 0;
   /** The position of the oldest change that is kept. */
-  let first = 1;
-  const waiting = new Map<() => void, TimerHandle>();
-  hooks.holds?.("followers that wait for changes", () => waiting.size);
+  private first = 1;
+  private readonly waiting = new Map<() => void, TimerHandle>();
 
-  const next = (): number => first + older.length + newer.length;
+  constructor(
+    clock: Clock,
+    incarnation: number,
+    valueBytesMax: number,
+    hooks: Pick<Hooks, "sizes" | "holds">,
+  ) {
+    this.clock = clock;
+    this.incarnation = incarnation;
+    this.changesMax = sizeOf(hooks, "changesTold");
+    this.answeredMax = sizeOf(hooks, "changesPerAnswer");
+    this.answeredCharactersMax = Math.min(
+      CHARACTERS_MAX,
+      Math.max(ANSWERED_CHARACTERS_MIN, valueBytesMax / 8),
+    );
+    hooks.holds?.("followers that wait for changes", () => this.waiting.size);
+  }
 
-  function wake(): void {
-    for (const [resolve, timer] of waiting) {
+  note(before: CacheRecord | undefined, now: CacheRecord | undefined): void {
+    const record = now ?? before;
+    if (record === undefined) return;
+    const change = lastChange(record);
+    const hasValue = (now?.value ?? null) !== null;
+    const hadValue = (before?.value ?? null) !== null;
+    // Nothing visible has changed: the same write was stored again, or a record without a value was dropped.
+    if (before !== undefined && hasValue === hadValue && compareVersions(lastChange(before), change) === 0)
+      return;
+    const { node, incarnation } = authorOf(record);
+    this.newer.push([
+      record.key,
+      formatVersion(change),
+      operationId(node, incarnation, record.operation),
+      hasValue,
+    ]);
+    this.characters += record.key.length;
+    if (this.newer.length >= this.changesMax || this.characters >= CHARACTERS_MAX) this.rotate();
+    this.wake();
+  }
+
+  noteAll(): void {
+    this.first = this.next() + 1;
+    [this.older, this.newer, this.characters] = [[], [], 0];
+    this.wake();
+  }
+
+  readonly answer = async (position: Json): Promise<Json> => {
+    const { clock, incarnation } = this;
+    this.askedMs = clock.now().monoMs;
+    this.isFollowed = true;
+    const [knownIncarnation, from] = Array.isArray(position) ? position : [];
+    if (
+      knownIncarnation !== incarnation ||
+      typeof from !== "number" ||
+      from < this.first ||
+      from > this.next()
+    ) {
+      return [incarnation, this.next(), null];
+    }
+    if (from === this.next()) {
+      await new Promise<void>((resolve) => {
+        this.waiting.set(
+          resolve,
+          after(inBackground(clock), HOLD_MS, () => this.wake()),
+        );
+      });
+    }
+    if (from < this.first) return [incarnation, this.next(), null];
+    const changes = this.changesFrom(from);
+    return [incarnation, from + changes.length, changes];
+  };
+
+  readonly stop = (): void => this.wake();
+
+  private next(): number {
+    return this.first + this.older.length + this.newer.length;
+  }
+
+  private wake(): void {
+    for (const [resolve, timer] of this.waiting) {
       timer.cancel();
       resolve();
     }
-    waiting.clear();
+    this.waiting.clear();
   }
 
-  function makeRoom(): void {
-    first += older.length;
-    older = newer;
-    newer = [];
-    characters = 0;
-    if (clock.now().monoMs - askedMs < SILENCE_MS_MAX) return;
-    log.isFollowed = false;
+  private rotate(): void {
+    this.first += this.older.length;
+    this.older = this.newer;
+    this.newer = [];
+    this.characters = 0;
+    if (this.clock.now().monoMs - this.askedMs < SILENCE_MS_MAX) return;
+    this.isFollowed = false;
     // Skip one position, so that a returning follower notices the gap.
-    first = next() + 1;
-    older = [];
+    this.first = this.next() + 1;
+    this.older = [];
   }
 
-  function changesFrom(position: number): readonly RecordChange[] {
+  private changesFrom(position: number): readonly RecordChange[] {
     const found: RecordChange[] = [];
-    let left = answeredCharactersMax;
-    for (let at = position - first; at < older.length + newer.length && found.length < answeredMax; at++) {
-      const change = (older[at] ?? newer[at - older.length]) as RecordChange;
+    let left = this.answeredCharactersMax;
+    for (
+      let at = position - this.first;
+      at < this.older.length + this.newer.length && found.length < this.answeredMax;
+      at++
+    ) {
+      const change = (this.older[at] ?? this.newer[at - this.older.length]) as RecordChange;
       left -= change[0].length;
       if (left < 0 && found.length > 0) break;
       found.push(change);
     }
     return found;
   }
-
-  const log: ChangeLog & { isFollowed: boolean } = {
-    isFollowed: false,
-    note(before, now) {
-      const record = now ?? before;
-      if (record === undefined) return;
-      const change = lastChange(record);
-      const hasValue = (now?.value ?? null) !== null;
-      const hadValue = (before?.value ?? null) !== null;
-      // Nothing visible has changed: the same write was stored again, or a record without a value was dropped.
-      if (before !== undefined && hasValue === hadValue && compareVersions(lastChange(before), change) === 0)
-        return;
-      const { node, incarnation } = authorOf(record);
-      newer.push([
-        record.key,
-        formatVersion(change),
-        operationId(node, incarnation, record.operation),
-        hasValue,
-      ]);
-      characters += record.key.length;
-      if (newer.length >= changesMax || characters >= CHARACTERS_MAX) makeRoom();
-      wake();
-    },
-    noteAll() {
-      first = next() + 1;
-      [older, newer, characters] = [[], [], 0];
-      wake();
-    },
-    async answer(position) {
-      askedMs = clock.now().monoMs;
-      log.isFollowed = true;
-      const [knownIncarnation, from] = Array.isArray(position) ? position : [];
-      if (
-        knownIncarnation !== incarnationNumber ||
-        typeof from !== "number" ||
-        from < first ||
-        from > next()
-      ) {
-        return [incarnationNumber, next(), null];
-      }
-      if (from === next()) {
-        await new Promise<void>((resolve) => {
-          waiting.set(resolve, after(inBackground(clock), HOLD_MS, wake));
-        });
-      }
-      if (from < first) return [incarnationNumber, next(), null];
-      const changes = changesFrom(from);
-      return [incarnationNumber, from + changes.length, changes];
-    },
-    stop: wake,
-  };
-  return log;
 }

@@ -26,7 +26,7 @@ import type { Store } from "../../storage/store/store.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { WallWatch } from "../../storage/ttl/wall-watch.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
-import type { InvalidateMessage, ReplyMessage } from "../../base/messages.ts";
+import type { InvalidateMessage } from "../../base/messages.ts";
 import type { ReplicaChannel } from "./channel.ts";
 import { hitOf, type NearCopy, Watch } from "./watch.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
@@ -87,237 +87,263 @@ function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
 }
 
 export function createNearCopies(options: NearCopiesParts): NearCopies {
-  const { self, clock, ttl, values, rpc, placement, store, mayVote, recordsMax, staleMsMax } = options;
-  const needed = placement.replication - options.acknowledgedBy + 1;
-  const copies = new RecencyMap<NearCopy>();
-  const channels = new Map<string, ReplicaChannel>();
-  const watches = new Map<string, Watch>();
-  options.hooks.holds?.("near copies in the making", () => watches.size);
-  options.hooks.holds?.("near copies out of order", () => copies.misplaced());
-  const wall = new WallWatch(clock, SLEEP_MS_MAX);
-  let hits = 0;
-  let copyBytes = 0;
-  let watchBytes = 0;
+  return new NearCopyTable(options);
+}
+
+class NearCopyTable implements NearCopies {
+  private readonly options: NearCopiesParts;
+  private readonly needed: number;
+  private readonly copies = new RecencyMap<NearCopy>();
+  private readonly channels = new Map<string, ReplicaChannel>();
+  private readonly watches = new Map<string, Watch>();
+  private readonly wall: WallWatch;
+  private hits = 0;
+  private copyBytes = 0;
+  private watchBytes = 0;
   /**
    * For each slot, the cached time until which its copy may be served. It is recomputed once it has passed. This array and
    * `sharedHits` are dense, because they are all that most reads touch.
    */
-  let servedUntilMs = new Float64Array(sizeOf(options.hooks, "nearSlots"));
-  const sharedHits: (Hit<unknown> | null)[] = [];
-  let renewing: TimerHandle | null = null;
-  let renewal: number | null = null;
+  private servedUntilMs: Float64Array;
+  private readonly sharedHits: (Hit<unknown> | null)[] = [];
+  private renewing: TimerHandle | null = null;
+  private renewal: number | null = null;
+
+  constructor(options: NearCopiesParts) {
+    const { placement, clock } = options;
+    this.options = options;
+    this.needed = placement.replication - options.acknowledgedBy + 1;
+    options.hooks.holds?.("near copies in the making", () => this.watches.size);
+    options.hooks.holds?.("near copies out of order", () => this.copies.misplaced());
+    this.wall = new WallWatch(clock, SLEEP_MS_MAX);
+    this.servedUntilMs = new Float64Array(sizeOf(options.hooks, "nearSlots"));
+  }
+
+  read<T>(key: string): Hit<T> | undefined {
+    if (this.copies.size === 0) return undefined;
+    const monoMs = this.awakeMs();
+    const slot = this.copies.useSlot(key);
+    if (slot === undefined) return undefined;
+    if (monoMs >= (this.servedUntilMs[slot] ?? 0)) {
+      const untilMs = this.findServedUntil(this.copies.at(slot) as NearCopy);
+      this.servedUntilMs[slot] = untilMs;
+      if (monoMs >= untilMs) {
+        this.remove(key);
+        return undefined;
+      }
+    }
+    this.hits++;
+    return (
+      (this.sharedHits[slot] as Hit<T> | null) ??
+      hitOf<T>(this.copies.at(slot) as NearCopy, this.options.values)
+    );
+  }
+
+  peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined {
+    const copy = this.copies.peek(key);
+    if (copy === undefined) return undefined;
+    // A read trusts the cached time and recomputes it only afterwards, so the later of the two applies.
+    const knownMs = this.servedUntilMs[this.copies.slotOf(key) as number] ?? 0;
+    return { version: copy.version, untilMs: Math.max(knownMs, this.findServedUntil(copy)) };
+  }
+
+  offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void {
+    const { staleMsMax, placement, self, mayVote, store, rpc, values, ttl } = this.options;
+    const monoMs = this.awakeMs();
+    // Give up an old watch, which some replicas never responded to.
+    if (monoMs - (this.watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) this.endWatch(key);
+    const known = this.copies.peek(key) ?? this.watches.get(key);
+    if (known !== undefined && compareVersions(known.version, version) >= 0) return;
+    // Drop the older copy now, because a replica backs only one version and reads must not go back in time.
+    this.drop(key);
+    const { nodes: replicas, groups } = placement.quorumsOf(key);
+    // Make no copies during a membership change, when write quorums differ.
+    if (groups.length > 1) return;
+    const others = replicas.filter((replica) => replica !== self);
+    const isReplicaHere = others.length < replicas.length && mayVote(key);
+    const held = isReplicaHere ? store.get(key) : undefined;
+    if (held !== undefined && compareVersions(held.version, version) > 0) return;
+    const watch = new Watch({
+      request: rpc.nextRequest(),
+      sentMs: monoMs,
+      json,
+      values,
+      version,
+      versionName,
+      staleMs,
+      needed: this.needed,
+      isReplicaHere,
+      staleMsMax,
+      channelTo: (replica) => this.channelTo(replica),
+      onBacked: (copy) => this.install(key, copy),
+      onShorter: () => {
+        const slot = this.copies.slotOf(key);
+        if (slot !== undefined) this.servedUntilMs[slot] = 0;
+      },
+    });
+    if (held !== undefined && compareVersions(held.version, version) === 0) {
+      watch.noteRemaining(ttl.remainingMs(held));
+    }
+    this.startWatch(key, watch, others);
+  }
+
+  noteNewer(key: string, version: Version): void {
+    const known = this.copies.peek(key) ?? this.watches.get(key);
+    if (known !== undefined && compareVersions(version, known.version) > 0) this.drop(key);
+  }
+
+  onInvalidate(from: string, { incarnation, holder, channel, sequence, key }: InvalidateMessage): void {
+    if (holder !== this.options.rpc.incarnation) return;
+    this.channels.get(from)?.noteInvalidation({ incarnation, channel, sequence });
+    this.drop(key);
+  }
+
+  report(): NearReport {
+    return { copies: this.copies.size, hits: this.hits };
+  }
+
+  stop(): void {
+    this.stopRenewing();
+    this.copies.clear();
+  }
+
+  dropAll(): void {
+    for (const key of this.watches.keys()) this.endWatch(key);
+    for (let key = this.copies.oldest(); key !== undefined; key = this.copies.oldest()) this.remove(key);
+  }
+
+  drop(key: string): void {
+    this.remove(key);
+    this.endWatch(key);
+  }
+
+  /** Asks the other replicas to back the watch's copy. */
+  private startWatch(key: string, watch: Watch, others: readonly string[]): void {
+    const { rpc, recordsMax } = this.options;
+    this.watches.set(key, watch);
+    this.watchBytes += bytesOfCopy(key, watch.copy);
+    while (this.watches.size > recordsMax || (this.watchBytes > COPIES_HEAP_BYTES && this.watches.size > 1))
+      this.endWatch(this.watches.keys().next().value as string);
+    rpc.expect(watch.request, {
+      onReply: (from, reply) => {
+        this.awakeMs();
+        if (this.watches.get(key) !== watch) return;
+        if (reply.type !== "watch-reply" || !others.includes(from)) return;
+        watch.take(from, reply);
+        if (watch.replies === others.length) this.endWatch(key);
+      },
+      onReset: (peer) => this.channels.get(peer)?.lose(),
+    });
+    const { incarnation } = rpc;
+    const { request, version } = watch;
+    const frame = rpc.encode({ type: "watch", incarnation, request, key, version });
+    for (const replica of others) rpc.send(replica, frame);
+    watch.settle();
+    if (others.length === 0) this.endWatch(key);
+    // The renewal timer also cleans up this watch if it never gets a response.
+    else this.startRenewing();
+  }
 
   /** Returns the monotonic time. If the machine has slept, first drops all copies and leases. */
-  function awakeMs(): number {
-    const now = clock.now();
-    if (wall.step(now) > 0) {
-      dropAll();
-      if (renewal !== null) rpc.forget(renewal);
-      renewal = null;
-      for (const channel of channels.values()) channel.lose();
+  private awakeMs(): number {
+    const now = this.options.clock.now();
+    if (this.wall.step(now) > 0) {
+      this.dropAll();
+      if (this.renewal !== null) this.options.rpc.forget(this.renewal);
+      this.renewal = null;
+      for (const channel of this.channels.values()) channel.lose();
     }
     return now.monoMs;
   }
 
-  function dropAll(): void {
-    for (const key of watches.keys()) endWatch(key);
-    for (let key = copies.oldest(); key !== undefined; key = copies.oldest()) remove(key);
-  }
-
-  function channelTo(replica: string): ReplicaChannel {
-    let channel = channels.get(replica);
+  private channelTo(replica: string): ReplicaChannel {
+    let channel = this.channels.get(replica);
     if (channel === undefined) {
-      channel = options.createChannel(() => servedUntilMs.fill(0));
-      channels.set(replica, channel);
+      channel = this.options.createChannel(() => this.servedUntilMs.fill(0));
+      this.channels.set(replica, channel);
     }
     return channel;
   }
 
-  function remove(key: string): void {
-    const slot = copies.slotOf(key);
+  private remove(key: string): void {
+    const slot = this.copies.slotOf(key);
     if (slot === undefined) return;
-    copyBytes -= bytesOfCopy(key, copies.at(slot) as NearCopy);
-    sharedHits[slot] = null;
-    copies.delete(key);
+    this.copyBytes -= bytesOfCopy(key, this.copies.at(slot) as NearCopy);
+    this.sharedHits[slot] = null;
+    this.copies.delete(key);
   }
 
-  function drop(key: string): void {
-    remove(key);
-    endWatch(key);
-  }
-
-  function endWatch(key: string): void {
-    const watch = watches.get(key);
+  private endWatch(key: string): void {
+    const watch = this.watches.get(key);
     if (watch === undefined) return;
-    rpc.forget(watch.request);
-    watches.delete(key);
-    watchBytes -= bytesOfCopy(key, watch.copy);
+    this.options.rpc.forget(watch.request);
+    this.watches.delete(key);
+    this.watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
   /** Returns when a copy expires or stops being backed by enough replicas, whichever is earlier. */
-  function findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
+  private findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
     const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);
-    const backedUntilMs = ends.sort((a, b) => b - a)[needed - 1] ?? 0;
+    const backedUntilMs = ends.sort((a, b) => b - a)[this.needed - 1] ?? 0;
     return Math.min(deadlineMs, backedUntilMs);
   }
 
-  function startRenewing(): void {
-    renewing ??= inBackground(clock).interval(ms(Math.max(1, Math.floor(staleMsMax / 3))), renew);
+  private startRenewing(): void {
+    this.renewing ??= inBackground(this.options.clock).interval(
+      ms(Math.max(1, Math.floor(this.options.staleMsMax / 3))),
+      () => this.renew(),
+    );
   }
 
-  function stopRenewing(): void {
-    renewing?.cancel();
-    renewing = null;
+  private stopRenewing(): void {
+    this.renewing?.cancel();
+    this.renewing = null;
   }
 
   /** Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is still open. */
-  function renew(): void {
-    const monoMs = awakeMs();
-    for (const [key, { sentMs }] of watches) if (monoMs - sentMs >= staleMsMax) endWatch(key);
-    if (renewal !== null) rpc.forget(renewal);
-    renewal = null;
-    if (copies.size === 0) {
-      if (watches.size === 0) stopRenewing();
+  private renew(): void {
+    const { staleMsMax, rpc } = this.options;
+    const monoMs = this.awakeMs();
+    for (const [key, { sentMs }] of this.watches) if (monoMs - sentMs >= staleMsMax) this.endWatch(key);
+    if (this.renewal !== null) rpc.forget(this.renewal);
+    this.renewal = null;
+    if (this.copies.size === 0) {
+      if (this.watches.size === 0) this.stopRenewing();
       return;
     }
-    renewal = rpc.nextRequest();
+    this.renewal = rpc.nextRequest();
     const validUntilMs = monoMs + staleMsMax;
     const call: PendingCall = {
-      onReply(from, reply) {
-        awakeMs();
-        if (reply.type !== "renew-reply" || renewal !== reply.request) return;
+      onReply: (from, reply) => {
+        this.awakeMs();
+        if (reply.type !== "renew-reply" || this.renewal !== reply.request) return;
         const { incarnation, channel, sequence } = reply;
-        channels.get(from)?.answered({ incarnation, channel, sequence }, validUntilMs);
+        this.channels.get(from)?.answered({ incarnation, channel, sequence }, validUntilMs);
       },
-      onReset: (peer) => channels.get(peer)?.lose(),
+      onReset: (peer) => this.channels.get(peer)?.lose(),
     };
-    rpc.expect(renewal, call);
-    const frame = rpc.encode({ type: "renew", incarnation: rpc.incarnation, request: renewal });
-    for (const replica of channels.keys()) rpc.send(replica, frame);
+    rpc.expect(this.renewal, call);
+    const frame = rpc.encode({ type: "renew", incarnation: rpc.incarnation, request: this.renewal });
+    for (const replica of this.channels.keys()) rpc.send(replica, frame);
   }
 
-  function install(key: string, copy: NearCopy): void {
-    remove(key);
-    copyBytes += bytesOfCopy(key, copy);
-    const slot = copies.set(key, copy);
-    if (slot >= servedUntilMs.length) {
-      const longer = new Float64Array(2 * servedUntilMs.length);
-      longer.set(servedUntilMs);
-      servedUntilMs = longer;
+  private install(key: string, copy: NearCopy): void {
+    this.remove(key);
+    this.copyBytes += bytesOfCopy(key, copy);
+    const slot = this.copies.set(key, copy);
+    if (slot >= this.servedUntilMs.length) {
+      const longer = new Float64Array(2 * this.servedUntilMs.length);
+      longer.set(this.servedUntilMs);
+      this.servedUntilMs = longer;
     }
-    servedUntilMs[slot] = 0;
-    sharedHits[slot] = copy.shared;
-    while (copies.size > recordsMax || (copyBytes > COPIES_HEAP_BYTES && copies.size > 0))
-      remove(copies.oldest() as string);
-    startRenewing();
+    this.servedUntilMs[slot] = 0;
+    this.sharedHits[slot] = copy.shared;
+    while (
+      this.copies.size > this.options.recordsMax ||
+      (this.copyBytes > COPIES_HEAP_BYTES && this.copies.size > 0)
+    )
+      this.remove(this.copies.oldest() as string);
+    this.startRenewing();
   }
-
-  return {
-    dropAll,
-
-    read<T>(key: string): Hit<T> | undefined {
-      if (copies.size === 0) return undefined;
-      const monoMs = awakeMs();
-      const slot = copies.useSlot(key);
-      if (slot === undefined) return undefined;
-      if (monoMs >= (servedUntilMs[slot] ?? 0)) {
-        const untilMs = findServedUntil(copies.at(slot) as NearCopy);
-        servedUntilMs[slot] = untilMs;
-        if (monoMs >= untilMs) {
-          remove(key);
-          return undefined;
-        }
-      }
-      hits++;
-      return (sharedHits[slot] as Hit<T> | null) ?? hitOf<T>(copies.at(slot) as NearCopy, values);
-    },
-
-    peek(key) {
-      const copy = copies.peek(key);
-      if (copy === undefined) return undefined;
-      // A read trusts the cached time and recomputes it only afterwards, so the later of the two applies.
-      const knownMs = servedUntilMs[copies.slotOf(key) as number] ?? 0;
-      return { version: copy.version, untilMs: Math.max(knownMs, findServedUntil(copy)) };
-    },
-
-    offer(key, json, version, versionName, staleMs) {
-      const monoMs = awakeMs();
-      // Give up an old watch, which some replicas never responded to.
-      if (monoMs - (watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) endWatch(key);
-      const known = copies.peek(key) ?? watches.get(key);
-      if (known !== undefined && compareVersions(known.version, version) >= 0) return;
-      // Drop the older copy now, because a replica backs only one version and reads must not go back in time.
-      drop(key);
-      const { nodes: replicas, groups } = placement.quorumsOf(key);
-      // Make no copies during a membership change, when write quorums differ.
-      if (groups.length > 1) return;
-      const others = replicas.filter((replica) => replica !== self);
-      const isReplicaHere = others.length < replicas.length && mayVote(key);
-      const held = isReplicaHere ? store.get(key) : undefined;
-      if (held !== undefined && compareVersions(held.version, version) > 0) return;
-      const watch = new Watch({
-        request: rpc.nextRequest(),
-        sentMs: monoMs,
-        json,
-        values,
-        version,
-        versionName,
-        staleMs,
-        needed,
-        isReplicaHere,
-        staleMsMax,
-        channelTo,
-        onBacked: (copy) => install(key, copy),
-        onShorter() {
-          const slot = copies.slotOf(key);
-          if (slot !== undefined) servedUntilMs[slot] = 0;
-        },
-      });
-      if (held !== undefined && compareVersions(held.version, version) === 0) {
-        watch.noteRemaining(ttl.remainingMs(held));
-      }
-      watches.set(key, watch);
-      watchBytes += bytesOfCopy(key, watch.copy);
-      while (watches.size > recordsMax || (watchBytes > COPIES_HEAP_BYTES && watches.size > 1))
-        endWatch(watches.keys().next().value as string);
-      rpc.expect(watch.request, {
-        onReply(from: string, reply: ReplyMessage) {
-          awakeMs();
-          if (watches.get(key) !== watch) return;
-          if (reply.type !== "watch-reply" || !others.includes(from)) return;
-          watch.take(from, reply);
-          if (watch.replies === others.length) endWatch(key);
-        },
-        onReset: (peer) => channels.get(peer)?.lose(),
-      });
-      const { incarnation } = rpc;
-      const frame = rpc.encode({ type: "watch", incarnation, request: watch.request, key, version });
-      for (const replica of others) rpc.send(replica, frame);
-      watch.settle();
-      if (others.length === 0) endWatch(key);
-      // The renewal timer also cleans up this watch if it never gets a response.
-      else startRenewing();
-    },
-
-    drop,
-
-    noteNewer(key, version) {
-      const known = copies.peek(key) ?? watches.get(key);
-      if (known !== undefined && compareVersions(version, known.version) > 0) drop(key);
-    },
-
-    onInvalidate(from, { incarnation, holder, channel, sequence, key }) {
-      if (holder !== rpc.incarnation) return;
-      channels.get(from)?.noteInvalidation({ incarnation, channel, sequence });
-      drop(key);
-    },
-
-    report: () => ({ copies: copies.size, hits }),
-
-    stop() {
-      stopRenewing();
-      copies.clear();
-    },
-  };
 }

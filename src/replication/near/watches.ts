@@ -65,7 +65,9 @@ export function createWatches(options: WatchesOptions): Watches {
   /** A peer that has been silent for longer than this is no longer notified. */
   const silenceMsMax = sizeOf(options.hooks ?? {}, "watcherSilenceMs");
   let lastId = 0;
-  options.hooks?.holds?.("near copies of others that were replaced", countReplaced);
+  options.hooks?.holds?.("near copies of others that were replaced", () =>
+    countReplaced(channels, options.store()),
+  );
 
   options.hooks?.witness?.meet({
     watchOf(peer, key) {
@@ -75,18 +77,6 @@ export function createWatches(options: WatchesOptions): Watches {
       return { life: options.rpc().incarnation, channel: id, sequence, isWatched: watched.has(key) };
     },
   });
-
-  function countReplaced(): number {
-    const store = options.store();
-    let count = 0;
-    for (const { watched } of channels.values()) {
-      for (const [key, version] of watched) {
-        const held = store.get(key);
-        if (held !== undefined && compareVersions(held.version, version) > 0) count++;
-      }
-    }
-    return count;
-  }
 
   function channelOf(peer: string, holder: number): Channel {
     const { monoMs } = clock.now();
@@ -160,4 +150,16 @@ export function createWatches(options: WatchesOptions): Watches {
       }
     },
   };
+}
+
+/** Counts the watches of versions that the store has replaced without sending an invalidation. */
+function countReplaced(channels: ReadonlyMap<string, Channel>, store: Store): number {
+  let count = 0;
+  for (const { watched } of channels.values()) {
+    for (const [key, version] of watched) {
+      const held = store.get(key);
+      if (held !== undefined && compareVersions(held.version, version) > 0) count++;
+    }
+  }
+  return count;
 }

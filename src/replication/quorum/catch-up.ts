@@ -76,105 +76,11 @@ export function createCatchUp(
   incarnations: Incarnations,
   needed = neededOf(membership.replication),
 ): CatchUpWatch {
-  const { replication } = membership;
-  /** With at most this many peers missing, every key still has `needed` other replicas that are not missing. */
-  const spare = replication - 1 - needed;
-
-  /**
-   * Whether the pull from the peer no longer counts, because another pull has shown a later incarnation of it.
-   * @param isAllNeeded true if all other replicas are needed, in which case pulls do not expire
-   */
-  function hasExpired(
-    peer: string,
-    pulled: Pulled,
-    others: readonly string[],
-    pulledFrom: Map<string, Pulled>,
-    isAllNeeded = spare === 0,
-  ): boolean {
-    if (isAllNeeded && membership.configuration.previous === null) return false;
-    return isOutdated(peer, pulled, others, pulledFrom);
-  }
+  const rules = new CatchUpRules(self, state, membership, needed);
 
   const gifts = new globalThis.Map<string, Pulled>();
   const progressed: (() => void)[] = [];
   let isFirst = false;
-
-  function missingOf({ catchUp }: CacheState): readonly string[] {
-    if (catchUp.isDone) return NONE;
-    const { pulledFrom } = catchUp;
-    const { others } = membership;
-    return others.filter((peer) => {
-      const pulled = pulledFrom.get(peer);
-      return (
-        pulled === undefined || pulled.missing.length > 0 || hasExpired(peer, pulled, others, pulledFrom)
-      );
-    });
-  }
-
-  function completed(current: CacheState): CacheState {
-    const { catchUp, membership: held } = current;
-    if (catchUp.isDone || held.votes.accepted !== null) return current;
-    const isEnough = hasPart(held.configuration, self)
-      ? missingOf(current).length <= spare
-      : isKnownToBeOut(current);
-    if (!isEnough) return current;
-    return withParts(current, { catchUp: { isDone: true, pulledFrom: catchUp.pulledFrom } });
-  }
-
-  function mayVoteEarly(key: string): boolean {
-    const { catchUp, membership: held } = state.deref();
-    if (held.votes.accepted !== null || !knowsVotes(catchUp.pulledFrom)) return false;
-    const { nodes, groups } = membership.quorumsOf(key);
-    return groups.every((places) => {
-      const replicas = places.map((place) => nodes[place] as string);
-      return !replicas.includes(self) || relies(replicas, needed, catchUp.pulledFrom);
-    });
-  }
-
-  /** Whether this node has valid pulls from enough members of the group, each of which could vote itself. */
-  function relies(group: readonly string[], enough: number, pulledFrom: Map<string, Pulled>): boolean {
-    const isAllNeeded = enough >= group.length - 1;
-    let relied = 0;
-    for (const giver of group) {
-      const pulled = pulledFrom.get(giver);
-      if (pulled === undefined || hasExpired(giver, pulled, group, pulledFrom, isAllNeeded)) continue;
-      if (isReliable(giver, pulled, group, enough)) relied++;
-    }
-    return relied >= enough;
-  }
-
-  function knowsVotes(pulledFrom: Map<string, Pulled>): boolean {
-    const { members, previous } = membership.configuration;
-    return [members, previous].every((group) => {
-      if (group === null || !includes(group, self)) return true;
-      return relies(
-        group.map(({ id }) => id),
-        neededOf(group.length),
-        pulledFrom,
-      );
-    });
-  }
-
-  /**
-   * Whether this node is certainly not a member, and so has nothing to catch up on. Its earlier incarnation could only have been
-   * in a newer configuration if a majority of the members had accepted that one, or moved to it.
-   */
-  function isKnownToBeOut({ catchUp }: CacheState): boolean {
-    const { members, previous } = membership.configuration;
-    const group = members.map(({ id }) => id);
-    return previous === null && relies(group, majorityOf(group.length), catchUp.pulledFrom);
-  }
-
-  function isBlank(): boolean {
-    const { isDone, pulledFrom } = state.deref().catchUp;
-    if (isDone) return false;
-    const { others } = membership;
-    let relied = 0;
-    for (const [giver, pulled] of pulledFrom) {
-      if (!pulled.missing.includes(giver) && !hasExpired(giver, pulled, others, pulledFrom)) relied++;
-    }
-    return relied < Math.max(1, needed);
-  }
 
   /** Whether the peer may know of an earlier incarnation of this node. */
   function mayRemember(peer: string): boolean {
@@ -196,14 +102,14 @@ export function createCatchUp(
     if (
       before !== undefined &&
       before.missing.length <= pulled.missing.length &&
-      !hasExpired(peer, before, membership.others, pulledFrom)
+      !rules.hasExpired(peer, before, membership.others, pulledFrom)
     ) {
       return;
     }
     state.swap((current) => {
       const { catchUp, membership: held } = current;
       const merged = isDone ? held.votes : mergeVotes(held.votes, votes);
-      return completed(
+      return rules.completed(
         withParts(current, {
           membership: merged === held.votes ? held : { ...held, votes: merged },
           catchUp: { isDone: catchUp.isDone, pulledFrom: catchUp.pulledFrom.set(peer, pulled) },
@@ -215,23 +121,23 @@ export function createCatchUp(
   // Pulls from the previous configuration covered other peers and keys, so they must be repeated.
   membership.onMove(() => gifts.clear());
   // A node that is the only replica of all its keys is caught up from the start.
-  state.swap(completed);
+  state.swap((current) => rules.completed(current));
 
   return {
     isDone: () => state.deref().catchUp.isDone,
-    mayVote: (key) => state.deref().catchUp.isDone || mayVoteEarly(key),
+    mayVote: (key) => state.deref().catchUp.isDone || rules.mayVoteEarly(key),
     mayVoteOnMembers() {
       const { isDone, pulledFrom } = state.deref().catchUp;
-      return isDone || knowsVotes(pulledFrom);
+      return isDone || rules.knowsVotes(pulledFrom);
     },
-    missing: () => missingOf(state.deref()),
+    missing: () => rules.missingOf(state.deref()),
     outdated() {
       const { isDone, pulledFrom } = state.deref().catchUp;
       if (isDone) return NONE;
       const { others } = membership;
       return others.filter((peer) => {
         const pulled = pulledFrom.get(peer);
-        return pulled !== undefined && hasExpired(peer, pulled, others, pulledFrom);
+        return pulled !== undefined && rules.hasExpired(peer, pulled, others, pulledFrom);
       });
     },
     notePulled(peer, pulled, votes) {
@@ -240,8 +146,8 @@ export function createCatchUp(
       if (!isFirst && state.deref().catchUp.isDone) isFirst = !membership.others.some(mayRemember);
       notifyProgress();
     },
-    isBlank,
-    reserves: () => (isBlank() ? [self, ...membership.others] : missingOf(state.deref())),
+    isBlank: () => rules.isBlank(),
+    reserves: () => (rules.isBlank() ? [self, ...membership.others] : rules.missingOf(state.deref())),
     lastGift: (peer) => gifts.get(peer),
     begin(asFirst) {
       isFirst = asFirst;
@@ -259,6 +165,119 @@ export function createCatchUp(
       state.swap((current) => withParts(current, { catchUp: { isDone: false, pulledFrom: Map() } }));
     },
   };
+}
+
+/** Decides which of the completed pulls count, and what they allow this node to vote on. */
+class CatchUpRules {
+  private readonly self: string;
+  private readonly state: Atom<CacheState>;
+  private readonly membership: Membership;
+  private readonly needed: number;
+  /** With at most this many peers missing, every key still has `needed` other replicas that are not missing. */
+  private readonly spare: number;
+
+  constructor(self: string, state: Atom<CacheState>, membership: Membership, needed: number) {
+    const { replication } = membership;
+    this.self = self;
+    this.state = state;
+    this.membership = membership;
+    this.needed = needed;
+    this.spare = replication - 1 - needed;
+  }
+
+  /**
+   * Whether the pull from the peer no longer counts, because another pull has shown a later incarnation of it.
+   * @param isAllNeeded true if all other replicas are needed, in which case pulls do not expire
+   */
+  hasExpired(
+    peer: string,
+    pulled: Pulled,
+    others: readonly string[],
+    pulledFrom: Map<string, Pulled>,
+    isAllNeeded = this.spare === 0,
+  ): boolean {
+    if (isAllNeeded && this.membership.configuration.previous === null) return false;
+    return isOutdated(peer, pulled, others, pulledFrom);
+  }
+
+  missingOf({ catchUp }: CacheState): readonly string[] {
+    if (catchUp.isDone) return NONE;
+    const { pulledFrom } = catchUp;
+    const { others } = this.membership;
+    return others.filter((peer) => {
+      const pulled = pulledFrom.get(peer);
+      return (
+        pulled === undefined || pulled.missing.length > 0 || this.hasExpired(peer, pulled, others, pulledFrom)
+      );
+    });
+  }
+
+  completed(current: CacheState): CacheState {
+    const { catchUp, membership: held } = current;
+    if (catchUp.isDone || held.votes.accepted !== null) return current;
+    const isEnough = hasPart(held.configuration, this.self)
+      ? this.missingOf(current).length <= this.spare
+      : this.isKnownToBeOut(current);
+    if (!isEnough) return current;
+    return withParts(current, { catchUp: { isDone: true, pulledFrom: catchUp.pulledFrom } });
+  }
+
+  mayVoteEarly(key: string): boolean {
+    const { state, membership, self, needed } = this;
+    const { catchUp, membership: held } = state.deref();
+    if (held.votes.accepted !== null || !this.knowsVotes(catchUp.pulledFrom)) return false;
+    const { nodes, groups } = membership.quorumsOf(key);
+    return groups.every((places) => {
+      const replicas = places.map((place) => nodes[place] as string);
+      return !replicas.includes(self) || this.relies(replicas, needed, catchUp.pulledFrom);
+    });
+  }
+
+  knowsVotes(pulledFrom: Map<string, Pulled>): boolean {
+    const { members, previous } = this.membership.configuration;
+    return [members, previous].every((group) => {
+      if (group === null || !includes(group, this.self)) return true;
+      return this.relies(
+        group.map(({ id }) => id),
+        neededOf(group.length),
+        pulledFrom,
+      );
+    });
+  }
+
+  isBlank(): boolean {
+    const { state, membership, needed } = this;
+    const { isDone, pulledFrom } = state.deref().catchUp;
+    if (isDone) return false;
+    const { others } = membership;
+    let relied = 0;
+    for (const [giver, pulled] of pulledFrom) {
+      if (!pulled.missing.includes(giver) && !this.hasExpired(giver, pulled, others, pulledFrom)) relied++;
+    }
+    return relied < Math.max(1, needed);
+  }
+
+  /** Whether this node has valid pulls from enough members of the group, each of which could vote itself. */
+  private relies(group: readonly string[], enough: number, pulledFrom: Map<string, Pulled>): boolean {
+    const isAllNeeded = enough >= group.length - 1;
+    let relied = 0;
+    for (const giver of group) {
+      const pulled = pulledFrom.get(giver);
+      if (pulled === undefined || this.hasExpired(giver, pulled, group, pulledFrom, isAllNeeded)) continue;
+      if (isReliable(giver, pulled, group, enough)) relied++;
+    }
+    return relied >= enough;
+  }
+
+  /**
+   * Whether this node is certainly not a member, and so has nothing to catch up on. Its earlier incarnation could only have been
+   * in a newer configuration if a majority of the members had accepted that one, or moved to it.
+   */
+  private isKnownToBeOut({ catchUp }: CacheState): boolean {
+    const { members, previous } = this.membership.configuration;
+    const group = members.map(({ id }) => id);
+    return previous === null && this.relies(group, majorityOf(group.length), catchUp.pulledFrom);
+  }
 }
 
 /** Returns how many other members a node must pull from, in a group whose writes need a majority. */

@@ -19,11 +19,11 @@ import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import type { BackgroundKit } from "./background.ts";
-import { createDueRecords } from "./due-records.ts";
-import { createEarlyEnd } from "./early-end.ts";
+import { createDueRecords, type DueRecords } from "./due-records.ts";
+import { createEarlyEnd, type EarlyEnd } from "./early-end.ts";
 import { firstOf, push, SettleBatch } from "./settle-batch.ts";
 import { type Settled, SettledRecords } from "./settled-records.ts";
-import { createShortSteps, PAUSE_MS } from "./short-steps.ts";
+import { createShortSteps, PAUSE_MS, type ShortSteps } from "./short-steps.ts";
 import { compareMaybeVersions, compareVersions } from "../../base/version.ts";
 import { recordsOf } from "../../base/state.ts";
 import { HEAP_BYTES } from "../../storage/store/heap-room.ts";
@@ -44,47 +44,107 @@ export interface CollectionStep {
 
 /** Returns a function to call periodically. Each call settles due records and drops settled ones, in a step of bounded length. */
 export function createTombstoneCollection(kit: BackgroundKit): () => CollectionStep {
-  const { clock, timing, ttl, self, state, store, membership, incarnations, catchUp, rpc, hooks } = kit;
-  const settled = new SettledRecords(sizeOf(hooks, "placesPerTrim"));
-  const pageLength = sizeOf(hooks, "recordsPerSettling");
+  const collector = new TombstoneCollector(kit);
+  return () => collector.step();
+}
+
+class TombstoneCollector {
+  private readonly kit: BackgroundKit;
+  private readonly settled: SettledRecords;
+  private readonly pageLength: number;
   /** The limit on records dropped in one step. The clock is checked after every `togetherMax` of them. */
-  const droppedMax = sizeOf(hooks, "dropsPerStep");
-  const togetherMax = sizeOf(hooks, "dropsTogether");
+  private readonly droppedMax: number;
+  private readonly togetherMax: number;
   /** The clock is also checked after skipping this many records that were replaced since they were settled. */
-  const replacedMax = sizeOf(hooks, "replacedPerStep");
-  const steps = createShortSteps(clock, timing.graceMs / 16);
-  const early = createEarlyEnd(kit);
-  const due = createDueRecords(kit, steps, isDue, (nowMs) => {
-    const endMs = nowMs - timing.graceMs / 2;
-    return early.isDue(0)
-      ? { valueEndMs: nowMs, tombstoneEndMs: Number.MAX_VALUE }
-      : { valueEndMs: endMs, tombstoneEndMs: endMs };
-  });
-  let batch: SettleBatch | null = null;
-  let lastSettledMs = -Infinity;
-  hooks.holds?.("records past their use", countLate);
+  private readonly replacedMax: number;
+  private readonly steps: ShortSteps;
+  private readonly early: EarlyEnd;
+  private readonly due: DueRecords;
+  private batch: SettleBatch | null = null;
+  private lastSettledMs = -Infinity;
 
-  const { fence } = kit;
-  const isFenced = (): boolean => fence !== undefined && fence.seal() !== null;
-  const othersOf = (key: string): readonly string[] => replicasOf(key).filter((replica) => replica !== self);
-
-  function replicasOf(key: string): readonly string[] {
-    const replicas = membership.ownersOf(key);
-    return isFenced() ? replicas.filter((replica) => fence?.excludes(replica) !== true) : replicas;
+  constructor(kit: BackgroundKit) {
+    const { hooks, clock, timing, fence, membership } = kit;
+    this.kit = kit;
+    this.settled = new SettledRecords(sizeOf(hooks, "placesPerTrim"));
+    this.pageLength = sizeOf(hooks, "recordsPerSettling");
+    this.droppedMax = sizeOf(hooks, "dropsPerStep");
+    this.togetherMax = sizeOf(hooks, "dropsTogether");
+    this.replacedMax = sizeOf(hooks, "replacedPerStep");
+    this.steps = createShortSteps(clock, timing.graceMs / 16);
+    this.early = createEarlyEnd(kit);
+    this.due = createDueRecords(
+      kit,
+      this.steps,
+      (record, nowMs) => this.isDue(record, nowMs),
+      (nowMs) => {
+        const endMs = nowMs - timing.graceMs / 2;
+        return this.early.isDue(0)
+          ? { valueEndMs: nowMs, tombstoneEndMs: Number.MAX_VALUE }
+          : { valueEndMs: endMs, tombstoneEndMs: endMs };
+      },
+    );
+    hooks.holds?.("records past their use", () => this.countLate());
+    membership.onMove(() => this.startOver());
+    fence?.onLift(() => this.startOver());
+    kit.onStop(() => this.giveUp());
   }
 
-  function isDue(record: CacheRecord, nowMs: number): boolean {
+  step(): CollectionStep {
+    const { membership, catchUp, timing, clock } = this.kit;
+    if (membership.configuration.previous !== null || !catchUp.isDone()) {
+      this.giveUp();
+      return { dropped: 0, isMore: false };
+    }
+    this.steps.begin();
+    // Give up on replicas that have not responded by now. Their records are retried in the next scan.
+    if (this.batch !== null && this.batch.sinceMs + timing.expiryMs <= clock.now().monoMs) {
+      const last = this.batch;
+      last.end();
+      this.conclude(last);
+    }
+    this.early.goOn(this.settled.oldest());
+    const { dropped, isMore, isWaiting = false } = this.dropSettled();
+    if (this.due.found.length === 0 && this.batch === null) this.due.begin();
+    const isLooking = this.due.goOn();
+    this.askNext();
+    this.steps.end();
+    return {
+      dropped,
+      isMore: isMore || isLooking || this.mayAsk(),
+      isWaiting: isWaiting || this.early.isWaiting() || this.due.isUnderWay(),
+    };
+  }
+
+  private isFenced(): boolean {
+    return (this.kit.fence?.seal() ?? null) !== null;
+  }
+
+  private othersOf(key: string): readonly string[] {
+    return this.replicasOf(key).filter((replica) => replica !== this.kit.self);
+  }
+
+  private replicasOf(key: string): readonly string[] {
+    const replicas = this.kit.membership.ownersOf(key);
+    return this.isFenced()
+      ? replicas.filter((replica) => this.kit.fence?.excludes(replica) !== true)
+      : replicas;
+  }
+
+  private isDue(record: CacheRecord, nowMs: number): boolean {
+    const { timing, self } = this.kit;
     const { key, version, expireAtMs } = record;
-    const isEarly = early.isUseless(record, nowMs);
-    if ((!isEarly && expireAtMs + timing.graceMs / 2 > nowMs) || settled.isSettled(key, version))
+    const isEarly = this.early.isUseless(record, nowMs);
+    if ((!isEarly && expireAtMs + timing.graceMs / 2 > nowMs) || this.settled.isSettled(key, version))
       return false;
-    const place = replicasOf(key).indexOf(self);
+    const place = this.replicasOf(key).indexOf(self);
     if (place < 0) return false;
-    return expireAtMs + (place + 0.5) * timing.graceMs <= nowMs || (isEarly && early.isDue(place));
+    return expireAtMs + (place + 0.5) * timing.graceMs <= nowMs || (isEarly && this.early.isDue(place));
   }
 
   /** Counts the records that should have been settled or dropped by now, had all replicas been reachable in recent rounds. */
-  function countLate(): number {
+  private countLate(): number {
+    const { timing, state, hooks, ttl, clock, membership, self } = this.kit;
     const { graceMs, expiryMs } = timing;
     const records = recordsOf(state).observed();
     const roundMs = Math.floor(records.size / sizeOf(hooks, "recordsPerLook")) * PAUSE_MS;
@@ -93,11 +153,11 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
     // A backlog from a replica's absence takes one round trip per page, so it is not overdue while it shrinks.
-    const isWorking = batch !== null && clock.now().monoMs - lastSettledMs < expiryMs;
+    const isWorking = this.batch !== null && clock.now().monoMs - this.lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
-      const sinceMs = settled.sinceMs(key, version);
+      const sinceMs = this.settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);
       // Replicas of lower rank start later, and may have only just started.
       const graces = place === 0 ? 0.5 : place + 1;
@@ -108,58 +168,60 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return count;
   }
 
-  function mayAsk(): boolean {
-    return batch === null && due.found.length > 0 && settled.length < SETTLED_MAX;
+  private mayAsk(): boolean {
+    return this.batch === null && this.due.found.length > 0 && this.settled.length < SETTLED_MAX;
   }
 
   /**
    * Starts settling the next due records. Keys with a single replica settle at once, so the loop continues while the step has
    * time.
    */
-  function askNext(): void {
-    while (mayAsk() && !steps.isLong()) {
-      const first = firstOf(kit, due.found);
-      due.found = due.found.slice(first.length);
+  private askNext(): void {
+    while (this.mayAsk() && !this.steps.isLong()) {
+      const first = firstOf(this.kit, this.due.found);
+      this.due.found = this.due.found.slice(first.length);
       // Skip records that were replaced or dropped since they were found, so that they do not spread again.
-      const held = state.deref().records;
+      const held = this.kit.state.deref().records;
       const records = first.filter(
         ({ key, version }) => compareMaybeVersions(held.get(key)?.version ?? null, version) === 0,
       );
       if (records.length === 0) continue;
-      const next = new SettleBatch(kit, records, othersOf, () => {
-        conclude(next);
-        steps.begin();
+      const othersOf = (key: string): readonly string[] => this.othersOf(key);
+      const next = new SettleBatch(this.kit, records, othersOf, () => {
+        this.conclude(next);
+        this.steps.begin();
         // Continue the scan now. It has already waited for this response, and should not also wait for the next step.
-        while (due.found.length === 0 && !steps.isLong() && due.goOn());
-        askNext();
-        steps.end();
+        while (this.due.found.length === 0 && !this.steps.isLong() && this.due.goOn());
+        this.askNext();
+        this.steps.end();
       });
-      batch = next;
-      if (!next.start()) conclude(next);
+      this.batch = next;
+      if (!next.start()) this.conclude(next);
     }
   }
 
-  function conclude({ records, answers }: SettleBatch): void {
-    batch = null;
-    const { monoMs } = clock.now();
+  private conclude({ records, answers }: SettleBatch): void {
+    this.batch = null;
+    const { monoMs } = this.kit.clock.now();
     for (const { key, version } of records) {
-      const isHeldByAll = othersOf(key).every((replica) => {
+      const isHeldByAll = this.othersOf(key).every((replica) => {
         const answer = answers.get(replica);
-        if (answer === undefined || answer.incarnation < incarnations.latestOf(replica)) return false;
+        if (answer === undefined || answer.incarnation < this.kit.incarnations.latestOf(replica))
+          return false;
         return !answer.refused.includes(key);
       });
       if (!isHeldByAll) continue;
-      settled.add({ key, version, sinceMs: monoMs });
-      lastSettledMs = monoMs;
+      this.settled.add({ key, version, sinceMs: monoMs });
+      this.lastSettledMs = monoMs;
     }
   }
 
   /** Drops the records that were settled long enough ago that no older version can be in flight, while the step has time. */
-  function dropSettled(): CollectionStep {
+  private dropSettled(): CollectionStep {
     let dropped = 0;
     let isMore = true;
-    while (isMore && dropped < droppedMax && !steps.isLong()) {
-      const next = dropSome();
+    while (isMore && dropped < this.droppedMax && !this.steps.isLong()) {
+      const next = this.dropSome();
       dropped += next.dropped;
       if (next.isWaiting === true) return { ...next, dropped };
       ({ isMore } = next);
@@ -167,7 +229,8 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return { dropped, isMore };
   }
 
-  function dropSome(): CollectionStep {
+  private dropSome(): CollectionStep {
+    const { ttl, clock, state, timing } = this.kit;
     const nowMs = ttl.nowMs();
     const { monoMs } = clock.now();
     const { records } = state.deref();
@@ -175,10 +238,10 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     let replaced = 0;
     let isMore = false;
     // With a fence, waiting is not enough: only a barrier shows that the other nodes still have it.
-    const waitMs = isFenced() ? Infinity : timing.graceMs / 2;
-    for (const entry of settled.entries()) {
-      if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= early.settledUntilMs()) break;
-      isMore = dropped.length === togetherMax || replaced === replacedMax;
+    const waitMs = this.isFenced() ? Infinity : timing.graceMs / 2;
+    for (const entry of this.settled.entries()) {
+      if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= this.early.settledUntilMs()) break;
+      isMore = dropped.length === this.togetherMax || replaced === this.replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
       // Discard the entry if its record was replaced, or its evicted value came back from a peer. It would block later barriers.
@@ -187,32 +250,32 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
         isLive(record, nowMs) ||
         compareVersions(record.version, entry.version) !== 0
       ) {
-        settled.delete(entry.key);
+        this.settled.delete(entry.key);
         replaced++;
-      } else if (kit.evictions?.isPending(entry.key) === true) {
+      } else if (this.kit.evictions?.isPending(entry.key) === true) {
         // Wait until the eviction is logged, or replaying the write-ahead log would bring the value back.
-        return { dropped: forget(dropped), isMore: false, isWaiting: true };
-      } else if (record.expireAtMs + timing.graceMs <= nowMs || early.isUseless(record, nowMs)) {
-        settled.delete(entry.key);
+        return { dropped: this.forget(dropped), isMore: false, isWaiting: true };
+      } else if (record.expireAtMs + timing.graceMs <= nowMs || this.early.isUseless(record, nowMs)) {
+        this.settled.delete(entry.key);
         dropped.push(entry);
       }
     }
-    return { dropped: forget(dropped), isMore };
+    return { dropped: this.forget(dropped), isMore };
   }
 
   /** Drops the records at all replicas. Returns how many this node has dropped. */
-  function forget(dropped: readonly Settled[]): number {
-    settled.trim();
+  private forget(dropped: readonly Settled[]): number {
+    const { hooks, rpc, store, incarnation } = this.kit;
+    this.settled.trim();
     if (dropped.length === 0) return 0;
     const byReplica = new Map<string, HeldVersion[]>();
     for (const { key, version } of dropped) {
-      for (const replica of othersOf(key)) push(byReplica, replica, { key, version });
+      for (const replica of this.othersOf(key)) push(byReplica, replica, { key, version });
     }
     hooks.sometimes("forgotten-together");
-    const { incarnation } = kit;
     for (const [replica, held] of byReplica) {
-      for (let start = 0; start < held.length; start += pageLength) {
-        const page = held.slice(start, start + pageLength);
+      for (let start = 0; start < held.length; start += this.pageLength) {
+        const page = held.slice(start, start + this.pageLength);
         const request = rpc.nextRequest();
         rpc.send(replica, rpc.encode({ type: "forget", incarnation, request, held: page }));
       }
@@ -220,45 +283,16 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return store.drop(dropped);
   }
 
-  function giveUp(): void {
-    early.giveUp();
-    batch?.end();
-    batch = null;
-    due.giveUp();
+  private giveUp(): void {
+    this.early.giveUp();
+    this.batch?.end();
+    this.batch = null;
+    this.due.giveUp();
   }
 
   /** Discards all confirmations, because the set of replicas has changed. */
-  function startOver(): void {
-    giveUp();
-    settled.clear();
+  private startOver(): void {
+    this.giveUp();
+    this.settled.clear();
   }
-
-  membership.onMove(startOver);
-  fence?.onLift(startOver);
-  kit.onStop(giveUp);
-
-  return () => {
-    if (membership.configuration.previous !== null || !catchUp.isDone()) {
-      giveUp();
-      return { dropped: 0, isMore: false };
-    }
-    steps.begin();
-    // Give up on replicas that have not responded by now. Their records are retried in the next scan.
-    if (batch !== null && batch.sinceMs + timing.expiryMs <= clock.now().monoMs) {
-      const last = batch;
-      last.end();
-      conclude(last);
-    }
-    early.goOn(settled.oldest());
-    const { dropped, isMore, isWaiting = false } = dropSettled();
-    if (due.found.length === 0 && batch === null) due.begin();
-    const isLooking = due.goOn();
-    askNext();
-    steps.end();
-    return {
-      dropped,
-      isMore: isMore || isLooking || mayAsk(),
-      isWaiting: isWaiting || early.isWaiting() || due.isUnderWay(),
-    };
-  };
 }

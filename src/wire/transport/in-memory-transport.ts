@@ -34,8 +34,7 @@ interface Endpoint {
   reset: ((peer: string) => void) | null;
 }
 
-/** @throws InvalidArgumentError if `nodes` is missing or an option is invalid */
-export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemoryNetwork {
+function requireNetworkOptions(options: InMemoryNetworkOptions): void {
   requireOptions("", options, ["nodes", "clock", "latencyMs"]);
   const { nodes, latencyMs = 0 } = options ?? {};
   if (!Array.isArray(nodes) || nodes.some((node) => typeof node !== "string")) {
@@ -49,6 +48,12 @@ export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemory
     const problem = `option latencyMs: expected whole milliseconds, got ${describe(latencyMs)}`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
+}
+
+/** @throws InvalidArgumentError if `nodes` is missing or an option is invalid */
+export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemoryNetwork {
+  requireNetworkOptions(options);
+  const { nodes, latencyMs = 0 } = options;
   const clock = latencyMs === 0 ? null : (options.clock ?? createSystemClock());
   const endpoints = new Map<string, Endpoint>();
   const starts = new Map<string, number>();

@@ -8,7 +8,7 @@ import {
   type RequestMessage,
 } from "../../base/messages.ts";
 import { involvesLongValues, type LongValueOptions, LongValues } from "./long-values.ts";
-import { createPendingCalls } from "./pending-calls.ts";
+import { createPendingCalls, type PendingCalls } from "./pending-calls.ts";
 import { Outgoing } from "./outgoing.ts";
 import type { Transport } from "./transport.ts";
 import type { Codec } from "../codec.ts";
@@ -117,94 +117,221 @@ export interface RpcOptions {
 }
 
 export function createRpc(options: RpcOptions): Rpc {
-  const { transport, codec, incarnations, membership, answer, onBehind, onRejected, onWork } = options;
-  const { fence } = options;
-  let peers = new Set(transport.peers);
-  const pending = createPendingCalls<PendingCall>(options.slotsMax);
-  /** For each peer that has sent a frame, the latest wire version that both nodes support. */
-  const spoken = new Map<string, number>();
-  /** For each peer, the bound set by `ignoreUpTo`. */
-  const ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
-  let isStopped = false;
-  /** Created when the first long value is sent or received. */
-  let longValues: LongValues | null = null;
+  // Policies may destructure or spread their `Rpc`, so it is a plain object of standalone functions.
+  const rpc: Omit<Rpc, "unanswered"> & { incarnation: number; lastRequest: number } = {
+    incarnation: options.incarnation,
+    become(incarnation) {
+      rpc.incarnation = incarnation;
+    },
+    nextRequest: () => ++rpc.lastRequest,
+    encode: (message) => endpoint.encode(message),
+    inThisLife: (message) => endpoint.inThisLife(message),
+    send: (to, message) => endpoint.send(to, message),
+    tellLives: (peer) => endpoint.tellLives(peer),
+    expect: (request, call) => endpoint.pending.set(request, call),
+    forget: (request) => endpoint.pending.delete(request),
+    // A stopped node has dropped its calls but sends nothing, so report them as awaited.
+    awaits: (request) => endpoint.isStopped || endpoint.pending.get(request) !== undefined,
+    lastRequest: 0,
+    unansweredUpTo: (request, monoMs) =>
+      request === Infinity && monoMs === Infinity
+        ? endpoint.pending.size
+        : endpoint.pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
+    ask: (peer, request) => endpoint.ask(peer, request),
+    ignoreUpTo: (peer, incarnation, request) => endpoint.ignoreUpTo(peer, incarnation, request),
+    ignoredOf: (peer) => endpoint.ignored.get(peer),
+    deliver: (from, reply) => endpoint.take(from, endpoint.inThisLife(reply)),
+    stop: () => endpoint.stop(),
+  };
+  const endpoint = new RpcEndpoint(options, rpc);
+  return Object.defineProperty(rpc, "unanswered", UNANSWERED) as Rpc;
+}
 
-  function longValuesFor(message: Message): LongValues | null {
+/** Encodes and sends this node's messages, and dispatches the frames that arrive. */
+class RpcEndpoint {
+  private readonly options: RpcOptions;
+  private readonly rpc: Pick<Rpc, "incarnation" | "nextRequest">;
+  private peers: Set<string>;
+  readonly pending: PendingCalls<PendingCall>;
+  /** For each peer that has sent a frame, the latest wire version that both nodes support. */
+  private readonly spoken = new Map<string, number>();
+  /** For each peer, the bound set by `ignoreUpTo`. */
+  readonly ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
+  isStopped = false;
+  /** Created when the first long value is sent or received. */
+  private longValues: LongValues | null = null;
+
+  constructor(options: RpcOptions, rpc: Pick<Rpc, "incarnation" | "nextRequest">) {
+    const { transport, membership, incarnations } = options;
+    this.options = options;
+    this.rpc = rpc;
+    this.peers = new Set(transport.peers);
+    this.pending = createPendingCalls<PendingCall>(options.slotsMax);
+    membership.onMove(() => {
+      for (const call of this.pending.all()) call.onMove?.();
+    });
+    transport.onPeers?.((present) => {
+      this.peers = new Set(present);
+    });
+    transport.onFrame((from, frame) => this.receive(from, frame));
+    transport.onReset((peer) => {
+      if (this.isStopped) return;
+      // The peer may come back with an earlier release.
+      this.spoken.delete(peer);
+      this.longValues?.forget(peer);
+      incarnations.noteDown(peer);
+      for (const call of this.pending.all()) call.onReset(peer);
+    });
+  }
+
+  inThisLife<Said extends Message>(message: Said): Said {
+    const { incarnation } = this.rpc;
+    return message.incarnation === incarnation ? message : { ...message, incarnation };
+  }
+
+  encode(message: Message): Outgoing {
+    return new Outgoing(this.options.codec, this.inThisLife(message), this.options.membership.epoch);
+  }
+
+  send(to: string, message: Outgoing): void {
+    if (this.isStopped) return;
+    this.transmit(to, this.longValuesFor(message.message)?.shorten(to, message) ?? message);
+  }
+
+  take(from: string, reply: ReplyMessage): void {
+    const { incarnation } = this.rpc;
+    this.options.incarnations.learnAll(reply.known);
+    // The reply revealed a later incarnation of this node, which has therefore started a new one.
+    if (this.rpc.incarnation !== incarnation) return;
+    if (reply.type === "configuration") this.options.membership.adopt(reply.configuration);
+    this.pending.get(reply.request)?.onReply(from, reply);
+  }
+
+  tellLives(peer: string): void {
+    const { incarnation } = this.rpc;
+    const { incarnations } = this.options;
+    const requester = incarnations.latestOf(peer);
+    const known = incarnations.restarted;
+    this.send(peer, this.encode({ type: "pong", incarnation, request: 0, requester, known }));
+  }
+
+  ask(peer: string, request: RequestMessage): Promise<ReplyMessage> {
+    return new Promise((resolve, reject) => {
+      this.pending.set(request.request, {
+        onReply: (from, reply) => {
+          if (from !== peer) return;
+          this.pending.delete(request.request);
+          resolve(reply);
+        },
+        onReset: (gone) => {
+          if (gone !== peer) return;
+          this.pending.delete(request.request);
+          reject(new ConnectionResetError(peer));
+        },
+      });
+      this.send(peer, this.encode(request));
+    });
+  }
+
+  ignoreUpTo(peer: string, incarnation: number, request: number): void {
+    const last = this.ignored.get(peer);
+    const isLater =
+      last === undefined ||
+      incarnation > last.incarnation ||
+      (incarnation === last.incarnation && request > last.request);
+    if (isLater) this.ignored.set(peer, { incarnation, request });
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.pending.clear();
+  }
+
+  private longValuesFor(message: Message): LongValues | null {
+    const { options, rpc } = this;
+    const { transport, incarnations } = this.options;
     if (!involvesLongValues(message) || options.longValues === undefined) return null;
-    return (longValues ??= new LongValues(
+    return (this.longValues ??= new LongValues(
       {
         self: transport.self,
         incarnation: () => rpc.incarnation,
         latestOf: (peer) => incarnations.latestOf(peer),
-        encode,
-        transmit,
-        handle(from, whole, epoch) {
+        encode: (message) => this.encode(message),
+        transmit: (to, message) => this.transmit(to, message),
+        handle: (from, whole, epoch) => {
           // Repeat the checks, because the message may have been held back.
-          if (!isStopped && peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
-            handle(from, whole, epoch);
+          if (!this.isStopped && this.peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
+            this.handle(from, whole, epoch);
         },
       },
       options.longValues,
     ));
   }
 
-  function receive(from: string, frame: Uint8Array): void {
-    if (isStopped) return;
-    if (!peers.has(from)) {
+  private receive(from: string, frame: Uint8Array): void {
+    const { onRejected, onWork, codec, fence, incarnations, membership, onBehind } = this.options;
+    if (this.isStopped) return;
+    if (!this.peers.has(from)) {
       onRejected(from, "unknown-node");
       return;
     }
     onWork?.(0, frame.length);
-    const message = decoded(from, frame);
+    const message = this.decoded(from, frame);
     if (message === null) return;
     const { epoch } = codec;
     const isAnswer = isReply(message);
     if (fence !== undefined && fence.epochFor(from) !== null) {
       // Only a response shows that messages pass in both directions again.
-      if (!isAnswer) return probe(from, message);
+      if (!isAnswer) return this.probe(from, message);
       fence.lift();
     }
     // Learn the sender's incarnation first, because replies must report it and quorums must take it into account.
     if (!incarnations.hear(from, message.incarnation)) {
-      refuseFormerIncarnation(from, message);
+      this.refuseFormerIncarnation(from, message);
       return;
     }
-    if (spoken.get(from) !== codec.spoken) spoken.set(from, codec.spoken);
+    if (this.spoken.get(from) !== codec.spoken) this.spoken.set(from, codec.spoken);
     if (epoch > membership.epoch) onBehind(from);
-    const long = longValuesFor(message);
-    if (long === null) handle(from, message, epoch);
+    const long = this.longValuesFor(message);
+    if (long === null) this.handle(from, message, epoch);
     else long.receive(from, message, epoch);
   }
 
   /** Pings a fenced peer that has sent a request. Its own pings get a response, because it may have fenced this node too. */
-  function probe(peer: string, request: RequestMessage): void {
-    const pong = request.type === "ping" ? answer(peer, request) : null;
-    if (pong !== null) transmit(peer, encode(pong));
-    transmit(peer, encode({ type: "ping", incarnation: rpc.incarnation, request: rpc.nextRequest() }));
+  private probe(peer: string, request: RequestMessage): void {
+    const pong = request.type === "ping" ? this.options.answer(peer, request) : null;
+    if (pong !== null) this.transmit(peer, this.encode(pong));
+    const { rpc } = this;
+    this.transmit(
+      peer,
+      this.encode({ type: "ping", incarnation: rpc.incarnation, request: rpc.nextRequest() }),
+    );
   }
 
-  function handle(from: string, message: Message, epoch: number): void {
-    if (isReply(message)) settle(from, message);
-    else if (!isIgnored(from, message)) {
-      const reply = epoch === membership.epoch ? answer(from, message) : answerAcross(from, message, epoch);
-      if (reply !== null) send(from, encode(reply));
+  private handle(from: string, message: Message, epoch: number): void {
+    const { membership, answer } = this.options;
+    if (isReply(message)) this.settle(from, message);
+    else if (!this.isIgnored(from, message)) {
+      const reply =
+        epoch === membership.epoch ? answer(from, message) : this.answerAcross(from, message, epoch);
+      if (reply !== null) this.send(from, this.encode(reply));
     }
   }
 
-  function decoded(from: string, frame: Uint8Array): Message | null {
+  private decoded(from: string, frame: Uint8Array): Message | null {
     try {
-      return codec.decode(frame);
+      return this.options.codec.decode(frame);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      onRejected(from, error);
+      this.options.onRejected(from, error);
       return null;
     }
   }
 
-  function isIgnored(from: string, message: RequestMessage): boolean {
-    if (ignored.size === 0) return false;
+  private isIgnored(from: string, message: RequestMessage): boolean {
+    if (this.ignored.size === 0) return false;
     const { type, incarnation, request } = message;
-    const last = ignored.get(from);
+    const last = this.ignored.get(from);
     if (last?.incarnation !== incarnation || request > last.request) return false;
     return type === "store" || type === "erase" || type === "settle" || type === "policy";
   }
@@ -213,140 +340,46 @@ export function createRpc(options: RpcOptions): Rpc {
    * Handles a request from another epoch. An older one is rejected with the current configuration, so that handovers stay
    * complete. A newer one is dropped, since the sender retries. Questions are not retried, so they are rejected in both cases.
    */
-  function answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
-    if (!dependsOnEpoch(request)) return answer(from, request);
+  private answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
+    if (!dependsOnEpoch(request)) return this.options.answer(from, request);
     const isRepeated = request.type !== "policy" || !isQuestion(request);
-    return epoch > membership.epoch && isRepeated ? null : refusal(request);
+    return epoch > this.options.membership.epoch && isRepeated ? null : this.refusal(request);
   }
 
-  function refusal({ request, incarnation: requester }: RequestMessage): ReplyMessage {
-    const { configuration } = membership;
-    const head = { incarnation: rpc.incarnation, request, requester, known: incarnations.restarted };
-    return { type: "configuration", ...head, configuration };
+  private refusal({ request, incarnation: requester }: RequestMessage): ReplyMessage {
+    const { configuration } = this.options.membership;
+    const { incarnation } = this.rpc;
+    const known = this.options.incarnations.restarted;
+    return { type: "configuration", incarnation, request, requester, known, configuration };
   }
 
   /**
    * Treats a message from an ended incarnation as lost. If the sender is alive, it has chosen too low an incarnation number, and
    * learns that from the rejection.
    */
-  function refuseFormerIncarnation(from: string, message: Message): void {
-    onRejected(from, "former-life");
+  private refuseFormerIncarnation(from: string, message: Message): void {
+    this.options.onRejected(from, "former-life");
     if (isReply(message)) {
-      if (message.requester === rpc.incarnation) pending.get(message.request)?.onOutdated?.(from);
+      if (message.requester === this.rpc.incarnation) this.pending.get(message.request)?.onOutdated?.(from);
     } else if (message.type === "ping" || dependsOnEpoch(message)) {
-      send(from, encode(refusal(message)));
+      this.send(from, this.encode(this.refusal(message)));
     }
   }
 
-  function inThisLife<Said extends Message>(message: Said): Said {
-    const { incarnation } = rpc;
-    return message.incarnation === incarnation ? message : { ...message, incarnation };
-  }
-
-  function encode(message: Message): Outgoing {
-    return new Outgoing(codec, inThisLife(message), membership.epoch);
-  }
-
-  function send(to: string, message: Outgoing): void {
-    if (isStopped) return;
-    transmit(to, longValuesFor(message.message)?.shorten(to, message) ?? message);
-  }
-
-  function transmit(to: string, message: Outgoing): void {
+  private transmit(to: string, message: Outgoing): void {
+    const { fence, codec, onWork, transport } = this.options;
     const fencedIn = fence?.epochFor(to) ?? null;
     if (fencedIn !== null && message.message.type !== "ping" && message.message.type !== "pong") return;
     const sent = fencedIn === null ? message : new Outgoing(codec, message.message, fencedIn);
-    const frame = sent.frameIn(spoken.get(to));
+    const frame = sent.frameIn(this.spoken.get(to));
     onWork?.(0, frame.length);
     transport.send(to, frame);
   }
 
-  function settle(from: string, reply: ReplyMessage): void {
+  private settle(from: string, reply: ReplyMessage): void {
     // Ignore replies to this node's earlier incarnations, whose request numbers may collide with current ones.
-    if (reply.requester === rpc.incarnation) take(from, reply);
+    if (reply.requester === this.rpc.incarnation) this.take(from, reply);
   }
-
-  function take(from: string, reply: ReplyMessage): void {
-    const { incarnation } = rpc;
-    incarnations.learnAll(reply.known);
-    // The reply revealed a later incarnation of this node, which has therefore started a new one.
-    if (rpc.incarnation !== incarnation) return;
-    if (reply.type === "configuration") membership.adopt(reply.configuration);
-    pending.get(reply.request)?.onReply(from, reply);
-  }
-
-  membership.onMove(() => {
-    for (const call of pending.all()) call.onMove?.();
-  });
-  transport.onPeers?.((present) => {
-    peers = new Set(present);
-  });
-  transport.onFrame(receive);
-  transport.onReset((peer) => {
-    if (isStopped) return;
-    // The peer may come back with an earlier release.
-    spoken.delete(peer);
-    longValues?.forget(peer);
-    incarnations.noteDown(peer);
-    for (const call of pending.all()) call.onReset(peer);
-  });
-
-  const rpc: Omit<Rpc, "unanswered"> & { incarnation: number; lastRequest: number } = {
-    incarnation: options.incarnation,
-    become(incarnation) {
-      rpc.incarnation = incarnation;
-    },
-    nextRequest: () => ++rpc.lastRequest,
-    encode,
-    inThisLife,
-    send,
-    tellLives(peer) {
-      const { incarnation } = rpc;
-      const requester = incarnations.latestOf(peer);
-      send(peer, encode({ type: "pong", incarnation, request: 0, requester, known: incarnations.restarted }));
-    },
-    expect: (request, call) => pending.set(request, call),
-    forget: (request) => pending.delete(request),
-    // A stopped node has dropped its calls but sends nothing, so report them as awaited.
-    awaits: (request) => isStopped || pending.get(request) !== undefined,
-    lastRequest: 0,
-    unansweredUpTo: (request, monoMs) =>
-      request === Infinity && monoMs === Infinity
-        ? pending.size
-        : pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
-    ask(peer, request) {
-      return new Promise((resolve, reject) => {
-        pending.set(request.request, {
-          onReply(from, reply) {
-            if (from !== peer) return;
-            pending.delete(request.request);
-            resolve(reply);
-          },
-          onReset(gone) {
-            if (gone !== peer) return;
-            pending.delete(request.request);
-            reject(new ConnectionResetError(peer));
-          },
-        });
-        send(peer, encode(request));
-      });
-    },
-    ignoreUpTo(peer, incarnation, request) {
-      const last = ignored.get(peer);
-      const isLater =
-        last === undefined ||
-        incarnation > last.incarnation ||
-        (incarnation === last.incarnation && request > last.request);
-      if (isLater) ignored.set(peer, { incarnation, request });
-    },
-    ignoredOf: (peer) => ignored.get(peer),
-    deliver: (from, reply) => take(from, inThisLife(reply)),
-    stop() {
-      isStopped = true;
-      pending.clear();
-    },
-  };
-  return Object.defineProperty(rpc, "unanswered", UNANSWERED) as Rpc;
 }
 
 /** One getter for all nodes. A getter in the literal would turn each `rpc` into a hash table in V8. */
