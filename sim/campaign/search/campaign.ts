@@ -6,6 +6,7 @@ import { type Batch, batchesOf, without } from "./batches.ts";
 import { guidedSeed } from "./guided/guide.ts";
 import { type Executor, createLocalExecutor } from "./executor.ts";
 import {
+  type CampaignEnd,
   type CampaignReport,
   type CampaignRow,
   createLedger,
@@ -113,233 +114,247 @@ const STOP_PATIENCE_MS = 3000;
 
 /** Runs every job with every seed. @throws FullDiskError */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
-  const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
-  const { signal, timeBudgetMs, known, earlier, workers, systemsModule = builtModule("systems") } = options;
-  const seedCount = countSeeds(slice);
-  if (!(seedCount >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
+  const { seeds, slice = seeds, workers, systemsModule = builtModule("systems") } = options;
+  if (!(countSeeds(slice) >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
   }
   const startedMs = performance.now();
   const executor =
     options.executor ??
     (workers === 0 ? await createLocalExecutor(systemsModule) : startWorkers(workers, systemsModule));
-  const { control, slotCount } = executor;
-  const schedule =
-    options.schedule ??
-    (timeBudgetMs === undefined
-      ? null
-      : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + startedMs)));
-  const ledger = createLedger({
-    jobs,
-    seeds: slice,
-    earlier:
-      earlier?.rows.map((row, index) => [row, earlier.timings.rows[index] as RowTiming] as const) ?? [],
-    failuresMax: schedule === null ? failuresMax : null,
-    onRow: (row, timing) => options.onRow?.(row, timing),
-  });
-  const batches = schedule ?? batchesOf(jobs, slice, slotCount);
-  const queue = createQueue({ batches, jobs, seeds: slice, ledger });
-  const watchdog = createWatchdog(
-    control,
-    slotCount,
-    options.runLimitMs ?? (({ scenario }) => defaultRunLimitMs(scenarioOperationCount(scenario))),
-  );
-  const stopper = createStopper(() => {
-    queue.close();
-    control.requestStop();
-  });
-  const onAbort = (): void => stopper.stop("signal");
-  if (signal?.aborted === true) onAbort();
-  else signal?.addEventListener("abort", onAbort, { once: true });
-  let isTimeUp = false;
-  const seedsBefore = ledger.seedsDone;
-  const seedsDone = (): number =>
-    control.allProgress().reduce((total, { doneCount }) => total + doneCount, ledger.seedsDone);
-  // Wait for at least one run, because a campaign without any would pass without having tested anything.
-  const stopIfTimeUp = (): void => {
-    if (isTimeUp && seedsDone() > seedsBefore) stopper.stop("time");
-  };
-  const timeUp = (): void => {
-    isTimeUp = true;
-    stopIfTimeUp();
-  };
-  const budget =
-    timeBudgetMs === undefined ? undefined : setTimeout(timeUp, Math.min(timeBudgetMs, TIMER_MS_MAX));
-  const monotonic = monotonicProgress();
-  const progressTimer = setInterval(() => {
-    stopIfTimeUp();
-    if (options.mustEnd?.() === true) stopper.stop("time");
-    for (const slow of watchdog.look()) options.onSlowRun?.(slow);
-    const running = control.allProgress();
-    options.onProgress?.({
-      ...monotonic({ seedsDone: seedsDone(), seedsPartlyDone: partlyDone(control, slotCount) }),
-      seedsTotal: jobs.reduce((sum, job) => sum + countSeeds(job.seeds ?? slice), 0),
-      violatingSeeds:
-        ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),
-      elapsedMs: performance.now() - startedMs,
-      job: jobs[queue.latestJobIndex] as Job,
-    });
-  }, PROGRESS_EVERY_MS);
+  const campaign = new RunningCampaign(options, executor, startedMs);
+  const { ledger, stopper } = campaign;
+  campaign.start();
+  let areIdle = false;
+  try {
+    const slots = Array.from({ length: executor.slotCount }, (_, slot) => campaign.runSlot(slot));
+    const haveEnded = await Promise.race([Promise.all(slots).then(() => true), stopper.isOverdue]);
+    if (ledger.cut !== null && stopper.reason === "failures") await campaign.finishAtCut(ledger.cut);
+    areIdle = haveEnded === true;
+  } finally {
+    campaign.close();
+    if (!areIdle || options.keepsWorkers !== true) await executor.close();
+  }
+  return campaign.report(stopper.reason);
+}
 
-  const reportSoFar = (stoppedBy: StoppedBy | null): CampaignReport => {
-    const rows = ledger.rows();
-    const { isComplete } = ledger;
+/** The state of a campaign while it runs: hands batches to the workers, collects their results, and decides when to stop. */
+class RunningCampaign {
+  readonly ledger: Ledger;
+  readonly stopper: Stopper;
+  private readonly options: CampaignOptions;
+  private readonly executor: Executor;
+  private readonly startedMs: number;
+  /** Null if the jobs run one after the other. */
+  private readonly schedule: Schedule | null;
+  private readonly queue: Queue;
+  private readonly watchdog: Watchdog;
+  /** The number of seeds that `options.earlier` already contains. */
+  private readonly earlierSeedCount: number;
+  private readonly monotonic = monotonicProgress();
+  /** Throws if the disk has filled up, because results from that period say nothing about the system under test. */
+  private readonly requireDiskSpace = watchForFullDisk();
+  private readonly onAbort = (): void => this.stopper.stop("signal");
+  private failedSeedCount = 0;
+  private isTimeUp = false;
+  private budgetTimer: NodeJS.Timeout | undefined;
+  private progressTimer: NodeJS.Timeout | undefined;
+  private checkpointTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: CampaignOptions, executor: Executor, startedMs: number) {
+    const { jobs, seeds, slice = seeds, failuresMax = null, timeBudgetMs, earlier } = options;
+    const { control, slotCount } = executor;
+    this.options = options;
+    this.executor = executor;
+    this.startedMs = startedMs;
+    this.schedule =
+      options.schedule ??
+      (timeBudgetMs === undefined
+        ? null
+        : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + startedMs)));
+    this.ledger = createLedger({
+      jobs,
+      seeds: slice,
+      earlier:
+        earlier?.rows.map((row, index) => [row, earlier.timings.rows[index] as RowTiming] as const) ?? [],
+      failuresMax: this.schedule === null ? failuresMax : null,
+      onRow: (row, timing) => options.onRow?.(row, timing),
+    });
+    this.earlierSeedCount = this.ledger.seedsDone;
+    const batches = this.schedule ?? batchesOf(jobs, slice, slotCount);
+    this.queue = createQueue({ batches, jobs, seeds: slice, ledger: this.ledger });
+    this.watchdog = createWatchdog(
+      control,
+      slotCount,
+      options.runLimitMs ?? (({ scenario }) => defaultRunLimitMs(scenarioOperationCount(scenario))),
+    );
+    this.stopper = createStopper(() => {
+      this.queue.close();
+      control.requestStop();
+    });
+  }
+
+  /** Starts listening for the abort signal, and starts the timers for the time budget, progress and checkpoints. */
+  start(): void {
+    const { signal, timeBudgetMs } = this.options;
+    if (signal?.aborted === true) this.onAbort();
+    else signal?.addEventListener("abort", this.onAbort, { once: true });
+    if (timeBudgetMs !== undefined)
+      this.budgetTimer = setTimeout(() => this.onTimeUp(), Math.min(timeBudgetMs, TIMER_MS_MAX));
+    this.progressTimer = setInterval(() => this.poll(), PROGRESS_EVERY_MS);
+    this.scheduleCheckpoint();
+  }
+
+  close(): void {
+    this.queue.close();
+    clearTimeout(this.budgetTimer);
+    clearInterval(this.progressTimer);
+    clearTimeout(this.checkpointTimer);
+    this.options.signal?.removeEventListener("abort", this.onAbort);
+  }
+
+  report(stoppedBy: StoppedBy | null): CampaignReport {
+    const rows = this.ledger.rows();
+    const { isComplete } = this.ledger;
     return {
-      seeds,
+      seeds: this.options.seeds,
       isComplete,
       stoppedBy: isComplete ? null : stoppedBy,
       rows: rows.map(([row]) => row),
       timings: {
-        workers: executor.workerCount,
-        elapsedMs: performance.now() - startedMs,
+        workers: this.executor.workerCount,
+        elapsedMs: performance.now() - this.startedMs,
         rows: rows.map(([, timing]) => timing),
       },
     };
-  };
-  const checkpointLater = (): NodeJS.Timeout =>
-    setTimeout(() => {
-      checkpointTimer = checkpointLater();
+  }
+
+  /** Keeps one worker busy until no batches are left. */
+  async runSlot(slot: number): Promise<void> {
+    const { queue, ledger } = this;
+    for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
+      ledger.begin(batch.jobIndex);
+      const parts = await this.runBatch(slot, batch, queue).finally(this.requireDiskSpace);
+      for (const part of parts) this.addResults(batch.jobIndex, part);
+      queue.noteResults();
+      if (ledger.cut !== null) this.stopper.stop("failures");
+    }
+  }
+
+  /**
+   * Trims the results to end exactly at the seed that reached the failure limit. Discards the batches that ran past it, and reruns
+   * the discarded seeds up to it.
+   */
+  async finishAtCut(cut: CampaignEnd): Promise<void> {
+    this.executor.control.resume();
+    const missing = this.ledger.cutOff(cut);
+    const again = missing === null ? [] : [{ jobIndex: cut.jobIndex, seeds: missing }];
+    const putBack = (batches: readonly Batch[]) => again.push(...batches);
+    const reopened = { ...this.queue, isClosed: false, putBack };
+    for (let batch = again.pop(); batch !== undefined; batch = again.pop()) {
+      const parts = await this.runBatch(0, batch, reopened);
+      for (const part of parts) this.ledger.add(cut.jobIndex, part);
+    }
+  }
+
+  /**
+   * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
+   * that it was running gets an error, and the other seeds go back to the queue.
+   */
+  private async runBatch(slot: number, batch: Batch, queue: Queue): Promise<readonly SeedResults[]> {
+    const { executor, watchdog } = this;
+    const { jobs, seeds: campaign, known, isStrict = false, failuresMax = null } = this.options;
+    const job = jobs[batch.jobIndex] as Job;
+    const { first, last } = batch.seeds;
+    const generations = queue.generationsOf(batch);
+    try {
+      const task = {
+        job,
+        seeds: batch.seeds,
+        generations,
+        campaign,
+        isLaterJob: job !== jobs.find(({ policy, trials }) => policy === job.policy && trials === undefined),
+        slot,
+        isStrict,
+        known,
+        failsFast: failuresMax === 1,
+        mayEndEarly: failuresMax !== null || this.options.timeBudgetMs !== undefined,
+        budgetMs: this.options.batchMs ?? BATCH_MS,
+      };
+      const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
+      if (tally.seedCount === 0) return [];
+      const next = first + tally.seedCount;
+      if (next <= last) queue.putBack([{ ...batch, seeds: { first: next, last } }]);
+      return [{ seeds: { first, last: next - 1 }, tally, busyMs, failedSeeds }];
+    } catch (error) {
+      if (queue.isClosed) return [];
+      const died = executor.control.progress(slot);
+      if (died === null) throw error;
+      executor.control.clear(slot);
+      const { seed: place } = died;
+      const seed = generations === undefined ? place : guidedSeed(place, generations);
+      const message = error instanceof Error ? error.message : String(error);
+      const tooLong = watchdog.reasonOf(slot);
+      const tally =
+        tooLong === null
+          ? tallyError(seed, "WorkerDied", `the worker died: ${message}`)
+          : tallyError(seed, "RunTooLong", `${tooLong.summary}: ${tooLong.advice}`, tooLong.summary);
+      queue.putBack(without(batch, place));
+      const failedSeeds = hasFailed({ job, known }, tally, () => false) ? [place] : [];
+      return [{ seeds: { first: place, last: place }, tally, busyMs: 0, failedSeeds }];
+    }
+  }
+
+  private addResults(jobIndex: number, results: SeedResults): void {
+    this.ledger.add(jobIndex, results);
+    this.schedule?.add(jobIndex, results);
+    this.options.onResults?.(jobIndex, results);
+    this.failedSeedCount += results.failedSeeds.length;
+    if (this.schedule !== null && this.failedSeedCount >= (this.options.failuresMax ?? Infinity))
+      this.stopper.stop("failures");
+  }
+
+  /** Includes the seeds that workers have finished but not yet reported. */
+  private seedsDone(): number {
+    const running = this.executor.control.allProgress();
+    return running.reduce((total, { doneCount }) => total + doneCount, this.ledger.seedsDone);
+  }
+
+  private onTimeUp(): void {
+    this.isTimeUp = true;
+    this.stopIfTimeUp();
+  }
+
+  /** Waits for at least one run, because a campaign without any would pass without having tested anything. */
+  private stopIfTimeUp(): void {
+    if (this.isTimeUp && this.seedsDone() > this.earlierSeedCount) this.stopper.stop("time");
+  }
+
+  /** Checks the time limits, and reports the progress. */
+  private poll(): void {
+    const { options, ledger } = this;
+    const { jobs, seeds, slice = seeds } = options;
+    const { control, slotCount } = this.executor;
+    this.stopIfTimeUp();
+    if (options.mustEnd?.() === true) this.stopper.stop("time");
+    for (const slow of this.watchdog.look()) options.onSlowRun?.(slow);
+    const running = control.allProgress();
+    options.onProgress?.({
+      ...this.monotonic({ seedsDone: this.seedsDone(), seedsPartlyDone: partlyDone(control, slotCount) }),
+      seedsTotal: jobs.reduce((sum, job) => sum + countSeeds(job.seeds ?? slice), 0),
+      violatingSeeds:
+        ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),
+      elapsedMs: performance.now() - this.startedMs,
+      job: jobs[this.queue.latestJobIndex] as Job,
+    });
+  }
+
+  private scheduleCheckpoint(): void {
+    this.checkpointTimer = setTimeout(() => {
+      this.scheduleCheckpoint();
       // A checkpoint only becomes the final report if the process is killed, so mark it as stopped by a signal.
-      options.onCheckpoint?.(reportSoFar("signal"));
-    }, options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
-  let checkpointTimer = checkpointLater();
-  let areIdle = false;
-
-  try {
-    const batchMs = options.batchMs ?? BATCH_MS;
-    let failures = 0;
-    const add = (jobIndex: number, results: SeedResults): void => {
-      ledger.add(jobIndex, results);
-      schedule?.add(jobIndex, results);
-      options.onResults?.(jobIndex, results);
-      failures += results.failedSeeds.length;
-      if (schedule !== null && failures >= (failuresMax ?? Infinity)) stopper.stop("failures");
-    };
-    const context = {
-      jobs,
-      seeds,
-      queue,
-      executor,
-      ledger,
-      add,
-      watchdog,
-      requireRoom: watchForFullDisk(),
-      stopper,
-      isStrict,
-      known,
-      batchMs,
-      failsFast: failuresMax === 1,
-      mayEndEarly: failuresMax !== null || timeBudgetMs !== undefined,
-    };
-    const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, context));
-    const haveEnded = await Promise.race([Promise.all(slots).then(() => true), stopper.isOverdue]);
-    if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(context);
-    areIdle = haveEnded === true;
-  } finally {
-    queue.close();
-    clearTimeout(budget);
-    clearInterval(progressTimer);
-    clearTimeout(checkpointTimer);
-    signal?.removeEventListener("abort", onAbort);
-    if (!areIdle || options.keepsWorkers !== true) await executor.close();
-  }
-
-  return reportSoFar(stopper.reason);
-}
-
-interface CampaignContext {
-  readonly jobs: readonly Job[];
-  readonly seeds: SeedRange;
-  readonly queue: Queue;
-  readonly executor: Executor;
-  readonly ledger: Ledger;
-  /** Records results in the ledger, and notifies the schedule and the listeners. */
-  readonly add: (jobIndex: number, results: SeedResults) => void;
-  readonly watchdog: Watchdog;
-  /** Throws if the disk has filled up, because results from that period say nothing about the system under test. */
-  readonly requireRoom: () => void;
-  readonly stopper: Stopper;
-  readonly isStrict: boolean;
-  readonly known: ReadonlySet<string> | undefined;
-  readonly batchMs: number;
-  readonly failsFast: boolean;
-  readonly mayEndEarly: boolean;
-}
-
-/** Keeps one worker busy until no batches are left. */
-async function runSlot(slot: number, context: CampaignContext): Promise<void> {
-  const { queue, ledger, add, stopper } = context;
-  for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
-    ledger.begin(batch.jobIndex);
-    const parts = await runOne(slot, batch, context).finally(context.requireRoom);
-    for (const part of parts) add(batch.jobIndex, part);
-    queue.noteResults();
-    if (ledger.cut !== null) stopper.stop("failures");
-  }
-}
-
-/**
- * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
- * that it was running gets an error, and the other seeds go back to the queue.
- */
-async function runOne(slot: number, batch: Batch, context: CampaignContext): Promise<readonly SeedResults[]> {
-  const { jobs, seeds: campaign, queue, executor, watchdog, isStrict, known, batchMs, failsFast } = context;
-  const job = jobs[batch.jobIndex] as Job;
-  const { first, last } = batch.seeds;
-  const generations = queue.generationsOf(batch);
-  try {
-    const task = {
-      job,
-      seeds: batch.seeds,
-      generations,
-      campaign,
-      isLaterJob: job !== jobs.find(({ policy, trials }) => policy === job.policy && trials === undefined),
-      slot,
-      isStrict,
-      known,
-      failsFast,
-      mayEndEarly: context.mayEndEarly,
-      budgetMs: batchMs,
-    };
-    const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
-    if (tally.seedCount === 0) return [];
-    const next = first + tally.seedCount;
-    if (next <= last) queue.putBack([{ ...batch, seeds: { first: next, last } }]);
-    return [{ seeds: { first, last: next - 1 }, tally, busyMs, failedSeeds }];
-  } catch (error) {
-    if (queue.isClosed) return [];
-    const died = executor.control.progress(slot);
-    if (died === null) throw error;
-    executor.control.clear(slot);
-    const { seed: place } = died;
-    const seed = generations === undefined ? place : guidedSeed(place, generations);
-    const message = error instanceof Error ? error.message : String(error);
-    const tooLong = watchdog.reasonOf(slot);
-    const tally =
-      tooLong === null
-        ? tallyError(seed, "WorkerDied", `the worker died: ${message}`)
-        : tallyError(seed, "RunTooLong", `${tooLong.summary}: ${tooLong.advice}`, tooLong.summary);
-    queue.putBack(without(batch, place));
-    const failedSeeds = hasFailed({ job, known }, tally, () => false) ? [place] : [];
-    return [{ seeds: { first: place, last: place }, tally, busyMs: 0, failedSeeds }];
-  }
-}
-
-/**
- * Trims the results to end exactly at the seed that reached the failure limit. Discards the batches that ran past it, and reruns
- * the discarded seeds up to it.
- */
-async function finishAtCut(context: CampaignContext): Promise<void> {
-  const { ledger, executor, queue } = context;
-  const { cut } = ledger;
-  if (cut === null) return;
-  executor.control.resume();
-  const missing = ledger.cutOff(cut);
-  const again = missing === null ? [] : [{ jobIndex: cut.jobIndex, seeds: missing }];
-  const rest = { ...queue, isClosed: false, putBack: (batches: readonly Batch[]) => again.push(...batches) };
-  for (let batch = again.pop(); batch !== undefined; batch = again.pop()) {
-    const parts = await runOne(0, batch, { ...context, queue: rest });
-    for (const part of parts) ledger.add(cut.jobIndex, part);
+      this.options.onCheckpoint?.(this.report("signal"));
+    }, this.options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
   }
 }
 

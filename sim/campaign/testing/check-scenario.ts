@@ -40,8 +40,8 @@ import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
-import { type PlanSource, withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
-import { expectationsFor } from "../../engine/check/measures/expectations.ts";
+import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
+import { type Expectation, expectationsFor } from "../../engine/check/measures/expectations.ts";
 import {
   type ExpectationTally,
   mergeExpectations,
@@ -156,20 +156,59 @@ export async function checkScenario(
   if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
 
-  const untested: (Untested | null)[] = [];
-  const untestedFiles = new Set<string>();
   const store = failingPlans === "never" ? null : testStore(folder);
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
-  let evidence: RunEvidence | undefined;
-  let tested: Tested | undefined;
-  const expectations = expectationsFor(job.scenario, job.policy);
-  let measured: readonly ExpectationTally[] = [];
-  const sourceOf = ({ seed }: Plan): PlanSource => ({
-    scenario: job.scenario,
-    draw: (variant) => planOf(registry, { ...job, scenario: variant }, seed),
-  });
+  const test = new ScenarioTest(registry, job, isStrict, warn);
 
-  async function failureOf(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
+  for (const file of store?.files() ?? []) {
+    const plan = withInvariantNames(valueOf(readPlan(file, namesOf(registry))), added.names);
+    const failure = await test.runPlan(plan, () => file, file);
+    if (failure !== null) return failure;
+    if (failingPlans === "until-passed" && !test.untestedFiles.has(file)) store?.remove(file);
+  }
+  const seeds =
+    (job.trials && system?.trials?.suspects(registry, job, (why) => test.untested.push(why))) ??
+    Array.from({ length: last - first + 1 }, (_, at) => first + at);
+  for await (const seed of seeds) {
+    const plan = withInvariantNames(planOf(registry, job, seed), added.names);
+    const keep = () => store?.keep(`seed-${seed}.plan.json`, withoutInvariantObjects(plan, registry)) ?? null;
+    const failure = await test.runPlan(plan, keep);
+    if (failure !== null) return failure;
+  }
+  return test.judgeAllRuns(added.names);
+}
+
+/** Runs the plans of one test, and collects the evidence that is judged once they have all passed. */
+class ScenarioTest {
+  /** For each run, the reason why it tested nothing, or null if it tested something. */
+  readonly untested: (Untested | null)[] = [];
+  /** The saved plans that no longer exercise the failure that they were saved for. */
+  readonly untestedFiles = new Set<string>();
+  private readonly registry: Registry;
+  private readonly job: Job;
+  private readonly isStrict: boolean;
+  private readonly warn: (outcome: Outcome) => void;
+  private readonly expectations: readonly Expectation[];
+  private measured: readonly ExpectationTally[] = [];
+  private evidence: RunEvidence | undefined;
+  private tested: Tested | undefined;
+
+  constructor(registry: Registry, job: Job, isStrict: boolean, warn: (outcome: Outcome) => void) {
+    this.registry = registry;
+    this.job = job;
+    this.isStrict = isStrict;
+    this.warn = warn;
+    this.expectations = expectationsFor(job.scenario, job.policy);
+  }
+
+  /**
+   * Runs one plan, and returns its failure message, or null if it passes.
+   *
+   * @param keep saves the plan if it fails, and returns its path, or null if plans are not saved
+   * @param keptFile the plan's path, if it was saved by an earlier failure
+   */
+  async runPlan(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
+    const { registry, job, isStrict, expectations } = this;
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
     let outcome: Outcome;
     let judged: Plan;
@@ -182,20 +221,20 @@ export async function checkScenario(
           outcome,
           expectations.map(({ measure }) => measure),
           runOptions,
-          sourceOf(plan),
+          { scenario: job.scenario, draw: (scenario) => planOf(registry, { ...job, scenario }, plan.seed) },
         );
     } catch (error) {
       const file = keep();
       return errorText(plan, error, file === null ? null : replayLineOf(file));
     }
-    warn(outcome);
+    this.warn(outcome);
     if (keptFile === undefined)
-      measured = mergeExpectations(measured, tallyExpectations(plan.seed, outcome, expectations));
-    untested.push(untestedIn(outcome.record));
-    evidence = mergeEvidence(evidence, outcome.evidence);
-    tested = mergeTested(tested, outcome.record.tested);
+      this.measured = mergeExpectations(this.measured, tallyExpectations(plan.seed, outcome, expectations));
+    this.untested.push(untestedIn(outcome.record));
+    this.evidence = mergeEvidence(this.evidence, outcome.evidence);
+    this.tested = mergeTested(this.tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
-    if (keptFile !== undefined && gapsIn(outcome).isUntested) untestedFiles.add(keptFile);
+    if (keptFile !== undefined && gapsIn(outcome).isUntested) this.untestedFiles.add(keptFile);
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
@@ -208,37 +247,28 @@ export async function checkScenario(
     return failureText(outcome, unexpected, replayLineOf(file), page, stories);
   }
 
-  for (const file of store?.files() ?? []) {
-    const plan = withInvariantNames(valueOf(readPlan(file, namesOf(registry))), added.names);
-    const failure = await failureOf(plan, () => file, file);
-    if (failure !== null) return failure;
-    if (failingPlans === "until-passed" && !untestedFiles.has(file)) store?.remove(file);
+  /** Returns a failure message if the runs together missed a bound, or did not test what was requested. Otherwise null. */
+  judgeAllRuns(addedInvariants: readonly string[]): string | null {
+    const { job, measured, untested, tested, evidence } = this;
+    const missed = missedExpectations(measured, "whole").map(({ example }) => `\n  ${example}`);
+    if (missed.length > 0)
+      return outputText(
+        `${job.scenario.name} misses its expectations under ${job.policy}:${missed.join("")}`,
+      );
+    const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
+    const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
+    if (!isTested || blocked !== undefined)
+      return outputText(
+        `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
+      );
+    const { name, invariants = [], isShipped } = job.scenario;
+    const requested = withRequested(evidence, { invariants: [...invariants, ...addedInvariants], isShipped });
+    const missing = missingEvidence(requested);
+    if (missing.length > 0) return missingEvidenceText(name, job.policy, missing);
+    if (hasMissedAllFaults(evidence)) warnOnce(missedFaultsText(job.policy, [name]));
+    for (const text of untriggeredTexts(job.policy, name, requested)) warnOnce(text);
+    return null;
   }
-  const seeds =
-    (job.trials && system?.trials?.suspects(registry, job, (why) => untested.push(why))) ??
-    Array.from({ length: last - first + 1 }, (_, at) => first + at);
-  for await (const seed of seeds) {
-    const plan = withInvariantNames(planOf(registry, job, seed), added.names);
-    const keep = () => store?.keep(`seed-${seed}.plan.json`, withoutInvariantObjects(plan, registry)) ?? null;
-    const failure = await failureOf(plan, keep);
-    if (failure !== null) return failure;
-  }
-  const missed = missedExpectations(measured, "whole").map(({ example }) => `\n  ${example}`);
-  if (missed.length > 0)
-    return outputText(`${job.scenario.name} misses its expectations under ${job.policy}:${missed.join("")}`);
-  const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
-  const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
-  if (!isTested || blocked !== undefined)
-    return outputText(
-      `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
-    );
-  const { name, invariants = [], isShipped } = job.scenario;
-  const requested = withRequested(evidence, { invariants: [...invariants, ...added.names], isShipped });
-  const missing = missingEvidence(requested);
-  if (missing.length > 0) return missingEvidenceText(name, job.policy, missing);
-  if (hasMissedAllFaults(evidence)) warnOnce(missedFaultsText(job.policy, [name]));
-  for (const text of untriggeredTexts(job.policy, name, requested)) warnOnce(text);
-  return null;
 }
 
 /**

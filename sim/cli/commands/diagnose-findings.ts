@@ -6,11 +6,11 @@ import { type Diagnosis, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { type CampaignDocument, documentFindings } from "../../campaign/search/document/document.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
-import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
+import { findingStore, keepPage, type PlanStore } from "../../campaign/search/plan-store.ts";
 import { SERVER_NONDETERMINISM } from "../../campaign/search/tally.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
-import type { PlanRegression } from "../../engine/contract/plan.ts";
+import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { findSubject } from "../../engine/registry/registry.ts";
@@ -37,7 +37,10 @@ const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
 const PATIENCE_MS = 60_000;
 
-interface Subject extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
+type DiagnosisFlags = Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudget" | "strict">;
+
+/** A failure or a warning to diagnose. */
+interface Symptom extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
   /** Null if this is a warning rather than a failure. */
   readonly failure: {
     readonly id: string;
@@ -67,7 +70,7 @@ export async function diagnoseFindings(
   { process, takeOver }: CliContext,
   document: CampaignDocument,
   plans: FindingPlans,
-  flags: Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudget" | "strict">,
+  flags: DiagnosisFlags,
   executor: WorkerPool,
   budget: TimeBudget = startBudget(),
 ): Promise<Diagnosis[]> {
@@ -75,121 +78,24 @@ export async function diagnoseFindings(
     findSubject(plans.registry.systems, policy)?.system.machines !== undefined;
   const failures = groupFindings(documentFindings(document).filter(({ isExpected }) => !isExpected))
     .filter(({ finding }) => finding.kind === "violation" && isOfServices(finding))
-    .map((group): Subject => ({ ...group.finding, failure: group }));
+    .map((group): Symptom => ({ ...group.finding, failure: group }));
   const warnings = shownWarnings(document)
     .filter(({ name }) => name !== SERVER_NONDETERMINISM)
-    .map((each): Subject => ({ ...each, failure: null }));
+    .map((each): Symptom => ({ ...each, failure: null }));
   const queue = [...failures, ...warnings.filter(isOfServices)];
   if (queue.length === 0 || document.stoppedBy === "signal") return [];
 
-  const pool = executor as unknown as WorkerPool<DiagnoseTask, Diagnosed | null>;
-  const store = findingStore(flags.reports);
-  // An explicit `--shrink-budget` is in addition to the campaign's time budget.
-  const budgetLeftMs = (): number => (flags.shrinkBudget === undefined ? budget.leftMs() : Infinity);
-  const endMs =
-    performance.now() + (flags.shrinkBudget ?? Math.min(SHARE * document.timings.elapsedMs, budgetLeftMs()));
+  const pool = executor as unknown as DiagnoserOptions["pool"];
   const interrupt = catchInterrupt(process, takeOver);
+  const { signal } = interrupt;
+  const diagnoser = new Diagnoser({ document, plans, flags, pool, budget, signal, failures, warnings });
+  const { diagnoses, problems } = diagnoser;
   const status = createStatusLine(process.stderr, "when slow");
-  const found = new Map<Subject, Diagnosis>();
-  const problems = new Set<string>();
-
-  const rowOf = ({ scenario, policy }: Subject) =>
-    document.rows.find((row) => row.scenario === scenario && row.policy === policy);
-
-  function runMsOf(subject: Subject): number {
-    const row = rowOf(subject);
-    return (
-      (row ? (document.timings.busyMs[document.rows.indexOf(row)] ?? 0) : 0) /
-      Math.max(1, row?.tally.seedCount ?? 1)
-    );
-  }
-
-  /** The time for shrinking one failure. The remaining time is divided among the failures that are still waiting. */
-  function shrinkMsOf(subject: Subject): number {
-    const waiting = failures
-      .slice(failures.indexOf(subject), FAILURES_MAX)
-      .filter(({ scenario }) => !isTrialScenario(scenario));
-    if (subject.failure === null || !waiting.includes(subject)) return 0;
-    const shareMs = (endMs - performance.now()) / Math.ceil(waiting.length / pool.workerCount);
-    const leftMs = shareMs - RUNS.story * runMsOf(subject);
-    return leftMs >= (RUNS.first + RUNS.worthShrinking) * runMsOf(subject) ? leftMs : 0;
-  }
-
-  async function perform(task: DiagnoseTask, runMs: number, leftMs = Infinity): Promise<Diagnosed | null> {
-    const limitMs = Math.min(leftMs, budgetLeftMs(), task.shrinkMs + PATIENCE_MS + 30 * runMs);
-    if (limitMs <= 0) return null;
-    const limit = AbortSignal.timeout(Math.ceil(limitMs));
-    const result = await pool.perform(task, AbortSignal.any([interrupt.signal, limit])).catch(() => null);
-    const isToRepeat = result === null && task.shrinkMs > 0 && !interrupt.signal.aborted;
-    return isToRepeat ? perform({ ...task, shrinkMs: 0 }, runMs) : result;
-  }
-
-  async function diagnose(subject: Subject): Promise<void> {
-    const { scenario, policy, seed, name, summary, failure } = subject;
-    if (failure === null && isTrialScenario(scenario)) {
-      const { story } =
-        rowOf(subject)?.tally.warnings?.find(
-          (each) => each.name === name && each.seed === seed && each.example === summary,
-        ) ?? {};
-      if (story)
-        found.set(subject, { scenario, policy, seed, name, example: summary, ...story, shrunk: null });
-      return;
-    }
-    const plan = plans.planOf(subject);
-    if (plan === null) return;
-    const file = `${failure?.id}.plan.json`;
-    const { violation = null, shape = null } = failure?.finding ?? {};
-    const shrinkMs = flags.shrink ? 0 : shrinkMsOf(subject);
-    // Only a shrunk plan needs a new HTML page. An unshrunk plan uses the page of its original run.
-    const pageCommand =
-      flags.html && shrinkMs > 0
-        ? commandLine(["npx", "cache-sim", "replay", join(store.folder, file)])
-        : null;
-    const isOwed =
-      failure === null ? warnings.indexOf(subject) < WARNINGS_MIN : failures.indexOf(subject) < FAILURES_MAX;
-    const leftMs = isOwed ? Infinity : failure === null ? endMs - performance.now() : 0;
-    const task = {
-      kind: "diagnose",
-      plan,
-      name,
-      summary,
-      shrinkMs,
-      pageCommand,
-      isStrict: flags.strict,
-    } as const;
-    const result =
-      violation?.steps === undefined
-        ? leftMs > 0 && (await perform(task, runMsOf(subject), leftMs))
-        : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
-    const diagnosis: Diagnosis | null = result
-      ? { scenario, policy, seed, name, example: summary, ...result.story }
-      : null;
-    if (diagnosis !== null) found.set(subject, diagnosis);
-    if (failure === null) return;
-    try {
-      const regression: PlanRegression = {
-        story: outputText(plainStory(diagnosis ?? subject)),
-        expected: "passes",
-        invariant: name,
-        shape: [...(shape ?? [name])],
-        ...(result && "retest" in result && result.retest),
-        ...(plan.trials && { routes: affectedRequests(failure.findings, plans) }),
-      };
-      const path = store.keep(file, { ...(result ? result.plan : plan), regression });
-      const page = result ? result.page : null;
-      const pagePath = keepPage(path, page);
-      if (diagnosis !== null)
-        found.set(subject, { ...diagnosis, plan: path, ...(page !== null && { page: pagePath }) });
-    } catch (error) {
-      problems.add(writeProblem(store.folder, error));
-    }
-  }
-
   let next = 0;
   async function work(): Promise<void> {
-    while (next < queue.length && !interrupt.signal.aborted) {
+    while (next < queue.length && !signal.aborted) {
       const text = `finding the cause of ${next + 1} of ${queue.length} findings`;
-      await showWhile(status, text, diagnose(queue[next++] as Subject));
+      await showWhile(status, text, diagnoser.diagnose(queue[next++] as Symptom));
     }
   }
   try {
@@ -198,10 +104,146 @@ export async function diagnoseFindings(
     status.clear();
     interrupt.release();
   }
-  if (budgetLeftMs() <= 0 && failures.some((subject) => !found.has(subject)))
+  if (diagnoser.budgetLeftMs() <= 0 && failures.some((symptom) => !diagnoses.has(symptom)))
     problems.add(
       "--time-budget: time ran out before every finding was explained. Replay a finding to get its explanation",
     );
   printLines(process.stderr, [...problems]);
-  return queue.flatMap((subject) => found.get(subject) ?? []);
+  return queue.flatMap((symptom) => diagnoses.get(symptom) ?? []);
 }
+
+interface DiagnoserOptions {
+  readonly document: CampaignDocument;
+  readonly plans: FindingPlans;
+  readonly flags: DiagnosisFlags;
+  readonly pool: WorkerPool<DiagnoseTask, Diagnosed | null>;
+  readonly budget: TimeBudget;
+  readonly signal: AbortSignal;
+  readonly failures: readonly Symptom[];
+  readonly warnings: readonly Symptom[];
+}
+
+/** Diagnoses failures and warnings in the workers, divides the available time among them, and saves the failures' plans. */
+class Diagnoser {
+  readonly diagnoses = new Map<Symptom, Diagnosis>();
+  /** The error messages to print at the end. */
+  readonly problems = new Set<string>();
+  private readonly options: DiagnoserOptions;
+  private readonly store: PlanStore;
+  /** When the time for shrinking and for further warnings ends. */
+  private readonly endMs: number;
+
+  constructor(options: DiagnoserOptions) {
+    const { flags, document } = options;
+    this.options = options;
+    this.store = findingStore(flags.reports);
+    const shareMs = SHARE * document.timings.elapsedMs;
+    this.endMs = performance.now() + (flags.shrinkBudget ?? Math.min(shareMs, this.budgetLeftMs()));
+  }
+
+  /** The campaign's remaining time budget. An explicit `--shrink-budget` is in addition to it. */
+  budgetLeftMs(): number {
+    const { flags, budget } = this.options;
+    return flags.shrinkBudget === undefined ? budget.leftMs() : Infinity;
+  }
+
+  async diagnose(symptom: Symptom): Promise<void> {
+    const { plans, flags } = this.options;
+    const { scenario, policy, seed, name, summary, failure } = symptom;
+    const identity = { scenario, policy, seed, name, example: summary };
+    if (failure === null && isTrialScenario(scenario)) {
+      const { story } =
+        this.rowOf(symptom)?.tally.warnings?.find(
+          (each) => each.name === name && each.seed === seed && each.example === summary,
+        ) ?? {};
+      if (story) this.diagnoses.set(symptom, { ...identity, ...story, shrunk: null });
+      return;
+    }
+    const plan = plans.planOf(symptom);
+    if (plan === null) return;
+    const shrinkMs = flags.shrink ? 0 : this.shrinkMsOf(symptom);
+    // Only a shrunk plan needs a new HTML page. An unshrunk plan uses the page of its original run.
+    const pageCommand =
+      flags.html && shrinkMs > 0
+        ? commandLine(["npx", "cache-sim", "replay", join(this.store.folder, planNameOf(symptom))])
+        : null;
+    const leftMs = this.timeLimitMsOf(symptom);
+    const isStrict = flags.strict;
+    const task = { kind: "diagnose", plan, name, summary, shrinkMs, pageCommand, isStrict } as const;
+    const violation = failure?.finding.violation;
+    let result: Diagnosed | null = null;
+    if (violation?.steps !== undefined)
+      result = { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
+    else if (leftMs > 0) result = await this.perform(task, this.runMsOf(symptom), leftMs);
+    if (result !== null) this.diagnoses.set(symptom, { ...identity, ...result.story });
+    this.savePlan(symptom, plan, result);
+  }
+
+  /** Runs a task in a worker. If it fails or times out while shrinking, it is retried without shrinking. */
+  private async perform(task: DiagnoseTask, runMs: number, leftMs = Infinity): Promise<Diagnosed | null> {
+    const { pool, signal } = this.options;
+    const limitMs = Math.min(leftMs, this.budgetLeftMs(), task.shrinkMs + PATIENCE_MS + 30 * runMs);
+    if (limitMs <= 0) return null;
+    const limit = AbortSignal.timeout(Math.ceil(limitMs));
+    const result = await pool.perform(task, AbortSignal.any([signal, limit])).catch(() => null);
+    const isToRepeat = result === null && task.shrinkMs > 0 && !signal.aborted;
+    return isToRepeat ? this.perform({ ...task, shrinkMs: 0 }, runMs) : result;
+  }
+
+  /** Saves a failure's plan as a regression plan, even if it could not be diagnosed. Warnings get no file. */
+  private savePlan(symptom: Symptom, plan: Plan, result: Diagnosed | null): void {
+    const { name, failure } = symptom;
+    if (failure === null) return;
+    const diagnosis = this.diagnoses.get(symptom);
+    try {
+      const regression: PlanRegression = {
+        story: outputText(plainStory(diagnosis ?? symptom)),
+        expected: "passes",
+        invariant: name,
+        shape: [...(failure.finding.shape ?? [name])],
+        ...result?.retest,
+        ...(plan.trials && { routes: affectedRequests(failure.findings, this.options.plans) }),
+      };
+      const path = this.store.keep(planNameOf(symptom), { ...(result?.plan ?? plan), regression });
+      const page = result?.page ?? null;
+      const pagePath = keepPage(path, page);
+      if (diagnosis !== undefined)
+        this.diagnoses.set(symptom, { ...diagnosis, plan: path, ...(page !== null && { page: pagePath }) });
+    } catch (error) {
+      this.problems.add(writeProblem(this.store.folder, error));
+    }
+  }
+
+  /** The first failures and warnings are limited only by the time budget. Later warnings get the time left, and later failures none. */
+  private timeLimitMsOf(symptom: Symptom): number {
+    const { failures, warnings } = this.options;
+    if (symptom.failure !== null) return failures.indexOf(symptom) < FAILURES_MAX ? Infinity : 0;
+    return warnings.indexOf(symptom) < WARNINGS_MIN ? Infinity : this.endMs - performance.now();
+  }
+
+  /** The time for shrinking one failure. The remaining time is divided among the failures that are still waiting. */
+  private shrinkMsOf(symptom: Symptom): number {
+    const { failures, pool } = this.options;
+    const waiting = failures
+      .slice(failures.indexOf(symptom), FAILURES_MAX)
+      .filter(({ scenario }) => !isTrialScenario(scenario));
+    if (symptom.failure === null || !waiting.includes(symptom)) return 0;
+    const shareMs = (this.endMs - performance.now()) / Math.ceil(waiting.length / pool.workerCount);
+    const runMs = this.runMsOf(symptom);
+    const leftMs = shareMs - RUNS.story * runMs;
+    return leftMs >= (RUNS.first + RUNS.worthShrinking) * runMs ? leftMs : 0;
+  }
+
+  /** The average duration of a run in the campaign's row for this symptom. */
+  private runMsOf(symptom: Symptom): number {
+    const { rows, timings } = this.options.document;
+    const row = this.rowOf(symptom);
+    return row ? (timings.busyMs[rows.indexOf(row)] ?? 0) / Math.max(1, row.tally.seedCount) : 0;
+  }
+
+  private rowOf({ scenario, policy }: Symptom): CampaignDocument["rows"][number] | undefined {
+    return this.options.document.rows.find((row) => row.scenario === scenario && row.policy === policy);
+  }
+}
+
+const planNameOf = ({ failure }: Symptom): string => `${failure?.id}.plan.json`;

@@ -57,6 +57,9 @@ export interface UsualJobs {
   readonly needsAllPairs?: boolean;
 }
 
+type CampaignFlags = JobFlags &
+  PreparationFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean };
+
 export interface PreparedCampaign {
   readonly jobs: readonly FileJob[];
   readonly registry: Registry;
@@ -68,131 +71,73 @@ export interface PreparedCampaign {
 /** Loads everything that the command line names. Throws a UsageError that lists all the problems found. */
 export async function prepareCampaign(
   context: CliContext,
-  flags: JobFlags & PreparationFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean },
+  flags: CampaignFlags,
   words: readonly string[],
   usual: UsualJobs = {},
 ): Promise<PreparedCampaign> {
-  const { process } = context;
-  const { stderr } = process;
-  const cwd = process.cwd();
+  const { stderr } = context.process;
+  const cwd = context.process.cwd();
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);
-  const { system } = flags;
+  const { system, tag: tags = [], changed: tracksCode } = flags;
   const named = namedVariants(flags);
   const preparer = await preparerOf(context, flags, usual);
   const subjects = system === undefined ? named : await systemSubjects(system, named, cwd);
+  const selection = new JobSelection(context, flags, words, usual);
+  const { isBySystemAlone } = selection;
+  const sets = isBySystemAlone && usual.scenarios === undefined ? await usualSets(subjects) : tags;
+
   const recordings = createRecordings();
-  const formats = new Set(flags.output?.map(({ format }) => format));
-  const reportsCode = formats.has("lcov") || formats.has("html") || flags.html === true;
-  const drawn: FileJob[] = [];
   const overrides = overridesOf(flags);
-  const { release, tag: tags = [] } = flags;
-  const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
-  const sets = isUsual && usual.scenarios === undefined ? await usualSets(subjects) : tags;
-  const isTrials = (word: string): word is TrialScenario =>
-    usual.hasTrials === true && trialScenarioCalled(word, cwd) !== undefined;
-  const others = words.filter((word) => !isTrials(word));
-  const files = words.length > 0 && others.length === 0 ? [] : scenarioFiles(others, cwd);
-  const all = campaignJobs(
-    words.length === 0 ? mayBeIn(sets, files) : files,
-    subjects,
-    cwd,
-    tags,
-    usual.policies,
-  );
-  const found = all.filter(({ scenario }) =>
-    isUsual
-      ? isDefault(scenario, sets, usual)
-      : words.length > 0 || isDefaultForCache(scenario, flags, usual),
-  );
+  const found = selection.scenarioJobs(subjects, sets);
   const scenarios = withGivenReleases(
     found.map((job) => job.scenario),
-    release,
+    flags.release,
     cwd,
   );
+  const loaded: FileJob[] = [];
   for (const [index, job] of found.entries()) {
     const scenario = await recordings.complete(scenarios[index] as Scenario, job.file, [job.policy]);
-    drawn.push({ ...job, ...overrides, scenario: { ...scenario, ...overrides }, invariantFiles });
+    loaded.push({ ...job, ...overrides, scenario: { ...scenario, ...overrides }, invariantFiles });
   }
   printLines(stderr, recordings.remarks());
   if (words.length > 0) printLines(stderr, releaseRemarks(scenarios));
+  const trialSubjects = words.some((word) => selection.isTrials(word)) ? subjects : [];
   const registry = await registryFor(
-    [
-      ...drawn.map(({ policy }) => policy),
-      ...(words.some(isTrials) ? subjects.map((each) => subjectPath(each, cwd)) : []),
-    ],
+    [...loaded.map(({ policy }) => policy), ...trialSubjects.map((each) => subjectPath(each, cwd))],
     {
-      invariants: [...drawn.flatMap(({ scenario }) => scenario.invariants ?? []), ...invariantFiles],
-      releases: drawn.map(({ scenario }) => scenario.releases),
+      invariants: [...loaded.flatMap(({ scenario }) => scenario.invariants ?? []), ...invariantFiles],
+      releases: loaded.map(({ scenario }) => scenario.releases),
     },
   );
-  const shortfalls = registry.systems.flatMap(({ shortfall }) => shortfall ?? []);
-  if (shortfalls.length > 0) throw new UsageError(shortfalls);
-  const onlyTrialsOf = ({ policy }: FileJob) =>
-    findSubject(registry.systems, policy)?.system.trials?.onlyBecause;
-  const refused = drawn.find(onlyTrialsOf);
-  if (refused !== undefined && !isUsual) throw new UsageError(`${refused.policy}: ${onlyTrialsOf(refused)}`);
-  const possible = drawn
-    .filter((job) => onlyTrialsOf(job) === undefined)
-    .map((job): FileJob => {
-      const tested = findSubject(registry.systems, job.policy)?.system;
-      if (tested === undefined || !isSubjectFile(tested.name)) return job;
-      const { weight } = adaptedScenario(job.scenario, tested);
-      return {
-        ...job,
-        system: tested.name,
-        weight,
-        ...(reportsCode && tested.machines !== undefined && { reportsCode }),
-      };
-    });
-  const { jobs, skipped } = selectPolicyJobs(registry, possible, [...words, ...(usual.scenarios ?? [])]);
-  if (jobs.length === 0 && skipped.length > 0)
-    throw new UsageError([...skipped, "every scenario was skipped: name one to run it anyway"]);
-  printLines(stderr, skipped);
-  if (formats.has("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
-    throw new UsageError([
-      "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
-    ]);
-  requireNames(jobs, registry);
-  printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);
-  const searches = Object.keys(TRIAL_SCENARIOS)
-    .filter(
-      (name): name is TrialScenario =>
-        isTrials(name) || (refused !== undefined && usual.fallsBackToTrials === true),
-    )
-    .filter((name) => words.includes(name) || (isUsual && sets.includes(SCENARIO_SETS.dense)));
-  if (searches.length > 0 && subjects.length === 0)
-    throw new UsageError(`${searches[0]}: name the machine file of a service with --system`);
-  if (searches.length === 0 && flags.changed === true)
-    throw new UsageError(
-      "--changed applies only to the scenarios races and partial-failures: name one of them, or name no scenario and a service with --system",
-    );
+  const { jobs, skipped, trialsOnly } = selection.runnableJobs(registry, loaded);
+  const searches = selection.trialScenarios(subjects, sets, trialsOnly !== undefined);
   if (invariantFiles.length > 0 && jobs.length === 0 && searches.length > 0)
     throw new UsageError(
       `--invariant: ${searches[0]} restores stored state between requests, so it cannot check an invariant. Add a scenario such as crash-restart`,
     );
+
   const trialJobs: FileJob[] = [];
   for (const subject of subjects) {
     const { system: tested } = findSubject(registry.systems, subject) ?? {};
     if (tested !== undefined && "firstStart" in tested) await preparer?.start(subject);
     const hasReplicas = tested?.machines?.addedInstance === undefined;
     const own = searches.filter((name) => name !== SCALE_OUT || hasReplicas || words.includes(name));
-    const limits = { isBesideOthers: isUsual, mayCut: usual.needsAllPairs !== true };
+    const limits = { isBesideOthers: isBySystemAlone, mayCut: usual.needsAllPairs !== true };
     const { failed, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits) : undefined) ?? {};
     // The searches share one survey of the requests, so print each of its notes only once.
     const printed = new Set<string>();
     for (const name of own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
-      const job = await trialJobOf(registry, subjectPath(subject, cwd), name, {
+      const path = subjectPath(subject, cwd);
+      const job = await trialJobOf(registry, path, name, {
         failed,
-        isBesideOthers: isUsual,
-        tracksCode: flags.changed,
+        isBesideOthers: isBySystemAlone,
+        tracksCode,
       });
-      const shortfall = failed
-        ? undefined
-        : await tested?.trials?.searchShortfall(subjectPath(subject, cwd), { tracksCode: flags.changed });
+      const shortfall = failed ? undefined : await tested?.trials?.searchShortfall(path, { tracksCode });
       if (shortfall !== undefined) throw new UsageError(shortfall);
-      if (typeof job === "string" && !isUsual)
+      if (typeof job === "string" && !isBySystemAlone)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
       for (const note of notes.filter((each) => !printed.has(each)))
@@ -202,17 +147,125 @@ export async function prepareCampaign(
       trialJobs.push({
         ...skippingUnchanged(context, job, unchanged?.get(name)),
         file: name,
-        ...(reportsCode && { reportsCode }),
+        ...(selection.reportsCode && { reportsCode: true }),
       });
     }
   }
   if (trialJobs.length + jobs.length === 0)
     throw new UsageError(
-      refused !== undefined
-        ? `${refused.policy}: nothing was searched, and ${onlyTrialsOf(refused)}`
+      trialsOnly !== undefined
+        ? `${trialsOnly.policy}: nothing was searched, and ${whyTrialsOnly(registry, trialsOnly)}`
         : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
     );
   return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
+}
+
+/** Decides which scenarios and trials a command line selects, and rejects the combinations that cannot run. */
+class JobSelection {
+  /** Whether the command line names a system but no scenario or tag, so that the system's default scenarios run. */
+  readonly isBySystemAlone: boolean;
+  /** Whether one of the requested outputs shows code coverage. */
+  readonly reportsCode: boolean;
+  private readonly process: CliContext["process"];
+  private readonly flags: CampaignFlags;
+  private readonly words: readonly string[];
+  private readonly usual: UsualJobs;
+
+  constructor({ process }: CliContext, flags: CampaignFlags, words: readonly string[], usual: UsualJobs) {
+    this.process = process;
+    this.flags = flags;
+    this.words = words;
+    this.usual = usual;
+    this.isBySystemAlone = flags.system !== undefined && words.length === 0 && (flags.tag ?? []).length === 0;
+    this.reportsCode = this.hasOutput("lcov") || this.hasOutput("html") || flags.html === true;
+  }
+
+  /** Whether a command-line argument names a trial scenario that this command can run. */
+  isTrials(word: string): boolean {
+    return this.usual.hasTrials === true && trialScenarioCalled(word, this.process.cwd()) !== undefined;
+  }
+
+  /** The jobs of the selected scenario files. @param sets the tags that select scenarios if none is named */
+  scenarioJobs(subjects: readonly string[], sets: readonly string[]): FileJob[] {
+    const { flags, words, usual } = this;
+    const cwd = this.process.cwd();
+    const others = words.filter((word) => !this.isTrials(word));
+    const files = words.length > 0 && others.length === 0 ? [] : scenarioFiles(others, cwd);
+    const candidates = words.length === 0 ? mayBeIn(sets, files) : files;
+    return campaignJobs(candidates, subjects, cwd, flags.tag, usual.policies).filter(({ scenario }) =>
+      this.isBySystemAlone
+        ? isDefault(scenario, sets, usual)
+        : words.length > 0 || isDefaultForCache(scenario, flags, usual),
+    );
+  }
+
+  /**
+   * Keeps the jobs that their loaded system or policy can run, and prints what is skipped. `trialsOnly` is the first job that was
+   * dropped because its system supports only trials.
+   */
+  runnableJobs(
+    registry: Registry,
+    loaded: readonly FileJob[],
+  ): { jobs: FileJob[]; skipped: string[]; trialsOnly: FileJob | undefined } {
+    const { stderr } = this.process;
+    const shortfalls = registry.systems.flatMap(({ shortfall }) => shortfall ?? []);
+    if (shortfalls.length > 0) throw new UsageError(shortfalls);
+    const trialsOnly = loaded.find((job) => whyTrialsOnly(registry, job));
+    if (trialsOnly !== undefined && !this.isBySystemAlone)
+      throw new UsageError(`${trialsOnly.policy}: ${whyTrialsOnly(registry, trialsOnly)}`);
+    const possible = loaded
+      .filter((job) => whyTrialsOnly(registry, job) === undefined)
+      .map((job) => this.withUserSystem(registry, job));
+    const named = [...this.words, ...(this.usual.scenarios ?? [])];
+    const { jobs, skipped } = selectPolicyJobs(registry, possible, named);
+    if (jobs.length === 0 && skipped.length > 0)
+      throw new UsageError([...skipped, "every scenario was skipped: name one to run it anyway"]);
+    printLines(stderr, skipped);
+    if (this.hasOutput("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
+      throw new UsageError([
+        "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
+      ]);
+    requireNames(jobs, registry);
+    printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);
+    return { jobs, skipped, trialsOnly };
+  }
+
+  /** The trial scenarios to run. @param isTrialsOnly whether the system supports no other scenarios */
+  trialScenarios(
+    subjects: readonly string[],
+    sets: readonly string[],
+    isTrialsOnly: boolean,
+  ): TrialScenario[] {
+    const areDefault = this.isBySystemAlone && sets.includes(SCENARIO_SETS.dense);
+    const searches = (Object.keys(TRIAL_SCENARIOS) as TrialScenario[])
+      .filter((name) => this.isTrials(name) || (isTrialsOnly && this.usual.fallsBackToTrials === true))
+      .filter((name) => this.words.includes(name) || areDefault);
+    if (searches.length > 0 && subjects.length === 0)
+      throw new UsageError(`${searches[0]}: name the machine file of a service with --system`);
+    if (searches.length === 0 && this.flags.changed === true)
+      throw new UsageError(
+        "--changed applies only to the scenarios races and partial-failures: name one of them, or name no scenario and a service with --system",
+      );
+    return searches;
+  }
+
+  /** If the job tests a user's system, adds that system's file, and the scenario's weight for it. */
+  private withUserSystem({ systems }: Registry, job: FileJob): FileJob {
+    const tested = findSubject(systems, job.policy)?.system;
+    if (tested === undefined || !isSubjectFile(tested.name)) return job;
+    const { weight } = adaptedScenario(job.scenario, tested);
+    const reportsCode = this.reportsCode && tested.machines !== undefined;
+    return { ...job, system: tested.name, weight, ...(reportsCode && { reportsCode }) };
+  }
+
+  private hasOutput(wanted: ReportOutput["format"]): boolean {
+    return this.flags.output?.some(({ format }) => format === wanted) === true;
+  }
+}
+
+/** The reason why a job's system supports only trial scenarios, or undefined if it supports others too. */
+function whyTrialsOnly({ systems }: Registry, { policy }: FileJob): string | undefined {
+  return findSubject(systems, policy)?.system.trials?.onlyBecause;
 }
 
 /** Returns a preparer that has loaded the machine file, or null if the system is not defined by a machine file. */

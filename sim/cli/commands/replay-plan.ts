@@ -31,7 +31,7 @@ import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { requireEnd } from "../../campaign/search/require-end.ts";
 import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
-import { looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
+import { type LoadedTrace, looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -42,7 +42,7 @@ import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
 import { requireReal } from "./real-flags.ts";
 import { writeOutputs } from "./replay-files.ts";
-import { watchReplay } from "../watch-replay.ts";
+import { type ReplayWatch, watchReplay } from "../watch-replay.ts";
 import { filesOf, isInspected } from "./replay-flags.ts";
 import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
@@ -77,42 +77,29 @@ export async function replayPlan(
       ? (await import("../debugger/attach.ts")).openInspector(context, given)
       : null;
   const flags = await withSystem(given, context.process.cwd());
-  const { stdout, stderr, env, version: nodeVersion } = context.process;
+  const { process } = context;
   if (flags.real) {
     const { replayReal } = await import("./real-replay.ts");
     return replayReal(context, flags, words);
   }
   requireReal(flags);
-  const page = pageFor(stdout, env);
-  const notes = flags.json ? stderr : stdout;
   const { source, other } = filesOf(words, flags);
+  const output = new ReplayOutput(process, flags, source);
+  const { page } = output;
   if (flags.diff) return compareTraces(context, source, other ?? source, page);
-  if (flags.step) requireTerminal(context.process);
+  if (flags.step) requireTerminal(process);
   const written = looksLikeTrace(source) ? loadedOrThrow(readTrace(source, knownNames)) : null;
   const { plan: saved, registry } =
     written === null
-      ? await loadReplayable(source, flags, context.process)
-      : await recordedPlan(written.plan, source, flags, context.process.cwd());
+      ? await loadReplayable(source, flags, process)
+      : await recordedPlan(written.plan, source, flags, process.cwd());
   let plan = saved;
   requireMachine(flags, plan.cluster.machines);
-  const interrupt = catchInterrupt(context.process, context.takeOver);
-  const watch = watchReplay(plan, (line) => printLines(stderr, debugging === null ? [line] : []));
-  function isAborted(nowUs: number): boolean {
-    watchdog?.heartbeat();
-    return watch.isFull(nowUs) || interrupt.signal.aborted;
-  }
-  function step(next: KernelStep): void {
-    watchdog?.heartbeat();
-    watch.step(next);
-  }
-  /** Every run calls this once at its start, so it also tells the watchdog that a new run has begun. */
-  function chooser(usual: Chooser): Chooser {
-    watchdog?.nextRun();
-    return usual;
-  }
-  const options = { ...optionsFor(registry, plan), isAborted, chooser };
-  let twice: RecordedTwice | null = null;
-  let plainDigest: string | null = null;
+  const interrupt = catchInterrupt(process, context.takeOver);
+  const watch = watchReplay(plan, (line) => printLines(process.stderr, debugging === null ? [line] : []));
+  const { step, ...hooks } = supervisionHooks(watch, interrupt.signal, watchdog);
+  const options = { ...optionsFor(registry, plan), ...hooks };
+  const reruns: Reruns = { twice: null, plainDigest: null, written };
   let replayed: Replay;
   try {
     if (debugging === null) {
@@ -120,19 +107,15 @@ export async function replayPlan(
         await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
       else watchdog.begin(renderPlan(plan, page));
       if (written === null && hasOtherRuns(saved)) {
-        const { plan: decisive, variation } = await decisiveRun(saved, (each) => run(each, options));
-        if (decisive !== saved) {
-          plan = decisive;
-          const which =
-            variation > 0 ? `its variation ${variation}` : "a run with time for its operations to finish";
-          printLines(notes, [`The plan as saved does not show its failure, so this is ${which}.`, ""]);
-        }
+        const decisive = await decisiveRun(saved, (each) => run(each, options));
+        plan = decisive.plan;
+        if (plan !== saved) output.printSubstitution(decisive.variation);
       }
       if (flags.twice) {
         // Record the two runs before any other, because some nondeterminism appears only in a process's first run.
-        twice = await recordTwice(plan, options);
+        reruns.twice = await recordTwice(plan, options);
         // Also run without tracing, as a campaign does, to check that tracing does not change the result.
-        plainDigest = (await run(plan, options)).digest;
+        reruns.plainDigest = (await run(plan, options)).digest;
       }
       replayed = await replay(plan, { ...options, trace: { event() {}, step } });
     } else {
@@ -143,77 +126,142 @@ export async function replayPlan(
       replayed = await replay(timed, { ...options, trace: debugging.begin() });
     }
   } catch (error) {
-    const noRoom = watch.problem();
-    if (noRoom !== null) throw new UsageError(noRoom);
-    if (error instanceof AbortedError) {
-      printLines(stderr, ["interrupted before the run ended: there is no result"]);
-      return interrupt.exitCode ?? EXIT.sigint;
-    }
-    printLines(notes, renderFailedReplay(plan, error, page));
-    printTwice();
-    return EXIT.violation;
+    const outOfMemory = watch.problem();
+    if (outOfMemory !== null) throw new UsageError(outOfMemory);
+    output.printUnfinished(plan, error, reruns);
+    return error instanceof AbortedError ? (interrupt.exitCode ?? EXIT.sigint) : EXIT.violation;
   } finally {
     watchdog?.end();
     debugging?.end();
     interrupt.release();
   }
-  const wanted = requireInvariant(flags.invariant, context.process.cwd(), { plan, registry });
+  const wanted = requireInvariant(flags.invariant, process.cwd(), { plan, registry });
   replayed = openedOn(replayed, wanted ?? plan.regression?.invariant, plan.regression?.story);
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);
-  if (flags.json) stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
-  else if (flags.step) await stepThrough(context.process, shown, whyExpected);
-  else if (flags.open && views === null) printLines(stdout, [runTitle(replayed, page)]);
-  else
-    printLines(stdout, views ?? renderReplay(shown, plainDigest, whyExpected, flags.log, page, flags.full));
+  const report = (): string[] =>
+    renderReplay(shown, reruns.plainDigest, whyExpected, flags.log, page, flags.full);
+  if (flags.json) process.stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
+  else if (flags.step) await stepThrough(process, shown, whyExpected);
+  else printLines(process.stdout, views ?? (flags.open ? [runTitle(replayed, page)] : report()));
   const gaps =
     plan.regression === undefined || shown.outcome.violations.length > 0 ? null : gapsIn(shown.outcome);
-  if (gaps !== null && gaps.phrases.length > 0) {
+  if (gaps !== null) output.printGaps(gaps);
+  output.printComparisons(shown, reruns);
+
+  const html = flags.html ?? (flags.open ? join(useReportFolder("reports"), pageFileName(plan)) : undefined);
+  const files = { flags: { ...flags, ...(html !== undefined && { html }) }, exportFile: other };
+  const details = { command: replayLine(source, flags), whyExpected, nodeVersion: process.version };
+  const problems = await writeOutputs(replayed, { ...files, ...details });
+  printLines(process.stderr, problems);
+  if (problems.length > 0) return EXIT.usage;
+  if (html !== undefined) output.printPagePath(html, flags.open && (await openInBrowser(html, process)));
+  const hasFailure = replayed.outcome.violations.some((violation) => whyExpected(violation) === null);
+  return hasFailure || gaps?.isUntested === true || !isReproduced(replayed, reruns)
+    ? EXIT.violation
+    : EXIT.ok;
+}
+
+/** The other runs of the same plan with which a replay is compared. Each is null if there was no such run. */
+interface Reruns {
+  /** The two recorded runs of `--twice`. */
+  twice: RecordedTwice | null;
+  /** The digest of a run without tracing. */
+  plainDigest: string | null;
+  /** The trace file that is being replayed. */
+  readonly written: LoadedTrace | null;
+}
+
+function isReproduced(
+  { outcome: { digest }, traceHash }: Replay,
+  { twice, plainDigest, written }: Reruns,
+): boolean {
+  return (
+    digest === (plainDigest ?? digest) &&
+    (twice?.mismatch ?? null) === null &&
+    (written === null || written.traceHash === traceHash)
+  );
+}
+
+/** The run options that send heartbeats to the watchdog, and stop a run on Ctrl-C or when memory runs out. */
+function supervisionHooks(watch: ReplayWatch, signal: AbortSignal, watchdog: Watchdog | undefined) {
+  return {
+    isAborted: (nowUs: number): boolean => {
+      watchdog?.heartbeat();
+      return watch.isFull(nowUs) || signal.aborted;
+    },
+    step: (next: KernelStep): void => {
+      watchdog?.heartbeat();
+      watch.step(next);
+    },
+    // Every run asks for its chooser once at its start, so this also tells the watchdog that a new run has begun.
+    chooser: (usual: Chooser): Chooser => {
+      watchdog?.nextRun();
+      return usual;
+    },
+  };
+}
+
+/** Prints the notes around a replay's report. With `--json` they go to stderr. */
+class ReplayOutput {
+  readonly page: Page;
+  private readonly process: CliContext["process"];
+  private readonly flags: ReplayFlags;
+  /** The plan, trace or scenario, as named on the command line. */
+  private readonly source: string;
+
+  constructor(process: CliContext["process"], flags: ReplayFlags, source: string) {
+    this.page = pageFor(process.stdout, process.env);
+    this.process = process;
+    this.flags = flags;
+    this.source = source;
+  }
+
+  /** Says that a variation of the saved plan is replayed instead of the plan itself. */
+  printSubstitution(variation: number): void {
+    const which =
+      variation > 0 ? `its variation ${variation}` : "a run with time for its operations to finish";
+    this.print([`The plan as saved does not show its failure, so this is ${which}.`, ""]);
+  }
+
+  printUnfinished(plan: Plan, error: unknown, { twice }: Reruns): void {
+    if (error instanceof AbortedError)
+      return printLines(this.process.stderr, ["interrupted before the run ended: there is no result"]);
+    this.print(renderFailedReplay(plan, error, this.page));
+    this.printTwice(twice);
+  }
+
+  /** Says what a passing regression plan no longer exercises. */
+  printGaps(gaps: ReturnType<typeof gapsIn>): void {
+    const { source, page } = this;
+    if (gaps.phrases.length === 0) return;
     const text = gaps.isUntested
       ? `${source} ${untestedText(gaps)}`
       : `${source}: ${gaps.phrases.join("; ")}`;
-    printLines(notes, [
-      "",
-      ...wrap(visible(text), page.width).map(page.style[gaps.isUntested ? "bad" : "notable"]),
+    this.print(["", ...wrap(visible(text), page.width).map(page.style[gaps.isUntested ? "bad" : "notable"])]);
+  }
+
+  printComparisons(shown: Replay, { twice, written }: Reruns): void {
+    this.printTwice(twice);
+    if (written === null) return;
+    const here = { code: packageVersion(), node: this.process.version };
+    this.print(["", ...renderTraceCheck({ name: this.source, trace: written }, shown, here, this.page)]);
+  }
+
+  printPagePath(html: string, isOpen: boolean): void {
+    if (!this.flags.open) return this.print([visible(`diagram written to ${html}`)]);
+    printLines(this.process.stdout, [
+      visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`),
     ]);
   }
-  printTwice();
-  if (written !== null) {
-    const here = { code: packageVersion(), node: nodeVersion };
-    printLines(notes, ["", ...renderTraceCheck({ name: source, trace: written }, shown, here, page)]);
+
+  private printTwice(twice: RecordedTwice | null): void {
+    if (twice !== null) this.print(["", ...renderTwice(twice, this.page)]);
   }
 
-  const command = replayLine(source, flags);
-  const html = flags.html ?? (flags.open ? join(useReportFolder("reports"), pageFileName(plan)) : undefined);
-  const problems = await writeOutputs(replayed, {
-    flags: { ...flags, ...(html !== undefined && { html }) },
-    exportFile: other,
-    command,
-    whyExpected,
-    nodeVersion,
-  });
-  if (problems.length > 0) {
-    printLines(stderr, problems);
-    return EXIT.usage;
-  }
-  if (flags.open && html !== undefined) {
-    const isOpen = await openInBrowser(html, context.process);
-    printLines(stdout, [visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`)]);
-  } else if (html !== undefined) printLines(notes, [visible(`diagram written to ${html}`)]);
-  const { violations, digest } = replayed.outcome;
-  const isSame =
-    digest === (plainDigest ?? digest) &&
-    (twice?.mismatch ?? null) === null &&
-    (written === null || written.traceHash === replayed.traceHash);
-  return isSame &&
-    gaps?.isUntested !== true &&
-    violations.every((violation) => whyExpected(violation) !== null)
-    ? EXIT.ok
-    : EXIT.violation;
-
-  function printTwice(): void {
-    if (twice !== null) printLines(notes, ["", ...renderTwice(twice, page)]);
+  private print(lines: readonly string[]): void {
+    printLines(this.flags.json ? this.process.stderr : this.process.stdout, lines);
   }
 }
 

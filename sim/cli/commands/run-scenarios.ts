@@ -6,7 +6,8 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
-import { expectedViolations, rowFindings } from "../../campaign/search/findings.ts";
+import { expectedViolations, type IsExpected, rowFindings } from "../../campaign/search/findings.ts";
+import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
@@ -19,7 +20,8 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
-import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
+import type { FileJob } from "./campaign-jobs.ts";
+import { prepareCampaign, type PreparedCampaign, requireFolder } from "./prepare-campaign.ts";
 import { printedCampaign, type Ran } from "./printed-campaign.ts";
 import type { RunFlags } from "../routes/run.ts";
 import { regressionsFor } from "./kept-plans.ts";
@@ -40,70 +42,31 @@ export async function runScenarios(
   const { process } = context;
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
-  const { jobs, registry, invariantFiles, skipped } = await prepareCampaign(context, flags, words, {
+  const prepared = await prepareCampaign(context, flags, words, {
     hasTrials: true,
     workers: executor,
     budget,
     needsAllPairs: flags.shard !== undefined || (hasSeeds && words.length > 0),
   });
+  const { jobs, registry, invariantFiles } = prepared;
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
-  requireFolder("--reports", flags.reports);
-  // Do not mark the folder as git-ignored if it also holds the corpus, which is meant to be committed.
-  if (flags.corpus === undefined || resolve(flags.corpus) !== resolve(flags.reports))
-    useReportFolder(flags.reports);
-  if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);
+  prepareFolders(flags);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
   const page = pageFor(stdout, process.env);
   const isExpected = expectedViolations(registry, flags.strict);
-  if (flags.shard !== undefined && process.argv.some((word) => RANDOM_SEEDS.test(word))) {
-    printLines(stderr, [
-      "each shard draws different seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
-    ]);
-  }
-  if (jobs.some(({ trials }) => trials === undefined))
-    printLines(stdout, [page.style.faint(seedsText(flags, slice))]);
+  printSeeds(context, flags, jobs, slice);
   const regressions = await regressionsFor(jobs, flags, words, process.cwd());
 
-  const documentOfCampaign = ({ report, wrong, corpus }: Omit<Ran, "exitCode">): CampaignDocument =>
-    documentOf(report, {
-      jobs,
-      isStrict: flags.strict,
-      shard: flags.shard ?? null,
-      regressions: {
-        replayed: regressions.length,
-        wrong: wrong.map(({ file }) => basename(file, ".json")),
-      },
-      keptPlans: [
-        ...wrong,
-        ...corpus.map(({ file, summary }) => ({ from: "corpus" as const, file, summary })),
-      ],
-      invariants: registry.invariants,
-      isExpected,
-      systems: registry.systems,
-    });
+  const documentOfCampaign = (ran: Omit<Ran, "exitCode">): CampaignDocument =>
+    campaignDocument(ran, prepared, flags, regressions.length);
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<Ran, "exitCode">) => {
     const document = documentOfCampaign(ran);
     // Checkpoints link to no HTML pages, because those are only written at the end.
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
-  // `--seeds` selects request pairs only if every job is a trial. Otherwise it applies to the other scenarios.
-  const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
-  const ofShard = jobs.flatMap((job) => {
-    if (job.trials === undefined) return slice === null ? [] : job;
-    const all = pairsOfShard(job.trials, flags.shard);
-    if (all === null) return [];
-    const { first, last } = choosesPairs ? flags.seeds : all;
-    const seeds = { first: Math.max(first, all.first), last: Math.min(last, all.last) };
-    return seeds.first > seeds.last ? [] : { ...job, seeds };
-  });
-  if (choosesPairs && ofShard.length === 0 && flags.shard === undefined) {
-    const last = Math.max(...jobs.map(({ trials }) => trials?.pairs.length ?? 0));
-    throw new UsageError(
-      `--seeds: in this search a seed is the index of a request pair, and the last is ${last}`,
-    );
-  }
+  const ofShard = jobsOfShard(jobs, flags, slice, hasSeeds);
   const ran = await printedCampaign(context, flags, {
     jobs: ofShard,
     slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
@@ -112,12 +75,7 @@ export async function runScenarios(
     hasServices,
     known: knownIn(baseline),
     executor,
-    failureOf(row) {
-      const failure = rowFindings(row, isExpected).find((finding) => !finding.isExpected);
-      if (failure === undefined) return [];
-      const file = jobs.find(({ scenario }) => scenario.name === row.scenario)?.file ?? row.scenario;
-      return [`${visible(failure.name)} failed: ${findingCommand(failure, file, invariantFiles)}`];
-    },
+    failureOf: (row) => failureLines(row, prepared, isExpected),
     keep: (soFar) => checkpoints.write(soFar),
   });
 
@@ -159,15 +117,8 @@ export async function runScenarios(
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
     const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
-    const notes = [
-      ...skipped,
-      ...jobs.flatMap(({ trials }) => trials?.notes ?? []),
-      ...(ran.remarks ?? []),
-      ...oneSeed,
-    ];
-    given.process.stdout.write(
-      `${JSON.stringify(runResult(document, comparison, notes, details), null, 2)}\n`,
-    );
+    const result = runResult(document, comparison, [...untestedNotes(prepared, ran), ...oneSeed], details);
+    given.process.stdout.write(`${JSON.stringify(result, null, 2)}\n`);
   }
   if (outOfTime !== null) printLines(stderr, outOfTime);
   if (ran.exitCode !== null) return ran.exitCode;
@@ -175,7 +126,91 @@ export async function runScenarios(
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
 }
 
-/** Describes the seed range. It is printed first, so that a campaign with random seeds can be repeated even if it is interrupted. */
+function prepareFolders({ reports, corpus }: RunFlags): void {
+  requireFolder("--reports", reports);
+  // Do not mark the folder as git-ignored if it also holds the corpus, which is meant to be committed.
+  if (corpus === undefined || resolve(corpus) !== resolve(reports)) useReportFolder(reports);
+  if (corpus !== undefined) requireFolder("--corpus", corpus);
+}
+
+/** The jobs that this shard runs. Each trial job gets the range of request pairs that belongs to the shard. */
+function jobsOfShard(
+  jobs: readonly FileJob[],
+  flags: RunFlags,
+  slice: SeedRange | null,
+  hasSeeds: boolean,
+): FileJob[] {
+  // `--seeds` selects request pairs only if every job is a trial. Otherwise it applies to the other scenarios.
+  const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
+  const ofShard = jobs.flatMap((job) => {
+    if (job.trials === undefined) return slice === null ? [] : job;
+    const all = pairsOfShard(job.trials, flags.shard);
+    if (all === null) return [];
+    const { first, last } = choosesPairs ? flags.seeds : all;
+    const seeds = { first: Math.max(first, all.first), last: Math.min(last, all.last) };
+    return seeds.first > seeds.last ? [] : { ...job, seeds };
+  });
+  if (choosesPairs && ofShard.length === 0 && flags.shard === undefined) {
+    const last = Math.max(...jobs.map(({ trials }) => trials?.pairs.length ?? 0));
+    throw new UsageError(
+      `--seeds: in this search a seed is the index of a request pair, and the last is ${last}`,
+    );
+  }
+  return ofShard;
+}
+
+function campaignDocument(
+  { report, wrong, corpus }: Omit<Ran, "exitCode">,
+  { jobs, registry }: PreparedCampaign,
+  flags: RunFlags,
+  regressionCount: number,
+): CampaignDocument {
+  return documentOf(report, {
+    jobs,
+    isStrict: flags.strict,
+    shard: flags.shard ?? null,
+    regressions: { replayed: regressionCount, wrong: wrong.map(({ file }) => basename(file, ".json")) },
+    keptPlans: [...wrong, ...corpus.map(({ file, summary }) => ({ from: "corpus" as const, file, summary }))],
+    invariants: registry.invariants,
+    isExpected: expectedViolations(registry, flags.strict),
+    systems: registry.systems,
+  });
+}
+
+/** Names a row's first failure with its replay command. Returns no lines if the row has no failure. */
+function failureLines(
+  row: CampaignRow,
+  { jobs, invariantFiles }: PreparedCampaign,
+  isExpected: IsExpected,
+): string[] {
+  const failure = rowFindings(row, isExpected).find((finding) => !finding.isExpected);
+  if (failure === undefined) return [];
+  const file = jobs.find(({ scenario }) => scenario.name === row.scenario)?.file ?? row.scenario;
+  return [`${visible(failure.name)} failed: ${findingCommand(failure, file, invariantFiles)}`];
+}
+
+/** Notes about skipped scenarios, unsearched requests and weakened regression plans. */
+function untestedNotes({ jobs, skipped }: PreparedCampaign, { remarks = [] }: Ran): string[] {
+  return [...skipped, ...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...remarks];
+}
+
+/** Prints the seed range before any run, so that a campaign with random seeds can be repeated even if it is interrupted. */
+function printSeeds(
+  { process }: CliContext,
+  flags: RunFlags,
+  jobs: readonly FileJob[],
+  slice: SeedRange | null,
+): void {
+  const { stdout, stderr, argv, env } = process;
+  if (flags.shard !== undefined && argv.some((word) => RANDOM_SEEDS.test(word))) {
+    printLines(stderr, [
+      "each shard draws different seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
+    ]);
+  }
+  if (jobs.some(({ trials }) => trials === undefined))
+    printLines(stdout, [pageFor(stdout, env).style.faint(seedsText(flags, slice))]);
+}
+
 function seedsText({ shard, seeds, fillsBudget }: RunFlags, slice: SeedRange | null): string {
   if (fillsBudget === true) return `seeds from ${seeds.first}, until the time is up`;
   const textOf = ({ first, last }: SeedRange): string =>

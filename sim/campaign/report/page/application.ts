@@ -1,5 +1,5 @@
 import { focusOf } from "./axis.ts";
-import { createCallsView } from "./calls/calls-view.ts";
+import { type CallsView, createCallsView } from "./calls/calls-view.ts";
 import type { PageStory } from "./calls/payload.ts";
 import type { Select, Target } from "./calls/rows.ts";
 import { showDetail } from "./detail.ts";
@@ -21,150 +21,184 @@ import {
   searchCalls,
   type Selection,
 } from "./selection.ts";
-import { createStateHistory } from "./states.ts";
-import { createTableView } from "./table-view.ts";
+import { createStateHistory, type StateHistory } from "./states.ts";
+import { createTableView, type TableView } from "./table-view.ts";
 import { bindTheme } from "./theme.ts";
-import { createTimeline } from "./timeline.ts";
+import { Timeline } from "./timeline.ts";
 import { createViolationsView } from "./violations.ts";
 
-/** Creates the page's views, and keeps them in step with the current selection and filter. */
 export function startApplication(model: RunModel): void {
-  const { payload } = model;
-  const states = createStateHistory(payload.states);
-  let selection: Selection = NOTHING;
-  let filter: Filter = EVERYTHING;
-  let mask = maskOf(model, filter);
-  let shown = shownEvents();
+  new RunPage(model).start();
+}
 
-  const isFiltered = (): boolean => filter.machine !== null || filter.key !== null || filter.kind !== null;
-  const timeline = createTimeline(
-    model,
-    () => ({ selection, mask, filter, isFiltered: isFiltered() }),
-    selectTarget,
-  );
-  const calls = payload.programs && createCallsView(model, payload.programs, selectTarget);
-  const table = createTableView(model, (event) => select(event));
-  const orders = createOrderView(model, (operation) => selectOperation(operation));
+/** Owns the page's views, and keeps them in step with the current selection and filter. */
+class RunPage {
+  private readonly model: RunModel;
+  private readonly states: StateHistory;
+  private readonly timeline: Timeline;
+  private readonly calls: CallsView | null;
+  private readonly table: TableView;
+  private readonly orders: ReturnType<typeof createOrderView>;
+  private readonly violations: ReturnType<typeof createViolationsView>;
+  private selection: Selection = NOTHING;
+  private filter: Filter = EVERYTHING;
+  private mask: Uint8Array;
+  /** The indices of the events that pass the filter. */
+  private shown: number[];
 
-  const violations = createViolationsView(model, {
-    look: lookAt,
-    select: (operation, { operations }) => selectOperation(operation, new Set(operations)),
-  });
-
-  function shownEvents(): number[] {
-    const events: number[] = [];
-    for (let event = 0; event < model.count; event++) if (mask[event] === 1) events.push(event);
-    return events;
+  constructor(model: RunModel) {
+    const { states, programs } = model.payload;
+    const selectTarget: Select = (target) => this.selectTarget(target);
+    this.model = model;
+    this.states = createStateHistory(states);
+    this.mask = maskOf(model, this.filter);
+    this.shown = this.shownEvents();
+    this.timeline = new Timeline(
+      model,
+      () => ({
+        selection: this.selection,
+        mask: this.mask,
+        filter: this.filter,
+        isFiltered: this.isFiltered(),
+      }),
+      selectTarget,
+    );
+    this.calls = programs && createCallsView(model, programs, selectTarget);
+    this.table = createTableView(model, this.select);
+    this.orders = createOrderView(model, (operation) => this.selectOperation(operation));
+    this.violations = createViolationsView(model, {
+      look: (violation) => this.lookAt(violation),
+      select: (operation, { operations }) => this.selectOperation(operation, new Set(operations)),
+    });
   }
 
-  function select(event: number, lit?: ReadonlySet<number>): void {
+  /** Fills the page, and opens it on the linked violation, the explained one, or else the first. */
+  start(): void {
+    const { model } = this;
+    const { violations, explanation } = model.payload;
+    showHead(model);
+    showLegend(model);
+    showExplanation(model, this.select);
+    this.bindControls();
+    showDetail(model, this.states, this.selection, this.select);
+    this.table.show(this.shown, -1);
+    const opening = linkedViolation(violations) ?? violations[explanation?.violation ?? -1] ?? violations[0];
+    if (opening === undefined) this.timeline.redraw();
+    else this.lookAt(opening);
+  }
+
+  private bindControls(): void {
+    const { model, timeline } = this;
+    const [mask, filter] = [() => this.mask, () => this.filter];
+    bindFilters(model, filter, (next) => this.setFilter(next));
+    bindSearch(model, mask, filter, (target) => this.selectTarget(target));
+    onClick(byId("zoom-in", HTMLElement), () => timeline.zoom(2));
+    onClick(byId("zoom-out", HTMLElement), () => timeline.zoom(0.5));
+    onClick(byId("zoom-all", HTMLElement), () => timeline.show(0, model.payload.endUs * 1.04));
+    bindKeys({
+      model,
+      timeline,
+      select: this.select,
+      stepStory: (by) => {
+        const steps = this.selection.story?.steps ?? model.steps.map(({ event }) => ({ event, call: null }));
+        const next = nextStep(steps, this.selection, by);
+        if (next !== undefined) this.selectTarget(next);
+      },
+      selected: () => this.selection.event,
+      mask,
+      copyLine: () => byId("copy", HTMLElement).click(),
+      copyPlan: () => byId("copy-plan", HTMLElement).click(),
+      violation: () => {
+        const [first] = model.payload.violations;
+        if (first !== undefined) this.lookAt(first);
+      },
+    });
+    bindTheme(() => timeline.recolour());
+  }
+
+  /** Selects an event. @param lit the operations to highlight; by default the current counterexample's, or else the event's own */
+  private readonly select = (event: number, lit?: ReadonlySet<number>): void => {
+    const { model, selection } = this;
     if (event < 0 || event >= model.count) return;
-    const own = payload.operations.findIndex(({ id }) => id === model.activity(event));
+    const own = model.payload.operations.findIndex(({ id }) => id === model.activity(event));
     const chosen = lit ?? (selection.lit.size > 1 ? selection.lit : new Set(own < 0 ? [] : [own]));
-    show({ ...selection, event, call: null, chain: chainTo(model, event), lit: chosen });
-    timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1, event);
+    this.setSelection({ ...selection, event, call: null, chain: chainTo(model, event), lit: chosen });
+    this.timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1, event);
+  };
+
+  private selectTarget(target: Target): void {
+    const call = this.model.payload.programs?.calls[target.call ?? -1];
+    if (call === undefined) return this.select(target.event);
+    this.setSelection({ ...this.selection, event: call.sentAt.event, call: call.id, chain: [] });
+    this.timeline.reveal(call.sentAt.timeUs, call.from);
   }
 
-  function selectTarget(target: Target): void {
-    const call = payload.programs?.calls[target.call ?? -1];
-    if (call === undefined) return select(target.event);
-    show({ ...selection, event: call.sentAt.event, call: call.id, chain: [] });
-    timeline.reveal(call.sentAt.timeUs, call.from);
+  private selectOperation(operation: PageOperation, lit?: ReadonlySet<number>): void {
+    const event = operation.returnEvent ?? operation.callEvent;
+    if (event !== null) this.select(event, lit);
   }
 
-  function show(next: Selection): void {
-    selection = next;
-    showDetail(model, states, selection, (other) => select(other));
-    calls?.show(selection);
-    table.show(shown, selection.event);
+  private setSelection(selection: Selection): void {
+    this.selection = selection;
+    showDetail(this.model, this.states, selection, this.select);
+    this.calls?.show(selection);
+    this.table.show(this.shown, selection.event);
+  }
+
+  /** Selects a violation, and zooms to its counterexample's operations with a small margin. */
+  private lookAt(violation: PageViolation): void {
+    const { model, timeline } = this;
+    const { operations, event, key, story } = violation;
+    this.selection = { ...this.selection, story, lit: new Set(operations) };
+    this.calls?.showStory(story);
+    this.violations.show(violation);
+    const proof = operations.flatMap((place) => model.payload.operations[place] ?? []);
+    const from = Math.min(...proof.map(({ callUs }) => callUs));
+    const to = Math.max(...proof.map(({ callUs, returnUs }) => returnUs ?? callUs));
+    if (proof.length > 0) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.12);
+    if (event !== null) this.select(event, new Set(operations));
+    timeline.focusOn(focusOf(model, violation));
+    if (key !== null) this.orders.show(key);
+    if (story !== null) this.lookAtStory(story);
   }
 
   /** Zooms to the story's calls, from first to last. Faults are ignored, because they may have started much earlier. */
-  function lookAtStory({ steps, call }: PageStory): void {
+  private lookAtStory({ steps, call }: PageStory): void {
     // Show only the operation that the fault hit, because a trial's retry comes minutes later.
     const { operation } = steps.find(({ mark }) => mark !== "") ?? {};
     const shownSteps = steps.filter((step) => operation === undefined || step.operation === operation);
     const timesUs = shownSteps.flatMap((step) => {
-      const { sentAt, answeredAt, endedAt } = payload.programs?.calls[step.call ?? -1] ?? {};
+      const { sentAt, answeredAt, endedAt } = this.model.payload.programs?.calls[step.call ?? -1] ?? {};
       return step.machine === null
         ? []
         : [step, sentAt, answeredAt, endedAt].flatMap((at) => at?.timeUs ?? []);
     });
-    selectTarget({ call, event: steps.at(-1)?.event ?? -1 });
+    this.selectTarget({ call, event: steps.at(-1)?.event ?? -1 });
     const [from, to] = [Math.min(...timesUs), Math.max(...timesUs)];
-    if (to > from) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.25);
+    if (to > from) this.timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.25);
   }
 
-  function selectOperation(operation: PageOperation, lit?: ReadonlySet<number>): void {
-    const event = operation.returnEvent ?? operation.callEvent;
-    if (event !== null) select(event, lit);
-  }
-
-  /** Selects a violation, and zooms to its counterexample's operations with a small margin. */
-  function lookAt(violation: PageViolation): void {
-    const { operations, event, key, story } = violation;
-    selection = { ...selection, story, lit: new Set(operations) };
-    calls?.showStory(story);
-    violations.show(violation);
-    const proof = operations.map((place) => payload.operations[place]).filter((found) => found !== undefined);
-    const from = Math.min(...proof.map(({ callUs }) => callUs));
-    const to = Math.max(...proof.map(({ callUs, returnUs }) => returnUs ?? callUs));
-    if (proof.length > 0) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.12);
-    if (event !== null) select(event, new Set(operations));
-    timeline.focusOn(focusOf(model, violation));
-    if (key !== null) orders.show(key);
-    if (story !== null) lookAtStory(story);
-  }
-
-  function setFilter(next: Filter): void {
-    filter = next;
-    mask = maskOf(model, filter);
-    shown = shownEvents();
-    byId("found", HTMLElement).textContent = isFiltered()
-      ? `${shown.length} of ${model.count} events are shown`
+  private setFilter(filter: Filter): void {
+    this.filter = filter;
+    this.mask = maskOf(this.model, filter);
+    this.shown = this.shownEvents();
+    byId("found", HTMLElement).textContent = this.isFiltered()
+      ? `${this.shown.length} of ${this.model.count} events are shown`
       : "";
-    table.show(shown, selection.event);
-    timeline.redraw();
+    this.table.show(this.shown, this.selection.event);
+    this.timeline.redraw();
   }
 
-  showHead(model);
-  showLegend(model);
-  showExplanation(model, (event) => select(event));
-  bindFilters(model, () => filter, setFilter);
-  bindSearch(
-    model,
-    () => mask,
-    () => filter,
-    selectTarget,
-  );
-  onClick(byId("zoom-in", HTMLElement), () => timeline.zoom(2));
-  onClick(byId("zoom-out", HTMLElement), () => timeline.zoom(0.5));
-  onClick(byId("zoom-all", HTMLElement), () => timeline.show(0, payload.endUs * 1.04));
-  bindKeys({
-    model,
-    timeline,
-    select,
-    stepStory(by) {
-      const steps = selection.story?.steps ?? model.steps.map(({ event }) => ({ event, call: null }));
-      const next = nextStep(steps, selection, by);
-      if (next !== undefined) selectTarget(next);
-    },
-    selected: () => selection.event,
-    mask: () => mask,
-    copyLine: () => byId("copy", HTMLElement).click(),
-    copyPlan: () => byId("copy-plan", HTMLElement).click(),
-    violation: () => {
-      const [first] = payload.violations;
-      if (first !== undefined) lookAt(first);
-    },
-  });
-  bindTheme(() => timeline.recolour());
-  showDetail(model, states, selection, (event) => select(event));
-  table.show(shown, -1);
-  const explained = payload.violations[payload.explanation?.violation ?? -1];
-  const worst = linkedViolation(payload.violations) ?? explained ?? payload.violations[0];
-  if (worst === undefined) timeline.redraw();
-  else lookAt(worst);
+  private isFiltered(): boolean {
+    const { machine, key, kind } = this.filter;
+    return machine !== null || key !== null || kind !== null;
+  }
+
+  private shownEvents(): number[] {
+    const events: number[] = [];
+    for (let event = 0; event < this.model.count; event++) if (this.mask[event] === 1) events.push(event);
+    return events;
+  }
 }
 
 /**

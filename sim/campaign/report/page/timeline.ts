@@ -10,21 +10,6 @@ import type { RunModel } from "./run-model.ts";
 import type { Filter, Selection } from "./selection.ts";
 import { panned, showing, usAt, type View, xOf, zoomed } from "./view.ts";
 
-/** The space-time diagram. It redraws itself when something changes, and reports clicks. */
-export interface Timeline {
-  redraw(): void;
-  /** Rereads the page's colours after a theme change. */
-  recolour(): void;
-  zoom(factor: number): void;
-  pan(share: number): void;
-  show(fromUs: number, toUs: number): void;
-  /** Pans and scrolls, if necessary, to bring a machine at a given time into view. */
-  reveal(us: number, machine: number, event?: number): void;
-  /** Picks the best axis for a counterexample, unless the user has chosen one. On the event-order axis, also zooms to its events. */
-  focusOn(events: ReadonlySet<number>): void;
-  readonly view: View;
-}
-
 export interface TimelineState {
   readonly selection: Selection;
   readonly mask: Uint8Array;
@@ -32,180 +17,220 @@ export interface TimelineState {
   readonly isFiltered: boolean;
 }
 
-export function createTimeline(run: RunModel, state: () => TimelineState, onSelect: Select): Timeline {
-  const canvas = byId("diagram", HTMLCanvasElement);
-  const overview = byId("overview", HTMLCanvasElement);
-  const scroller = byId("scroller", HTMLElement);
-  const axisList = byId("axis", HTMLSelectElement);
-  // Programs' calls happen between events, so they cannot be placed on the event-order axis.
-  const hasOrder = run.payload.programs === null;
-  if (!hasOrder) axisList.closest("label")?.remove();
-  let axis = timeAxis(run);
-  let chosenKind: Axis["kind"] | null = null;
-  let focus: ReadonlySet<number> = new Set();
-  let model = run;
-  let { endUs } = model.payload;
-  let layout: Layout = createLayout(model.payload, canvas.clientWidth);
-  let view: View = { fromUs: -endUs * 0.02, toUs: endUs * 1.02, left: layout.gutter, right: 800 };
-  let isAsked = false;
-  // Reading a CSS colour forces a style recalculation, so the colours are cached until the theme changes.
-  let colours: Colours = readColours();
-  let bins = countBins(model, overview.clientWidth);
+/** The space-time diagram. It redraws itself when something changes, and reports clicks. */
+export class Timeline {
+  private readonly canvas = byId("diagram", HTMLCanvasElement);
+  private readonly overview = byId("overview", HTMLCanvasElement);
+  private readonly scroller = byId("scroller", HTMLElement);
+  private readonly axisList = byId("axis", HTMLSelectElement);
+  private readonly run: RunModel;
+  private readonly state: () => TimelineState;
+  private readonly onSelect: Select;
+  /** Programs' calls happen between events, so they cannot be placed on the event-order axis. */
+  private readonly hasOrder: boolean;
+  private axis: Axis;
+  /** The axis that the user has picked, or null while it is chosen automatically. */
+  private chosenKind: Axis["kind"] | null = null;
+  private focus: ReadonlySet<number> = new Set();
+  private layout: Layout;
+  private view: View;
+  /** Reading a CSS colour forces a style recalculation, so the colours are cached until the theme changes. */
+  private colours: Colours = readColours();
+  private bins: Float64Array;
+  private isFrameRequested = false;
 
-  function scene(): Scene {
-    const [top, bottom] = [scroller.scrollTop, scroller.scrollTop + scroller.clientHeight];
-    return { model, axis, focus, layout, view, colours, top, bottom, ...state() };
+  constructor(run: RunModel, state: () => TimelineState, onSelect: Select) {
+    const { endUs, programs } = run.payload;
+    this.run = run;
+    this.state = state;
+    this.onSelect = onSelect;
+    this.hasOrder = programs === null;
+    if (!this.hasOrder) this.axisList.closest("label")?.remove();
+    this.axis = timeAxis(run);
+    this.layout = createLayout(run.payload, this.canvas.clientWidth);
+    this.view = { fromUs: -endUs * 0.02, toUs: endUs * 1.02, left: this.layout.gutter, right: 800 };
+    this.bins = countBins(run, this.overview.clientWidth);
+    this.axisList.addEventListener("change", () => {
+      this.chosenKind = this.axisList.value === "order" ? "order" : "time";
+      this.setAxis(this.chosenKind);
+    });
+    this.bindDragging();
+    this.bindZooming();
+    this.scroller.addEventListener("scroll", () => this.redraw());
+    new ResizeObserver(() => this.redraw()).observe(this.scroller);
+    this.bindOverview();
   }
 
-  function redraw(): void {
-    if (isAsked) return;
-    isAsked = true;
-    requestAnimationFrame(draw);
+  redraw(): void {
+    if (this.isFrameRequested) return;
+    this.isFrameRequested = true;
+    requestAnimationFrame(() => this.draw());
   }
 
-  function draw(): void {
-    isAsked = false;
-    const width = scroller.clientWidth;
-    layout = createLayout(model.payload, width);
-    view = { ...view, left: layout.gutter, right: width - 10 };
-    const context = fit(canvas, width, layout.height);
-    const drawn = scene();
-    canvas.dataset["fromUs"] = String(axis.timeAt(view.fromUs));
-    canvas.dataset["toUs"] = String(axis.timeAt(view.toUs));
-    canvas.dataset["shapes"] = String(drawScene(context, drawn));
-    const stripWidth = overview.clientWidth;
-    if (bins.length !== Math.max(1, Math.floor(stripWidth / 2))) bins = countBins(model, stripWidth);
-    drawOverview(fit(overview, stripWidth, 44), drawn, stripWidth, bins);
+  /** Rereads the page's colours after a theme change. */
+  recolour(): void {
+    this.colours = readColours();
+    this.redraw();
   }
 
-  function look(next: View): void {
-    view = next;
-    redraw();
+  /** Zooms in by `factor` around the pixel position `x`, which defaults to the centre. */
+  zoom(factor: number, x = (this.view.left + this.view.right) / 2): void {
+    this.setView(zoomed(this.view, factor, x, this.endUs));
   }
 
-  function show(fromUs: number, toUs: number): void {
-    look(showing(view, axis.positionOf(fromUs), axis.positionOf(toUs), endUs));
+  /** Pans by a fraction of the visible width. */
+  pan(share: number): void {
+    this.setView(panned(this.view, share * (this.view.right - this.view.left), this.endUs));
   }
 
-  /** Switches to another axis, keeping the same part of the run in view. */
-  function setAxis(kind: Axis["kind"]): void {
-    if (kind === "time" && axis.kind === "time") return;
-    const [fromUs, toUs] = [axis.timeAt(view.fromUs), axis.timeAt(view.toUs)];
-    axis = kind === "time" ? timeAxis(run) : orderAxis(run, focus);
-    ({ model } = axis);
-    ({ endUs } = model.payload);
-    bins = countBins(model, overview.clientWidth);
-    axisList.value = kind;
-    show(fromUs, toUs + 1);
+  show(fromUs: number, toUs: number): void {
+    this.showPositions(this.axis.positionOf(fromUs), this.axis.positionOf(toUs));
   }
 
-  axisList.addEventListener("change", () => {
-    chosenKind = axisList.value === "order" ? "order" : "time";
-    setAxis(chosenKind);
-  });
+  /** Picks the best axis for a counterexample, unless the user has chosen one. On the event-order axis, also zooms to its events. */
+  focusOn(events: ReadonlySet<number>): void {
+    this.focus = events;
+    this.setAxis(this.chosenKind ?? (this.hasOrder && isHiddenByTime(this.run, events) ? "order" : "time"));
+    if (this.axis.kind === "time" || events.size === 0) return;
+    const positions = [...events].map((event) => this.axis.model.timeUs[event] ?? 0);
+    const [from, to] = [positions[0] ?? 0, positions.at(-1) ?? 0];
+    this.showPositions(from - (to - from) * 0.03, to + (to - from) * 0.05);
+  }
 
-  function select(x: number, y: number): void {
-    const near = targetNear(scene(), x, y);
-    if (near !== null) onSelect(near);
-    else {
-      const operation = model.payload.operations.findIndex(({ client, callUs, returnUs }) => {
-        const inTime =
-          x >= xOf(view, callUs) - 3 &&
-          x <= Math.max(xOf(view, returnUs ?? endUs), xOf(view, callUs) + 3) + 3;
-        return inTime && Math.abs(layout.clientY(client) - y) < CLIENT_ROW / 2;
-      });
-      const found = model.payload.operations[operation];
-      const target = found?.returnEvent ?? found?.callEvent ?? null;
-      if (target !== null) onSelect({ event: target, call: null });
+  /** Pans and scrolls, if necessary, to bring a machine at a given time into view. */
+  reveal(timeUs: number, machine: number, event = -1): void {
+    const { axis, view, scroller } = this;
+    const us = axis.model.timeUs[event] ?? axis.positionOf(timeUs);
+    const margin = (view.toUs - view.fromUs) * 0.08;
+    if (us > usAt(view, view.left) + margin && us < usAt(view, view.right) - margin) this.redraw();
+    else this.centreOn(us);
+    const y = machine < 0 ? 0 : this.layout.machineY(machine);
+    if (y < scroller.scrollTop + 40 || y > scroller.scrollTop + scroller.clientHeight - 20) {
+      scroller.scrollTop = y - scroller.clientHeight / 2;
     }
   }
 
-  let drag: { readonly x: number; readonly from: View; hasMoved: boolean } | null = null;
-  canvas.addEventListener("pointerdown", (event) => {
-    if (event.button !== 0) return;
-    drag = { x: event.clientX, from: view, hasMoved: false };
-    canvas.setPointerCapture(event.pointerId);
-  });
-  canvas.addEventListener("pointermove", (event) => {
-    if (drag === null) return;
-    const moved = drag.x - event.clientX;
-    if (Math.abs(moved) > 3) drag.hasMoved = true;
-    if (!drag.hasMoved) return;
-    canvas.classList.add("dragging");
-    look(panned(drag.from, moved, endUs));
-  });
-  canvas.addEventListener("pointerup", (event) => {
-    const { left, top } = canvas.getBoundingClientRect();
-    if (drag?.hasMoved === false) select(event.clientX - left, event.clientY - top);
-    drag = null;
-    canvas.classList.remove("dragging");
-  });
-  canvas.addEventListener("pointercancel", () => (drag = null));
-  canvas.addEventListener(
-    "wheel",
-    (event) => {
-      const x = event.clientX - canvas.getBoundingClientRect().left;
-      if (event.ctrlKey || event.metaKey) look(zoomed(view, Math.exp(-event.deltaY / 240), x, endUs));
+  /** The position of the run's end on the current axis. */
+  private get endUs(): number {
+    return this.axis.model.payload.endUs;
+  }
+
+  private scene(): Scene {
+    const { axis, focus, layout, view, colours, scroller } = this;
+    const [top, bottom] = [scroller.scrollTop, scroller.scrollTop + scroller.clientHeight];
+    return { model: axis.model, axis, focus, layout, view, colours, top, bottom, ...this.state() };
+  }
+
+  private draw(): void {
+    const { axis, canvas, overview } = this;
+    this.isFrameRequested = false;
+    const width = this.scroller.clientWidth;
+    this.layout = createLayout(axis.model.payload, width);
+    this.view = { ...this.view, left: this.layout.gutter, right: width - 10 };
+    const context = fit(canvas, width, this.layout.height);
+    const scene = this.scene();
+    canvas.dataset["fromUs"] = String(axis.timeAt(this.view.fromUs));
+    canvas.dataset["toUs"] = String(axis.timeAt(this.view.toUs));
+    canvas.dataset["shapes"] = String(drawScene(context, scene));
+    const stripWidth = overview.clientWidth;
+    if (this.bins.length !== Math.max(1, Math.floor(stripWidth / 2)))
+      this.bins = countBins(axis.model, stripWidth);
+    drawOverview(fit(overview, stripWidth, 44), scene, stripWidth, this.bins);
+  }
+
+  private setView(view: View): void {
+    this.view = view;
+    this.redraw();
+  }
+
+  private showPositions(from: number, to: number): void {
+    this.setView(showing(this.view, from, to, this.endUs));
+  }
+
+  private centreOn(position: number): void {
+    const half = (this.view.toUs - this.view.fromUs) / 2;
+    this.showPositions(position - half, position + half);
+  }
+
+  /** Switches to another axis, keeping the same part of the run in view. */
+  private setAxis(kind: Axis["kind"]): void {
+    if (kind === "time" && this.axis.kind === "time") return;
+    const [fromUs, toUs] = [this.axis.timeAt(this.view.fromUs), this.axis.timeAt(this.view.toUs)];
+    this.axis = kind === "time" ? timeAxis(this.run) : orderAxis(this.run, this.focus);
+    this.bins = countBins(this.axis.model, this.overview.clientWidth);
+    this.axisList.value = kind;
+    this.show(fromUs, toUs + 1);
+  }
+
+  /** Selects the event, message, call or operation at a clicked point. */
+  private selectAt(x: number, y: number): void {
+    const { view, layout, endUs } = this;
+    const near = targetNear(this.scene(), x, y);
+    if (near !== null) return this.onSelect(near);
+    const operation = this.axis.model.payload.operations.find(({ client, callUs, returnUs }) => {
+      const inTime =
+        x >= xOf(view, callUs) - 3 && x <= Math.max(xOf(view, returnUs ?? endUs), xOf(view, callUs) + 3) + 3;
+      return inTime && Math.abs(layout.clientY(client) - y) < CLIENT_ROW / 2;
+    });
+    const event = operation?.returnEvent ?? operation?.callEvent ?? null;
+    if (event !== null) this.onSelect({ event, call: null });
+  }
+
+  /** Dragging pans the diagram, and releasing the pointer without having moved it is a click. */
+  private bindDragging(): void {
+    const { canvas } = this;
+    let drag: { readonly x: number; readonly from: View; hasMoved: boolean } | null = null;
+    canvas.addEventListener("pointerdown", (event) => {
+      if (event.button !== 0) return;
+      drag = { x: event.clientX, from: this.view, hasMoved: false };
+      canvas.setPointerCapture(event.pointerId);
+    });
+    canvas.addEventListener("pointermove", (event) => {
+      if (drag === null) return;
+      const moved = drag.x - event.clientX;
+      if (Math.abs(moved) > 3) drag.hasMoved = true;
+      if (!drag.hasMoved) return;
+      canvas.classList.add("dragging");
+      this.setView(panned(drag.from, moved, this.endUs));
+    });
+    canvas.addEventListener("pointerup", (event) => {
+      const { left, top } = canvas.getBoundingClientRect();
+      if (drag?.hasMoved === false) this.selectAt(event.clientX - left, event.clientY - top);
+      drag = null;
+      canvas.classList.remove("dragging");
+    });
+    canvas.addEventListener("pointercancel", () => (drag = null));
+  }
+
+  private bindZooming(): void {
+    const { canvas } = this;
+    const xIn = (event: MouseEvent): number => event.clientX - canvas.getBoundingClientRect().left;
+    const onWheel = (event: WheelEvent): void => {
+      if (event.ctrlKey || event.metaKey) this.zoom(Math.exp(-event.deltaY / 240), xIn(event));
       else if (event.shiftKey || Math.abs(event.deltaX) > Math.abs(event.deltaY)) {
-        look(panned(view, event.deltaX === 0 ? event.deltaY : event.deltaX, endUs));
+        this.setView(panned(this.view, event.deltaX === 0 ? event.deltaY : event.deltaX, this.endUs));
       } else return;
       event.preventDefault();
-    },
-    { passive: false },
-  );
-  canvas.addEventListener("dblclick", (event) => {
-    look(zoomed(view, 4, event.clientX - canvas.getBoundingClientRect().left, endUs));
-  });
-  scroller.addEventListener("scroll", redraw);
-  new ResizeObserver(redraw).observe(scroller);
+    };
+    canvas.addEventListener("wheel", onWheel, { passive: false });
+    canvas.addEventListener("dblclick", (event) => this.zoom(4, xIn(event)));
+  }
 
-  const jump = (event: PointerEvent): void => {
-    const { left, width } = overview.getBoundingClientRect();
-    const middle = ((event.clientX - left) / width) * endUs;
-    const half = (view.toUs - view.fromUs) / 2;
-    look(showing(view, middle - half, middle + half, endUs));
-  };
-  overview.addEventListener("pointerdown", (event) => {
-    overview.setPointerCapture(event.pointerId);
-    jump(event);
-  });
-  overview.addEventListener("pointermove", (event) => {
-    if (event.buttons === 1) jump(event);
-  });
-
-  return {
-    get view() {
-      return view;
-    },
-    redraw,
-    recolour() {
-      colours = readColours();
-      redraw();
-    },
-    zoom: (factor) => look(zoomed(view, factor, (view.left + view.right) / 2, endUs)),
-    pan: (share) => look(panned(view, share * (view.right - view.left), endUs)),
-    show,
-    focusOn(events) {
-      focus = events;
-      setAxis(chosenKind ?? (hasOrder && isHiddenByTime(run, focus) ? "order" : "time"));
-      if (axis.kind === "time" || focus.size === 0) return;
-      const positions = [...focus].map((event) => model.timeUs[event] ?? 0);
-      const [from, to] = [positions[0] ?? 0, positions.at(-1) ?? 0];
-      look(showing(view, from - (to - from) * 0.03, to + (to - from) * 0.05, endUs));
-    },
-    reveal(timeUs, machine, event = -1) {
-      const us = model.timeUs[event] ?? axis.positionOf(timeUs);
-      const air = (view.toUs - view.fromUs) * 0.08;
-      const isSeen = us > usAt(view, view.left) + air && us < usAt(view, view.right) - air;
-      const half = (view.toUs - view.fromUs) / 2;
-      if (isSeen) redraw();
-      else look(showing(view, us - half, us + half, endUs));
-      const y = machine < 0 ? 0 : layout.machineY(machine);
-      if (y < scroller.scrollTop + 40 || y > scroller.scrollTop + scroller.clientHeight - 20) {
-        scroller.scrollTop = y - scroller.clientHeight / 2;
-      }
-    },
-  };
+  /** Clicking or dragging in the overview strip centres the diagram there. */
+  private bindOverview(): void {
+    const { overview } = this;
+    const jump = (event: PointerEvent): void => {
+      const { left, width } = overview.getBoundingClientRect();
+      this.centreOn(((event.clientX - left) / width) * this.endUs);
+    };
+    overview.addEventListener("pointerdown", (event) => {
+      overview.setPointerCapture(event.pointerId);
+      jump(event);
+    });
+    overview.addEventListener("pointermove", (event) => {
+      if (event.buttons === 1) jump(event);
+    });
+  }
 }
 
 /** Sizes the canvas for the screen's pixel ratio, and returns a context that draws in CSS pixels. */
