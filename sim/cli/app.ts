@@ -48,10 +48,7 @@ import { validate } from "./routes/validate.ts";
 import { verify } from "./routes/verify.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 
-/**
- * Defines the commands and their help pages. A command's code is loaded only when it runs, so that help and usage errors print
- * quickly.
- */
+/** Defines the commands and their help. Each command is imported only when it runs, so that help and errors print quickly. */
 
 const rootHelp = {
   summary: `Tests a distributed cache, or your Node.js services, in a deterministic

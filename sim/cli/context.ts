@@ -10,10 +10,7 @@ import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
 import { isNoRoom, writeProblem } from "./write-problem.ts";
 
-/**
- * Node's process object, with `exitCode` typed as the argument parser requires. Node's declared type is narrower than its
- * behaviour.
- */
+/** Node's process object, with `exitCode` typed as the argument parser requires. */
 export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
 
 /** A command's access to the process that it runs in. */

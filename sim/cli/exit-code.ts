@@ -4,10 +4,7 @@ export const EXIT = {
   ok: 0,
   /** An unexpected violation, a run that could not finish, or a run that was not deterministic. */
   violation: 1,
-  /**
-   * Bad arguments or a bad file, a time budget that ran out before any test, or a passing campaign whose report could not be
-   * written.
-   */
+  /** Bad arguments or files, a time budget that ran out before any test, or a passing campaign whose report was not written. */
   usage: 2,
   /** `check` could not decide within its budget. */
   unknown: 3,

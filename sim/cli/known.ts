@@ -39,11 +39,7 @@ export function namesWith(policies: readonly string[]): KnownNames {
     : knownNames;
 }
 
-/**
- * Checks the names in the user's own scenarios against the loaded systems.
- *
- * @throws UsageError for an unknown name
- */
+/** Checks the names in the user's own scenarios against the loaded systems. @throws UsageError for an unknown name */
 export function requireNames(jobs: readonly (Job & { readonly file: string })[], loaded: Registry): void {
   const problems = jobs
     .filter(({ scenario }) => scenario.isShipped !== true)

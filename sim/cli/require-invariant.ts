@@ -20,10 +20,7 @@ export function requireInvariant(
   throw unknownName("--invariant", "invariants", invariant, names);
 }
 
-/**
- * Resolves the paths of invariant files. @throws UsageError for a plain name, because named invariants are checked without being
- * requested
- */
+/** Resolves the paths of invariant files. @throws UsageError for a plain name, since those are checked by default */
 export function requireInvariantFiles(invariants: readonly string[], cwd: string): string[] {
   const other = invariants.find((invariant) => !isInvariantFile(invariant));
   if (other === undefined) return invariants.map((invariant) => invariantPath(invariant, cwd));

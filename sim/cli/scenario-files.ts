@@ -66,10 +66,7 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
-/**
- * The trial scenario that an argument names, if any. Trial scenarios have no file, and a user's scenario with the same name takes
- * precedence.
- */
+/** The trial scenario that an argument names, if any. A user's scenario file with the same name takes precedence. */
 export function trialScenarioCalled(word: string, cwd: string): TrialScenario | undefined {
   return isTrialScenario(word) && scenarioCalled(word, cwd) === undefined ? word : undefined;
 }
@@ -104,10 +101,7 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/**
- * The path that `--save` writes. Refuses to overwrite an existing regression without `--force`, because its description would be
- * lost.
- */
+/** The path that `--save` writes. Overwriting a regression needs `--force`, because its description would be lost. */
 export function newRegressionFile(name: string, mayReplace: boolean): string {
   const file = join(regressionFolder(), `${name}.json`);
   if (!existsSync(file) || mayReplace) return file;

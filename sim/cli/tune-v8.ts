@@ -23,10 +23,7 @@ export function tuneV8(): void {
 
 const LARGE_HEAP_FROM_OPERATIONS = 200_000;
 
-/**
- * Limits heap growth for very long runs. By default V8 lets the heap reach four times its live size, which would be gigabytes
- * here.
- */
+/** Limits heap growth for very long runs. V8's default of four times the live size would amount to gigabytes. */
 export function limitHeapGrowth(operationCount: number): void {
   if (operationCount >= LARGE_HEAP_FROM_OPERATIONS) setFlagsFromString("--heap-growing-percent=25");
 }

@@ -7,11 +7,7 @@ import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { loadSubjectModule } from "../engine/registry/load-module.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
 
-/**
- * Resolves `--model` to a built-in model, or to a file's `model` or default export.
- *
- * @throws UsageError if there is no such model
- */
+/** Resolves `--model` to a built-in model, or to a file's `model` or default export. @throws UsageError if there is none */
 export async function modelNamed(name: string): Promise<Model> {
   if (isSubjectFile(name)) {
     const module = await asUsageError(SubjectFileError, () => loadSubjectModule(name), "--model ");

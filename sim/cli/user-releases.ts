@@ -11,10 +11,7 @@ import { pathFrom } from "./user-subjects.ts";
 /** The name and path from each `--release` flag. */
 export type GivenReleases = readonly (readonly [name: string, path: string])[];
 
-/**
- * Returns the scenarios with the given release paths filled in. Throws a UsageError for an unusable release, or a name that no
- * scenario uses.
- */
+/** Fills the given release paths into the scenarios. Throws a UsageError for an unusable release or an unused name. */
 export function withGivenReleases(
   scenarios: readonly Scenario[],
   given: GivenReleases = [],

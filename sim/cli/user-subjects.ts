@@ -99,10 +99,7 @@ export interface NamedBy {
   readonly releases?: readonly (Releases | undefined)[];
 }
 
-/**
- * Extends the built-in registry with the user's policy, system and invariant files, and with releases. Throws a UsageError if any
- * cannot be loaded.
- */
+/** Extends the built-in registry with the user's files and releases. Throws a UsageError if any cannot be loaded. */
 export async function registryFor(
   subjects: readonly string[],
   { file, what = "policy", invariants = [], releases = [] }: NamedBy = {},
@@ -171,11 +168,7 @@ export function invariantPath(invariant: string, cwd: string): string {
   return isInvariantFile(invariant) ? pathFrom(invariant, cwd) : invariant;
 }
 
-/**
- * Returns the path of a file or folder relative to the current folder.
- *
- * @param given the path, optionally followed by `#variant`
- */
+/** Makes a path relative to the current folder. A trailing `#variant` is preserved. */
 export function pathFrom(given: string, cwd: string): string {
   const file = systemFileOf(given);
   const found = `${shippedFile(file, cwd) ?? file}${given.slice(file.length)}`;

@@ -68,11 +68,7 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
   };
 }
 
-/**
- * Replays a plan while monitoring memory use.
- *
- * @throws AbortedError if the events do not fit in memory, or any error that the run throws
- */
+/** Replays a plan while monitoring memory use. @throws AbortedError if the events do not fit in memory */
 export function replayWithinRoom(plan: Plan, options: Parameters<typeof replay>[1]): Promise<Replay> {
   const { isFull, step } = watchReplay(plan, () => undefined);
   return replay(plan, { ...options, isAborted: isFull, trace: { event() {}, step } });

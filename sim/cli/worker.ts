@@ -1,7 +1,4 @@
-/**
- * The entry point of the threads that `startWorkers` starts. Code that a campaign does not need is imported by the first task
- * that uses it.
- */
+/** The entry point of worker threads. Code that a campaign does not need is imported by the first task that uses it. */
 import { workerData } from "node:worker_threads";
 import type { BatchTask } from "../campaign/search/batch-task.ts";
 import { reasonOf } from "../campaign/search/findings.ts";

@@ -110,10 +110,7 @@ function withChanges(
   return [...recorded, ...silent].sort((a, b) => a.event - b.event);
 }
 
-/**
- * Whether the event comes from the environment, as a fault does. Such events belong to no operation, and may have influenced
- * anything.
- */
+/** Whether the event comes from the environment, like a fault. Such an event may have influenced any operation. */
 function isOfWorld({ kind, timeUs }: TraceEvent): boolean {
   if (kind === "machine.boot") return timeUs > 0;
   return /^(fault\.|machine\.crash|operator\.|process\.|disk\.(loss|rot|full|failure))/.test(kind);

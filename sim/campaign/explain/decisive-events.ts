@@ -87,10 +87,7 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   ];
 }
 
-/**
- * Finds the earlier outcome that `last` contradicts, preferring the acknowledgement of the latest write, and that operation's
- * call event.
- */
+/** Finds the earlier outcome that `last` contradicts, preferably the latest write's acknowledgement, and its call event. */
 function contradicted(
   { events, operations }: FailedRun,
   outcomes: readonly DecisiveEvent[],

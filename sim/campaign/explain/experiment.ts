@@ -12,11 +12,7 @@ export interface Experiment extends Trial {
 /** Runs one experiment, possibly in another thread. @throws AbortedError if it is stopped */
 export type ExperimentRunner = (experiment: Experiment, limits: TrialLimits) => Promise<TrialResult>;
 
-/**
- * Runs an experiment in the current thread.
- *
- * @throws AbortedError if it is stopped
- */
+/** Runs an experiment in the current thread. @throws AbortedError if it is stopped */
 export function runExperiment(
   registry: Registry,
   { redraw, ...trial }: Experiment,

@@ -51,10 +51,7 @@ export interface FailureExplanation {
   readonly jumpEvent: StoryStep | null;
   /** The effect of the decisive random choice, if a single choice determines the failure. */
   readonly jumpEffect?: ChoiceEffect;
-  /**
-   * Each part of the plan, and whether the failure needs it: faults, then membership changes, detours, fixed choices and
-   * operations.
-   */
+  /** Each fault, membership change, detour, fixed choice and operation of the plan, and whether the failure needs it. */
   readonly parts: readonly PlanPart[];
 }
 

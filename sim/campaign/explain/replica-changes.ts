@@ -21,10 +21,7 @@ export interface ReplicaChange {
   readonly variables: readonly string[];
 }
 
-/**
- * Finds changes by comparing recorded state snapshots, so it works for any policy. If `key` is null, it follows only protocol
- * variables.
- */
+/** Finds changes by comparing state snapshots, so it works for any policy. With a null `key`, it follows only variables. */
 export function replicaChanges(
   events: readonly TraceEvent[],
   { transitions = [] }: States,

@@ -18,10 +18,7 @@ export interface BatchTask {
   readonly slot: number;
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict: boolean;
-  /**
-   * The baseline's failure locations. Failures there do not stop the campaign, because they can only be judged by their final
-   * rate.
-   */
+  /** The baseline's failure locations. Failures there do not stop the campaign, since only their final rate matters. */
   readonly known?: ReadonlySet<string> | undefined;
   /** Whether the first failure ends the campaign. */
   readonly failsFast?: boolean | undefined;

@@ -35,10 +35,7 @@ export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
   ].flatMap((part) => (countSeeds(part) > 0 ? [{ jobIndex, seeds: part }] : []));
 }
 
-/**
- * The number of request pairs that one run searches. These blocks are fixed, so results do not depend on the number of workers or
- * shards.
- */
+/** The number of request pairs that one run searches. It is fixed, so results do not depend on workers or shards. */
 export const PAIRS_PER_RUN = 16;
 
 type Pairs = NonNullable<Job["trials"]>;

@@ -31,10 +31,7 @@ export function tallyBehaviour(seed: number, { features, transitions }: Behaviou
   };
 }
 
-/**
- * Adds features for a user's system: which operations were requested and which succeeded, the unreachable hosts, and its
- * assertions.
- */
+/** Adds coverage features for a user's system: requested and successful operations, unreachable hosts, and assertions. */
 export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "record">): Behaviour {
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));

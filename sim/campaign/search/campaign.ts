@@ -99,17 +99,11 @@ export function defaultRunLimitMs(operationCount: number): number {
   return Math.max(RUN_LIMIT_MS, RUN_LIMIT_MS_PER_OPERATION * operationCount);
 }
 
-/**
- * How often workers report results. Unreported results are lost if the process is killed, so this is short compared with the
- * checkpoint interval.
- */
+/** How often workers report results. It is much shorter than the checkpoint interval, so a killed process loses little. */
 const BATCH_MS = 2000;
 /** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;
-/**
- * How long a stopped campaign waits for its workers. They check for a stop between runs, and about every 10
- * ms within one.
- */
+/** How long a stopped campaign waits for its workers, which check for a stop about every 10 ms. */
 const STOP_PATIENCE_MS = 3000;
 
 /** Runs every job with every seed. @throws FullDiskError */

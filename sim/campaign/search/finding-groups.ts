@@ -17,9 +17,7 @@ export interface FindingGroup {
   /** The example to show: a diagnosed finding if there is one, or else the first with the smallest counterexample. */
   readonly finding: Finding;
   readonly findings: readonly Finding[];
-  /**
-   * The number of seeds in which the example's invariant was broken, in all scenarios and under all subjects.
-   */
+  /** The number of seeds that violated the example's invariant, across all scenarios and policies. */
   readonly seedCount: number;
 }
 
@@ -87,10 +85,7 @@ export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] 
   }));
 }
 
-/**
- * A key that is equal for findings with the same fingerprint. Nondeterminism and missed bounds have no fingerprint, so they use
- * their scenario.
- */
+/** A key that is equal for findings with the same fingerprint. Nondeterminism and missed bounds use their scenario instead. */
 function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
   const isOfScenario = kind === "nondeterminism" || kind === "bound";
   return JSON.stringify([kind, subjectIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);

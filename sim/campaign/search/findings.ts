@@ -224,11 +224,7 @@ function findingIn(
   };
 }
 
-/**
- * Lists the findings of one row.
- *
- * @param scope "whole" if the row has all of the campaign's seeds, which bounds over all runs require
- */
+/** Lists the findings of one row. @param scope "whole" if the row has all seeds, which bounds over all runs require */
 export function rowFindings(
   row: CampaignRow,
   isExpected: IsExpected,

@@ -148,10 +148,7 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
     entry.busyMs += busyMs;
   }
 
-  /**
-   * Finds the seed at which the failure limit is reached, scanning jobs and seeds in order. Returns null at the first seed
-   * without a result.
-   */
+  /** Finds the seed at which the failure limit is reached, in job and seed order. Null if an earlier seed has no result yet. */
   function findCut(failuresAllowed: number): CampaignEnd | null {
     let failures = 0;
     for (const [jobIndex, { parts }] of entries.entries()) {

@@ -1,7 +1,4 @@
-/**
- * Stores failing plans on disk, in one of four places: the reports folder, the regressions, a corpus, or `failing-plans/` next to
- * a test.
- */
+/** Stores failing plans on disk: in the reports folder, the regressions, a corpus, or `failing-plans/` next to a test. */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -36,10 +33,7 @@ export function reportStore(folder: string): PlanStore {
   };
 }
 
-/**
- * The store for findings in services, named `ID.plan.json`. Each plan records its violated invariant, so it can be copied to the
- * regressions.
- */
+/** The store for findings in services. Each `ID.plan.json` records its violated invariant, so it can become a regression. */
 export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
 
 /** The store for regression plans, named `NAME.json`. Each records its expected result. */
@@ -50,10 +44,7 @@ export function regressionStore(folder: string): PlanStore {
 /** Matches the file name of a plan that a `--strict` campaign added to a corpus. */
 export const STRICT_NAME = /\.strict(\.\d+)?\.plan\.json$/;
 
-/**
- * The store for `--corpus`. It never overwrites a plan, because the same seed generates a different plan once its scenario
- * changes.
- */
+/** The store for `--corpus`. It never overwrites a plan, because a seed generates a different one if its scenario changes. */
 export function corpusStore(folder: string, isStrict: boolean): PlanStore {
   const store = reportStore(folder);
   return {

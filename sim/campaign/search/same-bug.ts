@@ -1,7 +1,4 @@
-/**
- * Recognizes findings that come from the same bug in a service. One bug may violate several invariants, in both trials and random
- * scenarios.
- */
+/** Recognizes findings that share one bug in a service, even if they come from different invariants and scenarios. */
 import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 

@@ -109,10 +109,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   let meanNewPerSecond = 0;
   /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
-  /**
-   * Early first runs are paced by the plain mean of all first runs. With a moving average, high-weight jobs would take over after
-   * each slow run.
-   */
+  /** The mean of all first runs paces the early ones. A moving average would let high-weight jobs take over after a slow run. */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: Share): number {

@@ -1,7 +1,4 @@
-/**
- * Ranks findings in services by the damage observed. Their frequency in simulation says little about their frequency in
- * production.
- */
+/** Ranks findings in services by their damage, because frequency in simulation says little about frequency in production. */
 import { isolationLevels } from "../../engine/check/transactions/isolation-levels.ts";
 import type { Damage, Impact } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";

@@ -52,10 +52,7 @@ export interface JobTally {
   readonly amounts: readonly AmountTally[];
   /** Recovery times, by kind of fault. */
   readonly recoveries: readonly RecoveryTally[];
-  /**
-   * The results for the scenario's expected bounds, in the scenario's order. The field's name is kept for compatibility with
-   * saved reports.
-   */
+  /** The results for the scenario's expected bounds, in order. The field's name is kept for compatibility with saved reports. */
   readonly gates: readonly ExpectationTally[];
   /**
    * Violations grouped by invariant, and failures also by fingerprint. Each run counts once per invariant, and the example comes
@@ -122,10 +119,7 @@ export interface OperationCounts {
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
 export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
-  /**
-   * The part of a failure's fingerprint other than its name. Shrinking preserves it, so it distinguishes failures even before
-   * they are shrunk.
-   */
+  /** The part of a failure's fingerprint other than its name. Shrinking preserves it, so it also tells unshrunk failures apart. */
   readonly shape?: readonly string[];
   readonly seedCount: number;
   readonly seed: number;

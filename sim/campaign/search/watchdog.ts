@@ -16,10 +16,7 @@ import type { Job } from "../../engine/registry/job.ts";
 export interface Watchdog<Work = Job> {
   /** Starts watching a batch in this worker slot. Returns a signal that aborts if one of its runs takes too long. */
   watch(slot: number, job: Work): AbortSignal;
-  /**
-   * Checks the running batches, and must be called periodically. Returns the runs predicted to exceed their limit, at most once
-   * per batch.
-   */
+  /** Checks the running batches. Call it periodically. Returns runs predicted to exceed their limit, once per batch. */
   look(): SlowRun<Work>[];
   /** The reason why the slot's latest batch was terminated, or null if it was not. */
   reasonOf(slot: number): TooLong | null;

@@ -74,10 +74,7 @@ export interface CheckScenarioOptions {
   readonly variant?: string | undefined;
   /** The seeds to run: a count, starting at seed 1, or a range. Default: 20. */
   readonly seeds?: number | SeedRange | undefined;
-  /**
-   * Invariants to check in addition to the scenario's: objects, built-in names, or file paths. Objects are not supported under
-   * Jest.
-   */
+  /** Invariants to check besides the scenario's: built-in names, file paths or, except under Jest, objects. */
   readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;

@@ -43,10 +43,7 @@ export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: s
   return valueOf(loadScenario(JSON.stringify(withoutCode(scenario, registry), null, 2), "scenario", known));
 }
 
-/**
- * Makes the `cache` options serializable. JSON would silently drop functions, so they become empty objects, which keeps their
- * option names.
- */
+/** Replaces functions in the `cache` options with empty objects, because JSON would silently drop those options. */
 function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioInput {
   if (!isMapping(scenario[OPTIONS_FIELD])) return scenario;
   function dataOf(value: unknown): unknown {
@@ -81,11 +78,7 @@ function isRead(scenario: Scenario | ScenarioInput): scenario is Scenario {
   return typeof (scenario as Partial<Scenario>).phases?.safetyMs === "number";
 }
 
-/**
- * Like `scenarioToDraw`, but also reads the recorded trace that the scenario names, if any.
- *
- * @throws RangeError that lists all the problems found
- */
+/** Like `scenarioToDraw`, but also reads the scenario's recorded trace, if any. @throws RangeError with all problems */
 export async function completeScenarioOf(
   scenario: ScenarioGiven,
   registry: Registry,

@@ -19,10 +19,7 @@ const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
   timeoutMs: true,
 };
 
-/**
- * The time allowed per seed, the same as a campaign's run limit. Test runners' default of a few seconds is too short to load a
- * service.
- */
+/** The time allowed per seed, as in a campaign. Test runners' default of a few seconds is too short to load a service. */
 const RUN_MS = 60_000;
 /** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;

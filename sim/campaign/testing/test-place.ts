@@ -1,7 +1,4 @@
-/**
- * Test runners report a failure where its error was created. This makes that location the user's test, rather than a line in this
- * package.
- */
+/** Makes a test runner report a failure at the user's test, rather than at the line in this package that created the error. */
 
 /** Call this while the test is being defined. @param callee the function that the user's test file called */
 export function failureAtCallerOf(callee: (...args: never[]) => unknown): (message: string) => Error {

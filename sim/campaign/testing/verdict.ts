@@ -60,10 +60,7 @@ export function failureText(
 /** A smaller plan may consist only of unsupported operations by chance or after shrinking, so it is not reported as untested. */
 const MANY_OPERATIONS = 20;
 
-/**
- * The reasons why a single run, such as one plan of a property test, proves nothing. A few unexplained misses are tolerated as
- * chance.
- */
+/** The reasons why a single run, as in a property test, proves nothing. A few unexplained misses are tolerated as chance. */
 export function missingInOneRun({
   evidence,
   record,

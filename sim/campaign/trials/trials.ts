@@ -186,15 +186,9 @@ const pairSchema = z.strictObject({
   reads: ids,
   /** How long the requests' background work continues after their responses. */
   settleMs: z.number().min(0).max(3_600_000),
-  /**
-   * Replaces `settleMs` for background work that takes so long that other pairs must not wait for it, because their setup might
-   * expire.
-   */
+  /** Replaces `settleMs` for background work so slow that other pairs must not wait for it, or their setup might expire. */
   workMs: holdMs.optional(),
-  /**
-   * Whether the requests come from two users who each act on their own data. Both go to one machine, and neither may see the
-   * other's data.
-   */
+  /** Whether two users each act on their own data. Both requests go to one machine, and neither may see the other's data. */
   isPrivate: z.boolean().optional(),
   /** Whether the programs restart for each trial, because the requests change in-memory state. */
   restarts: z.boolean().optional(),

@@ -1,7 +1,4 @@
-/**
- * Makes a CI job install the recorded major version of each database server from conda-forge, if the default package has a
- * different version.
- */
+/** Makes CI install each database server's recorded major version from conda-forge, if the default package has another. */
 import { readCopies } from "../../services/backends/copies.ts";
 import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
 import { NEEDS } from "../../services/backends/needs.ts";
@@ -26,10 +23,7 @@ export function recordedVersionsOf(file: string, machine: Machine): RecordedVers
   });
 }
 
-/**
- * Shell commands that run after the default packages are installed. A job has one server of each kind, so the newest recorded
- * version is used.
- */
+/** Shell commands to run after the default packages are installed. For each kind of server, the newest version is used. */
 export function versionCommands(versions: readonly RecordedVersion[], sudo: string): string[] {
   const newest = new Map(
     versions.toSorted((a, b) => a.major - b.major).map(({ kind, major }) => [kind, major]),

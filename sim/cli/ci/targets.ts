@@ -1,7 +1,4 @@
-/**
- * Decides what a project's CI jobs test. Everything is loaded here as the jobs will load it, so that no generated job fails to
- * start.
- */
+/** Decides what a project's CI jobs test. It loads everything as the jobs will, so that no generated job fails to start. */
 import { basename, dirname, resolve } from "node:path";
 import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts";
 import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";

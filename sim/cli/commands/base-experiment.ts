@@ -38,10 +38,7 @@ export interface ExperimentOptions {
   readonly budgetMs: number;
 }
 
-/**
- * The base commit's first runs get this much time even if the budget is used up, because without them every failure would count
- * as new.
- */
+/** The base commit's first runs get this long even if the budget is used up. Without them, every failure would count as new. */
 const FIRST_RUNS_MS = 15_000;
 /** The approximate startup time of a command. */
 const COMMAND_MS_MIN = 1000;

@@ -8,10 +8,7 @@ import type { FileJob } from "./campaign-jobs.ts";
 /** The weight of scenarios tagged `core`, which contain the common faults. */
 const CORE_WEIGHT = 3;
 const LEADERLESS: ReadonlySet<string> = new Set(["naive", "abd", "quorum", "paxos"]);
-/**
- * Caps the weight of `protocol` scenarios for leaderless policies. Those weights are high only because leader-change bugs need
- * many seeds.
- */
+/** Caps the weight of `protocol` scenarios for leaderless policies. It is high only to find rare leader-change bugs. */
 const PROTOCOL_WEIGHT_WITHOUT_LEADER = 5;
 /** Many bugs appear in the first run of the right scenario, so each job's first run is scheduled as if the job had this weight. */
 const FIRST_RUN_WEIGHT = 2;

@@ -94,10 +94,7 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
   return cache;
 }
 
-/**
- * Rejects overwriting anything but a calibration. The command's other flags name input files, so a user may pass a scenario by
- * mistake.
- */
+/** Refuses to overwrite anything but a calibration, in case the user has passed an input file by mistake. */
 function requireReplaceable(file: string, path: string): void {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isDirectory() === true)

@@ -17,11 +17,7 @@ export interface ExplainedPageOptions {
   readonly facts?: readonly (readonly [name: string, text: string])[];
 }
 
-/**
- * Writes the HTML page of a run, including its explanation.
- *
- * @returns an error message if the file could not be written
- */
+/** Writes a run's HTML page, including its explanation. Returns an error message if the file could not be written. */
 export async function writeExplainedPage(
   file: string,
   explanation: FailureExplanation,

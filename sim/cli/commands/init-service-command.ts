@@ -1,7 +1,4 @@
-/**
- * Implements `init` and `init service`: writes or extends the project's machine file, tests it, and asks the user for anything
- * missing.
- */
+/** Implements `init service`, which writes or extends the machine file, tests it, and asks the user for anything missing. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cache } from "../library/cache-machine.ts";
@@ -209,10 +206,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   };
 }
 
-/**
- * Runs the user's build command, the only thing that `init` runs outside the simulator. Its output is kept off stdout, which may
- * be JSON.
- */
+/** Runs the user's build command, which is all that `init` runs outside the simulator. Its output stays off stdout. */
 function build({ context, root, print }: Conversation, command: string): void {
   print([`Running ${command}`]);
   const { env, stderr } = context.process;

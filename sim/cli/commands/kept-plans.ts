@@ -110,10 +110,7 @@ function fileOf(subject: string): string | null {
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 
-/**
- * Whether the plan file may belong to one of the scenarios. Also true if it cannot be parsed, so that loading it reports the
- * error.
- */
+/** Whether the plan file may belong to one of the scenarios. True if it cannot be parsed, so that loading reports the error. */
 function mayBeOf(scenarios: ReadonlySet<string>, path: string): boolean {
   try {
     const { scenario } = JSON.parse(readFileSync(path, "utf8")) as Partial<Plan>;

@@ -282,10 +282,7 @@ async function preparerOf(
   return preparer;
 }
 
-/**
- * The default scenario sets for a user's system. Real programs are expensive to run, so they get the scenarios with many faults
- * per run.
- */
+/** The default scenario sets for a user's system. Real programs are slow, so they get scenarios with many faults per run. */
 export async function usualSets(subjects: readonly string[]): Promise<string[]> {
   const { systems } = await registryFor(subjects);
   const machines = findSubject(systems, subjects[0] ?? "")?.system.machines;

@@ -21,10 +21,7 @@ export interface CampaignParts {
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
   readonly budget: TimeBudget;
-  /**
-   * Whether the campaign tests services. A single run may then exceed the time budget, and diagnosis must also fit within the
-   * budget.
-   */
+  /** Whether the campaign tests services, whose runs may outlast the time budget, and whose diagnosis must fit within it. */
   readonly hasServices: boolean;
   /** The identities of the failures that the baseline report already contains. */
   readonly known: ReadonlySet<string>;

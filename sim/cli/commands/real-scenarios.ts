@@ -99,10 +99,7 @@ function planned(
   };
 }
 
-/**
- * If no policy was named, picks one per scenario: the default policy, or the first of the scenario's own that real processes
- * support.
- */
+/** If no policy was named, picks one per scenario: the default, or the scenario's first that real processes support. */
 function usualJobs(jobs: readonly FileJob[], subjects: readonly string[]): readonly FileJob[] {
   if (subjects.length > 0) return jobs;
   return [...new Map(jobs.map((job) => [job.file, job])).values()].map((job) => {

@@ -1,7 +1,4 @@
-/**
- * Implements `record`, which observes the user's running service, writes its machine file, and replays the requests in the
- * simulator.
- */
+/** Implements `record`, which observes a running service, writes its machine file, and replays its requests in simulation. */
 import { existsSync, readdirSync } from "node:fs";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
@@ -35,10 +32,7 @@ import { withEntry } from "../../services/record/tests/test-recording.ts";
 
 const MACHINE_FILE = /\.sim\.[cm]?[jt]s$/;
 
-/**
- * Finds the machine file of an earlier recording. Returns undefined if there is none, and the file will be named after the
- * program.
- */
+/** Finds the machine file of an earlier recording. Returns undefined if there is none. */
 function knownFile(root: string, ofTests?: boolean): string | undefined {
   const namesIn = (folder: string): string[] =>
     existsSync(hostPath(folder)) ? readdirSync(hostPath(folder)) : [];

@@ -10,10 +10,7 @@ import type { ReplayMessage, ReplaySetup, StreamName } from "./replay-watchdog.t
 const { flags, words, terminals, counts } = workerData as ReplaySetup;
 const post = (message: ReplayMessage): void => parentPort?.postMessage(message, []);
 
-/**
- * Sends a stream's output to the main thread. Node's own worker streams buffer while the thread is busy, and reorder stdout and
- * stderr.
- */
+/** Sends a stream's output to the main thread. Node's worker streams would buffer it, and reorder stdout and stderr. */
 function forward(stream: StreamName): void {
   Object.assign(process[stream], terminals[stream], {
     getColorDepth: () => 4,

@@ -253,10 +253,7 @@ async function keepPages(
 
 /** At most this many findings are shrunk, because users rerun the campaign after their first fix. */
 const SHRUNK_MAX = 10;
-/**
- * The maximum number of runs for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather than
- * minutes.
- */
+/** The run limit for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather than minutes. */
 const CANDIDATES_MAX = 1000;
 
 /** Shrinks and saves the plans of findings. Returns the lines to print about them. */

@@ -1,7 +1,4 @@
-/**
- * The worker task that verifies one finding, and explains it if it still fails. It runs in a worker because user code may loop
- * forever.
- */
+/** Verifies one finding, and explains it if it still fails. This runs in a worker because user code may loop forever. */
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { Plan } from "../../engine/contract/plan.ts";

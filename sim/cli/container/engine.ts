@@ -89,10 +89,7 @@ export interface Ended {
   readonly interruptCode: number | undefined;
 }
 
-/**
- * Runs the container engine, and forwards each signal exactly once. A duplicate Ctrl-C would kill the command before it prints
- * its report.
- */
+/** Runs the container engine, forwarding each signal exactly once. A second Ctrl-C would kill the command before its report. */
 export async function callEngine(
   process: CliProcess,
   { program }: Engine,

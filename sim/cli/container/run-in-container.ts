@@ -1,7 +1,4 @@
-/**
- * Implements `--container`: builds the image, installs the packages, and reruns the command in the container without network
- * access.
- */
+/** Implements `--container`: builds the image, installs the packages, and reruns the command there without a network. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -17,10 +17,7 @@ export interface Debugging {
 /** Listen on loopback only, because anyone who connects to the inspector can run arbitrary code. */
 const HOST = "127.0.0.1";
 
-/**
- * Opens the inspector and waits for a debugger. Call this before loading user code, which only gets source maps if the inspector
- * is open.
- */
+/** Opens the inspector and waits for a debugger. User code only gets source maps if it is loaded after this call. */
 export function openInspector({ process, takeOver }: CliContext, flags: ReplayFlags): Debugging {
   const { inspectPort: port = process.debugPort } = flags;
   // If an editor launched this command, it has already opened the inspector and set its breakpoints.

@@ -32,10 +32,7 @@ export function fact(name: string, value?: unknown): void {
   sink?.fact(name, value, fact);
 }
 
-/**
- * When running inside Antithesis, logs the first true and the first false evaluation of each assertion, in its fallback SDK
- * format.
- */
+/** Inside Antithesis, logs the first true and the first false evaluation of each assertion, in its fallback SDK format. */
 function antithesisSink(): AssertionSink | undefined {
   const folder = globalThis.process?.env["ANTITHESIS_OUTPUT_DIR"];
   if (folder === undefined || folder === "") return undefined;

@@ -58,10 +58,7 @@ const POLL_MS = 100;
 /** If the service listens on a different port, wait this long for it to open the recorded port too. */
 const OTHER_PORT_MS = 10_000;
 
-/**
- * Reads the request file before the service starts. Returns a function that sends the requests, and resolves to the variables
- * that it used.
- */
+/** Reads the request file before the service starts. Returns a function that sends it and resolves to the variables used. */
 async function senderOf(
   { fileFor }: Task,
   project: Project,

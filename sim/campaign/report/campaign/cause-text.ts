@@ -12,10 +12,7 @@ export function causeSentences({ explanation, source, isCertain, rule }: Finding
   ];
 }
 
-/**
- * The cause sentences followed by the notes. Skips a sentence that a note repeats, as a built-in check's note does for the source
- * line.
- */
+/** The cause sentences followed by the notes. A sentence is skipped if a note already says the same. */
 export function causeWithNotes(story: FindingStory): string[] {
   const isInNotes = (text: string): boolean => story.notes.some((note) => note.startsWith(text.slice(0, -1)));
   return [...causeSentences(story).filter((text) => !isInNotes(text)), ...story.notes];

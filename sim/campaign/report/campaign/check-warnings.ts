@@ -37,10 +37,7 @@ export function listedWarnings({
 export const warningTitle = ({ name, policy, seedCount }: ListedWarning): string =>
   `Warning: ${name} under ${subjectName(policy)}, in ${counted(seedCount, "run")}`;
 
-/**
- * Orders the warnings so that the first of each check and variant comes before the rest. One hanging call can cause many similar
- * warnings.
- */
+/** Lists the first warning of each check and variant before the rest, since one hanging call can cause many warnings. */
 export function shownWarnings(document: CampaignDocument): ListedWarning[] {
   const alike = groupBy(listedWarnings(document), ({ name, policy }) => `${name} ${policy}`);
   const lists = [...alike.values()];

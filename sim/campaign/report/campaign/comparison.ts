@@ -90,10 +90,7 @@ function bySubject<Each extends { readonly policy: string }>(
   );
 }
 
-/**
- * The number of changed counts to show per policy. One code change can move many counts, and the clearest few are enough to
- * identify it.
- */
+/** The number of changed counts to show per policy. One code change can move many, and the clearest few identify it. */
 const SHIFTS_SHOWN = 8;
 
 function shiftLines(shifts: readonly Shift[]): string[] {

@@ -22,10 +22,7 @@ import type { ReportDetails } from "./report-details.ts";
 
 type ReplayCommand = (finding: Finding) => string;
 
-/**
- * Renders a campaign's distinct problems: first the unexpected ones in full with their replay commands, then the expected
- * violations.
- */
+/** Renders a campaign's distinct problems: the unexpected ones with their replay commands, then the expected ones. */
 export function renderFindings(
   findings: readonly Finding[],
   replayCommand: ReplayCommand,
@@ -81,10 +78,7 @@ function operationsOf({ violation }: Finding): readonly Operation[] {
     : [];
 }
 
-/**
- * Picks the finding with the shortest counterexample. It should have at least two operations, since a contradiction is more
- * instructive.
- */
+/** Picks the finding with the shortest counterexample, preferring those in which two or more operations conflict. */
 function shortestOf(findings: readonly Finding[]): Finding {
   const size = (finding: Finding): number => {
     const { length } = operationsOf(finding);

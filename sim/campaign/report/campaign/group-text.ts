@@ -12,10 +12,7 @@ export function groupTitle({ finding, findings }: FindingGroup): string {
   return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
 }
 
-/**
- * Describes the failing seeds, as in "12 of 200 seeds, first 17" or "49 seeds of 3 scenarios; in crash-restart 20 of 20 seeds,
- * first 1".
- */
+/** Describes a group's failing seeds, as in "12 of 200 seeds, first 17", and their scenarios if there are several. */
 export function groupSeeds({ finding, findings, seedCount }: FindingGroup): string {
   const alike = findings.filter(({ name }) => name === finding.name);
   const here = alike.filter(
@@ -70,10 +67,7 @@ export function groupOthers({ finding, findings }: FindingGroup): string | null 
   return `broken with it: ${others.join(", ")}`;
 }
 
-/**
- * Formats the failing share of seeds for findings with the same scenario, policy and name. The first argument supplies the
- * example seed.
- */
+/** Formats the failing seeds of findings with the same scenario, policy and name, with one finding's seed as the example. */
 function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[]): string {
   const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);

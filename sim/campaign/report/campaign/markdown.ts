@@ -26,10 +26,7 @@ const ROWS_MAX = 1000;
 /** The maximum length of each text about a finding, in characters. */
 const TEXT_MAX = 10_000;
 
-/**
- * Renders a summary for a pull request: the verdict, new problems, and the results table. It is shortened until it fits GitHub's
- * limit.
- */
+/** Renders the verdict, new problems and results table for a pull request, shortened to fit GitHub's size limit. */
 export function markdownSummary(
   document: CampaignDocument,
   comparison: BaselineComparison,

@@ -12,10 +12,7 @@ import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 
 /** Access to the files in the user's repository. */
 export interface Checkout {
-  /**
-   * Converts a path as printed in commands to a `/`-separated path from the repository root. Returns null for a file outside the
-   * repository.
-   */
+  /** Converts a path to a `/`-separated one from the repository root. Returns null for a file outside the repository. */
   pathOf(file: string): string | null;
   /** @param path the file's path relative to the repository root */
   lineLength(path: string, line: number): number;
@@ -127,10 +124,7 @@ const LINE_OF_SCRIPT = /(?<=\.[cm]?[jt]sx?):([1-9]\d*)/g;
 /** How far back from a line number to search for the start of its path. */
 const PATH_LENGTH_MAX = 250;
 
-/**
- * Finds the first `FILE:LINE` in a text that names a repository file. Paths may contain spaces, so every possible start is tried,
- * longest first.
- */
+/** Finds the first `FILE:LINE` that names a repository file. Paths may contain spaces, so every possible start is tried. */
 export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): Place | null {
   for (const { index, 1: line } of text.matchAll(LINE_OF_SCRIPT)) {
     const before = text.slice(Math.max(0, index - PATH_LENGTH_MAX), index);

@@ -82,10 +82,7 @@ function worst(rows: readonly KindRow[], subject: number): Times | null {
   };
 }
 
-/**
- * A row's sort key: every policy's p99, slowest first. Using all of them keeps one policy that never recovers from hiding the
- * others.
- */
+/** A row's sort key: every policy's p99, slowest first, so that a policy that never recovers does not hide the others. */
 function slownessOf({ times }: KindRow): number[] {
   return times.flatMap((each) => each?.mostUs ?? []).sort((a, b) => (a < b ? 1 : -1));
 }

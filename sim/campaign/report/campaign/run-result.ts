@@ -1,7 +1,4 @@
-/**
- * The output of `run --json`, kept short enough for a coding agent to read in full. Its schema is published as
- * docs/schemas/run.schema.json.
- */
+/** The output of `run --json`, short enough for a coding agent to read. Its schema is docs/schemas/run.schema.json. */
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";

@@ -33,10 +33,7 @@ ${data === "" ? "" : `<script type="text/plain" id="data">${data}</script>\n`}`;
   return wholePage(page, body);
 }
 
-/**
- * Renders a self-contained HTML file. Its Content Security Policy allows only its own script and style, identified by their
- * hashes.
- */
+/** Renders a self-contained HTML file, whose Content Security Policy allows only its own script and style. */
 export function wholePage(page: Pick<HtmlDocument, "title" | "style" | "script">, body: string): string {
   const script = pageScript(page.script);
   const style = pageStyle + (page.style ?? "");

@@ -201,10 +201,7 @@ class RunPage {
   }
 }
 
-/**
- * The violation named in the URL. The campaign page links to `#invariant=NAME`, and adds `summary` if the run has several
- * violations.
- */
+/** The violation that the URL names with `#invariant=NAME`, plus `summary` if the run has several violations. */
 function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));

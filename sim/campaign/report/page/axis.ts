@@ -35,10 +35,7 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
     startUs: positionOf(span.startUs),
     endUs: positionOf(span.endUs),
   });
-  /**
-   * The position of a crash event. Its time alone is ambiguous, because the machine may handle other events in the same
-   * microsecond.
-   */
+  /** The position of a crash event. Its time is ambiguous, because other events may share the same microsecond. */
   const crashAt = (machine: number, us: number): number => {
     for (let event = countUpTo(timeUs, us) - 1; timeUs[event] === us; event--) {
       if (model.machine[event] === machine && model.kind(event) === "machine.crash") return at(event);

@@ -108,10 +108,7 @@ export interface EventColumns {
   readonly kinds: readonly string[];
   readonly activities: readonly string[];
   readonly keyNames: readonly string[];
-  /**
-   * Precomputed descriptions of infrequent events. Each entry is the event's distance from the previous entry, and an index into
-   * `words`.
-   */
+  /** Descriptions of infrequent events, as pairs of the distance from the previous such event and an index into `words`. */
   readonly told: readonly (readonly [after: number, words: number])[];
   readonly words: readonly string[];
   readonly rests: readonly unknown[];

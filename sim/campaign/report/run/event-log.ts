@@ -77,10 +77,7 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   });
 }
 
-/**
- * For an operation that found no machine running: the index of each stopped machine's last boot. The events after it show why it
- * stopped.
- */
+/** The last boot event of each machine that was down when an operation found none running. Later events show why it stopped. */
 function incarnationStarts(
   events: readonly TraceEvent[],
   { operations }: Violation,
@@ -98,10 +95,7 @@ function incarnationStarts(
   return new Map([...starts].filter(([machine]) => over.has(machine)));
 }
 
-/**
- * The event at which a violation becomes visible: the wrong response, or else the counterexample's last event. Null if there is
- * none.
- */
+/** The event at which a violation becomes visible: the wrong response, or else the counterexample's last event, if any. */
 export function violationEvent({ events, outcome }: Replay, violation: Violation): number | null {
   const wrong = wrongOperation(violation, expiryAllowanceUs(outcome.record));
   const operations = wrong === null ? operationsOf(events, violation) : new Set([wrong.id]);

@@ -18,11 +18,7 @@ import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 
-/**
- * Renders a failure's explanation for the terminal.
- *
- * @param describe formats the tested system's own messages and journal entries
- */
+/** Renders a failure's explanation for the terminal. @param describe formats the tested system's own events */
 export function renderExplanation(
   explanation: FailureExplanation,
   whyExpected: string | null,

@@ -19,10 +19,7 @@ export interface Explanation {
   readonly storyLeftOut: number;
   /** How the key and the variables of the policy changed on each replica. */
   readonly replicas?: ReplicaTable | null;
-  /**
-   * The failure rate when all choices from `fromUs` (virtual microseconds) on are redrawn, in time order. A null `fromUs` is the
-   * unchanged run.
-   */
+  /** The failure rate when all choices from virtual time `fromUs` on are redrawn, in time order. Null is the unchanged run. */
   readonly odds: readonly {
     readonly fromUs: number | null;
     readonly runs: number;

@@ -295,10 +295,7 @@ function canLoseDisk(kind: string): boolean {
   return "disk" in (faultKind(kind)?.specShape ?? {});
 }
 
-/**
- * Describes an aimed fault, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". The machine is only known from a
- * trace.
- */
+/** Describes an aimed fault, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". */
 function aimedText({
   effect,
   target,

@@ -11,10 +11,7 @@ import { wrap } from "../text/wrap.ts";
 const ROWS_MAX = 30;
 const CELL_WIDTH_MIN = 12;
 
-/**
- * Builds a table with one column per replica and one row per change. If there are too many changes, the latest changes of the key
- * take priority.
- */
+/** Builds a table with a column per replica and a row per change. If it is too long, the key's latest changes are kept. */
 export function replicaTable(
   key: string | null,
   changes: readonly ReplicaChange[] = [],

@@ -12,10 +12,7 @@ import { count } from "../text/units.ts";
 import { cut, visible } from "../text/visible.ts";
 import { wrapList } from "../text/wrap.ts";
 
-/**
- * The state of `replay --step`: maps key presses to events, and renders the screen. It does no I/O, and the caller handles the
- * terminal.
- */
+/** The state of `replay --step`, which maps key presses to events and renders the screen. The caller does all the I/O. */
 export interface Stepper {
   /** Returns the state after a key press, or null if the key quits. */
   press(key: string): Stepper | null;

@@ -88,10 +88,7 @@ export function replayLine(source: string, words: SeedWords): string {
       ]);
 }
 
-/**
- * The command line that verifies the finding with this id, or all findings. @param plan a finding's plan file, inside the
- * `--reports` folder
- */
+/** The command that verifies the finding with this id, or all findings. @param plan any finding's saved plan file */
 export function verifyCommand(plan: string, id?: string): string {
   const reports = dirname(dirname(plan));
   const flags = reports === "reports" ? [] : ["--reports", reports];

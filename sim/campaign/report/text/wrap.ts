@@ -1,10 +1,7 @@
 import type { Page } from "./page.ts";
 import { visible } from "./visible.ts";
 
-/**
- * Wraps text at spaces into lines of at most `width`. A longer word is not split, so that it can be copied, and a number stays
- * with its unit.
- */
+/** Wraps text at spaces. A word longer than `width` stays whole so that it can be copied, and a number keeps its unit. */
 export function wrap(text: string, width: number): string[] {
   return wrapPhrases(text.split(/ (?!(?:ms|s|%)(?!\w))/), width);
 }

@@ -61,10 +61,7 @@ export interface DocumentRow extends CampaignRow {
   readonly mustHold: readonly string[];
   /** The effective `--monitors` level, whether from a flag, the scenario or the default. Absent if the system has no levels. */
   readonly monitorLevel?: MonitorLevel | undefined;
-  /**
-   * For services, the system's invariants that the scenario selects. They are listed here because services' runs do not count
-   * their checks.
-   */
+  /** For services, whose runs do not count their checks: the system's invariants that the scenario selects. */
   readonly invariants?: readonly string[] | undefined;
   /** Every coverage feature that these runs could reach, named as in `Behaviour`. */
   readonly reachable: readonly string[];

@@ -1,7 +1,4 @@
-/**
- * Finds checks that an earlier report had and this one lacks. Removing a check makes its failures disappear without fixing
- * anything.
- */
+/** Finds checks that an earlier report had and this one lacks. Removing a check hides its failures without fixing them. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { jobName, pairRows } from "./paired-rows.ts";

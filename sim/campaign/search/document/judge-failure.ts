@@ -276,10 +276,7 @@ function levelOf(failure: Finding, { damage, impact }: AffectedRoute): number {
   return SEVERITIES.findIndex((each) => each.name === name);
 }
 
-/**
- * Compares the route's number of failed trials instead, for older reports that count them per request but do not list a finding's
- * routes.
- */
+/** Whether more of a route's trials fail than on the base. Used for older reports, which do not list a finding's routes. */
 function failsMoreTrials(route: string, samples: SamplePair): boolean {
   const [now = 0, before = Infinity] = [samples.now, samples.before].map(({ tally }) => {
     const table: readonly { request: string; failed: number }[] | undefined = (

@@ -18,10 +18,7 @@ export function nextRoundSize(earlier: readonly number[], affordable: number): n
   return size;
 }
 
-/**
- * The failures that justify running more seeds. Once a policy clearly has a new failure, its known failures cannot change the
- * verdict.
- */
+/** The failures that justify more seeds. A policy's known failures no longer matter once it clearly has a new one. */
 export function unsettledFailures(judged: readonly JudgedFailure[]): JudgedFailure[] {
   const failed = new Set(
     judged

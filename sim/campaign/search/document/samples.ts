@@ -11,10 +11,7 @@ import { jobName } from "./paired-rows.ts";
 export interface Experiment {
   /** The base commit's runs with the campaign's seeds. */
   readonly repeated: DocumentRow[];
-  /**
-   * The base commit's runs with individual seeds that fail after the change. They are not a random sample, so no rate includes
-   * them.
-   */
+  /** The base commit's runs with the seeds that fail after the change. This sample is biased, so no rate includes it. */
   readonly replayed: DocumentRow[];
   /** The runs of both commits with the same additional seeds. */
   readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };

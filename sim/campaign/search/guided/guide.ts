@@ -49,10 +49,7 @@ export function createGuide({ first }: SeedRange): Guide {
   };
 }
 
-/**
- * Returns the seed whose plan runs instead of this seed's. Later plans are mutated more often, because the transitions that they
- * found are rarer.
- */
+/** Returns the seed whose plan runs instead of this one's. Later plans found rarer transitions, so they are mutated more. */
 export function guidedSeed(seed: number, generations: readonly Generation[]): number {
   const kept = generations.find(({ seeds }) => seed <= seeds.last)?.kept ?? [];
   const draw = createDraw(seed).at("guide");
