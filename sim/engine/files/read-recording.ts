@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { decodeStream, TextError } from "@phyxius/text";
 import { whyUnreadable } from "../plan/load/load-file.ts";
-import type { Recorded } from "../plan/recorded/recorder.ts";
+import type { Recorded } from "../plan/recorded/row-collector.ts";
 import { RecordingError } from "../plan/recorded/recording.ts";
 import { createRowReader } from "../plan/recorded/row-reader.ts";
 import type { ScenarioTrace } from "../plan/scenario/scenario-trace.ts";

@@ -2,7 +2,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import { WORKLOAD_KINDS } from "../plan/workload-kinds.ts";
 import { readRecording } from "./read-recording.ts";
-import type { Recorded } from "../plan/recorded/recorder.ts";
+import type { Recorded } from "../plan/recorded/row-collector.ts";
 import { RecordingError } from "../plan/recorded/recording.ts";
 import { memoized } from "../kernel/collections.ts";
 import { renderProblem, type Loaded } from "../plan/load/load-problem.ts";

@@ -2,7 +2,7 @@
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 
-interface Anchors {
+export interface Anchors {
   /** Returns null if the operation has to wait, and then calls `resume` when the awaited operation ends. */
   earliestUs(operation: PlanOperation, resume: () => void): number | null;
   end(id: string, nowUs: number): void;

@@ -1,11 +1,11 @@
 /** Sends individual client calls to machines, waits for a response or a timeout, and records each call in the history. */
-import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
+import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import { compareTexts } from "../kernel/collections.ts";
-import type { Operation, TieRanks } from "../contract/history.ts";
+import type { Operation } from "../contract/history.ts";
 import type { Load } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system-node.ts";
-import type { OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
+import type { ClientSide, OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
 import { plainClientSide } from "./plain-client-side.ts";
 
 /** How long past its deadline a client waits before it gives up. A response within this time counts as late, not as missing. */
@@ -32,93 +32,201 @@ export interface Servers {
   failed(machine: string, error: unknown): void;
 }
 
+export type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
+
+export type OnEnd = (answer: OperationAnswer, recorded: Recorded) => void;
+
 interface OpenOperation {
   readonly planned: PlanOperation;
+  readonly clientIndex: number | null;
   readonly session: string;
   readonly machine: string;
   readonly callUs: number;
-  /**
-   * When the machine began to work on the operation, if that was later than the call. It may still be unknown when the client
-   * gives up.
-   */
-  takenUs: number | undefined;
+  readonly timeout: Scheduled;
   readonly request: OperationRequest;
-  settle(answer: OperationAnswer): void;
+  readonly done: OnEnd;
+  /** When the machine began to work on the operation, if that was later than the call. */
+  takenUs: number | undefined;
+  /** The entry in the history. Null until the client has received a response or given up. */
+  recorded: Recorded | null;
 }
 
-export type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
-
-/** The recorded results of all client calls. */
-export interface CallRecords {
-  /**
-   * Ends the open operations of a machine that has crashed. Their results are indeterminate if they may have
-   * had an effect.
-   */
-  machineCrashed(machine: string): void;
-  hasEnded(operation: string): boolean;
+export class Calls {
+  readonly kernel: Kernel;
+  readonly plan: Plan;
+  /** The machine of each client, by client id. */
+  readonly homes: ReadonlyMap<string, string>;
   /** When each response came that arrived after its client had given up, by operation id. */
-  readonly lateAnswersUs: ReadonlyMap<string, number>;
-  readonly tieRanks: TieRanks;
-  /** Returns the operations in the order of their calls. Those still in progress are recorded as indeterminate. */
-  history(): Operation[];
-  /** The calls that the system made to the clients' loader functions. */
-  loads(): readonly Load[];
-}
-
-export interface Calls {
-  /**
-   * Sends an operation now, and calls `done` when it ends.
-   *
-   * @param client the client's index in the plan, or null for a call that may overlap the client's other calls
-   * @param machine default: `chooseMachine`. With null, the call is rejected
-   * @param session the client name to record in the history. Default: the operation's client
-   */
-  readonly call: (
-    client: number | null,
-    planned: PlanOperation,
-    done: (answer: OperationAnswer, recorded: Recorded) => void,
-    machine?: string | null,
-    session?: string,
-  ) => void;
-  /** The client's own machine, or, while that is down, the next one that is up. */
-  readonly chooseMachine: (client: string) => string | null;
-  readonly grantedUs: (planned: PlanOperation) => number;
-  readonly records: CallRecords;
-}
-
-export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, servers: Servers): Calls {
-  const grantedUs = ({ deadlineMs = plan.deadlineMs }: PlanOperation): number =>
-    Math.round(deadlineMs * 1000);
-  const finished: Recorded[] = [];
-  const lateAnswersUs = new Map<string, number>();
-  const tieRanks = { calls: new Map<string, number>(), returns: new Map<string, number>() };
+  readonly lateAnswersUs = new Map<string, number>();
+  readonly tieRanks = { calls: new Map<string, number>(), returns: new Map<string, number>() };
+  private readonly servers: Servers;
+  private readonly side: ClientSide;
+  private readonly finished: Recorded[] = [];
   /** The time of the latest response, and how many responses came at that time. */
-  const latest = { atUs: -1, count: 0 };
+  private readonly latest = { atUs: -1, count: 0 };
   /** The operation in progress for each client index. A client has at most one. */
-  const open: (OpenOperation | null)[] = plan.clients.map(() => null);
+  private readonly open: (OpenOperation | null)[];
   /** The operations in progress that were called without a client index, in the order of their calls. */
-  const overlapping = new Set<OpenOperation>();
-  const side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
-  const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
+  private readonly overlapping = new Set<OpenOperation>();
 
-  function chooseMachine(client: string): string | null {
-    const { machines } = plan.cluster;
-    const first = machines.indexOf(home.get(client) ?? "");
+  constructor(kernel: Kernel, plan: Plan, workload: Workload, servers: Servers) {
+    this.kernel = kernel;
+    this.plan = plan;
+    this.servers = servers;
+    this.open = plan.clients.map(() => null);
+    this.side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
+    this.homes = new Map(plan.clients.map((client) => [client.id, client.machine]));
+  }
+
+  /** How long the system may take for an operation. */
+  grantedUs({ deadlineMs = this.plan.deadlineMs }: PlanOperation): number {
+    return Math.round(deadlineMs * 1000);
+  }
+
+  /** The client's own machine, or, while that is down, the next one that is up. */
+  chooseMachine(client: string): string | null {
+    const { machines } = this.plan.cluster;
+    const first = machines.indexOf(this.homes.get(client) ?? "");
     for (let step = 0; step < machines.length; step++) {
       const machine = machines[(first + step) % machines.length] as string;
-      if (servers.node(machine) !== null) return machine;
+      if (this.servers.node(machine) !== null) return machine;
     }
     return null;
   }
 
-  function rankResponse(id: string): void {
-    if (latest.atUs === kernel.nowUs) tieRanks.returns.set(id, latest.count);
+  /**
+   * Sends an operation now, and calls `done` when it ends.
+   *
+   * @param clientIndex the client's index in the plan, or null for a call that may overlap the client's other calls
+   * @param machine with null, the call is rejected
+   * @param session the client name to record in the history
+   */
+  dispatch(
+    clientIndex: number | null,
+    planned: PlanOperation,
+    done: OnEnd,
+    machine = this.chooseMachine(planned.client),
+    session = planned.client,
+  ): void {
+    const { kernel, side, latest } = this;
+    const callUs = kernel.nowUs;
+    const node = machine === null ? null : this.servers.node(machine);
+    if (kernel.isTracing)
+      kernel.trace("client.call", machine, { id: planned.id, client: session, ...side.traceCall(planned) });
+    if (machine === null || node === null) {
+      done(REFUSAL, this.record(planned, "none", callUs, callUs, REFUSAL, { session }));
+      return;
+    }
+
+    if (latest.atUs === callUs) this.tieRanks.calls.set(planned.id, latest.count);
+    const givesUpUs = callUs + this.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
+    const { f, key, input = null, deadlineMs = this.plan.deadlineMs, user } = planned;
+    const plain = user === undefined ? { f, key, input, deadlineMs } : { f, key, input, deadlineMs, user };
+    const operation: OpenOperation = {
+      planned,
+      clientIndex,
+      session,
+      machine,
+      callUs,
+      timeout: kernel.schedule(givesUpUs, 0, WORLD_LANE, kernel.cause, () =>
+        this.settle(operation, unanswered("deadline")),
+      ),
+      request: side.request(planned, plain, machine, () => this.noteLateStart(operation)),
+      done,
+      takenUs: undefined,
+      recorded: null,
+    };
+    if (clientIndex === null) this.overlapping.add(operation);
+    else this.open[clientIndex] = operation;
+    this.servers.enter(machine, () => this.execute(operation, node), operation.request);
+  }
+
+  /** Ends the open operations of a machine that has crashed. Their results are indeterminate. */
+  machineCrashed(machine: string): void {
+    for (const operation of [...this.open, ...this.overlapping]) {
+      if (operation?.machine === machine) this.settle(operation, unanswered("crashed"));
+    }
+    this.side.machineCrashed(machine);
+  }
+
+  hasEnded(operation: string): boolean {
+    return this.finished.some(({ id }) => id === operation);
+  }
+
+  /** Returns the operations in the order of their calls. Those still in progress are recorded as indeterminate. */
+  history(): Operation[] {
+    const { open, overlapping, finished } = this;
+    for (const operation of [...open, ...overlapping]) {
+      if (operation === null) continue;
+      const { planned, machine, callUs } = operation;
+      this.record(planned, machine, callUs, Number.POSITIVE_INFINITY, unanswered("open"), operation);
+    }
+    open.fill(null);
+    overlapping.clear();
+    const background = this.side.backgroundOperations?.(finished) ?? [];
+    const all: Operation[] = background.length === 0 ? finished : [...finished, ...background];
+    return all.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
+  }
+
+  /** The calls that the system made to the clients' loader functions. */
+  loads(): readonly Load[] {
+    return this.side.loads();
+  }
+
+  private execute(operation: OpenOperation, node: SystemNode): void {
+    const { kernel, servers } = this;
+    const { machine } = operation;
+    if (kernel.nowUs > operation.callUs) {
+      operation.takenUs = kernel.nowUs;
+      this.noteLateStart(operation);
+    }
+    node.perform(operation.request).then(
+      (answer) => {
+        servers.answered?.(machine, answer);
+        this.settle(operation, answer);
+        if (answer.result === "ok") servers.succeeded?.(machine);
+      },
+      (error: unknown) => {
+        servers.failed(machine, error);
+        this.settle(operation, unanswered(`threw: ${String(error)}`));
+      },
+    );
+  }
+
+  /** Records when a machine starts on an operation whose client has already given up. The machine cannot know that, and performs it. */
+  private noteLateStart({ recorded }: OpenOperation): void {
+    if (recorded !== null) recorded.takenUs = this.kernel.nowUs;
+  }
+
+  /** Ends an operation with its first result. For a response that comes after that, only the time is recorded. */
+  private settle(operation: OpenOperation, answer: OperationAnswer): void {
+    const { kernel, side } = this;
+    const { planned, clientIndex, machine, callUs } = operation;
+    if (operation.recorded !== null) {
+      this.lateAnswersUs.set(planned.id, kernel.nowUs);
+      if (this.servers.areOutside) this.noteLateStart(operation);
+      return;
+    }
+    if (clientIndex === null) this.overlapping.delete(operation);
+    else this.open[clientIndex] = null;
+    kernel.cancel(operation.timeout);
+    if (kernel.isTracing)
+      kernel.trace("client.return", machine, { id: planned.id, ...side.traceAnswer(answer) });
+    side.answered(planned, answer);
+    this.rankResponse(planned.id);
+    operation.recorded = this.record(planned, machine, callUs, kernel.nowUs, answer, operation);
+    operation.done(answer, operation.recorded);
+  }
+
+  private rankResponse(id: string): void {
+    const { kernel, latest } = this;
+    if (latest.atUs === kernel.nowUs) this.tieRanks.returns.set(id, latest.count);
     else latest.count = 0;
     latest.atUs = kernel.nowUs;
     latest.count++;
   }
 
-  function record(
+  private record(
     planned: PlanOperation,
     machine: string,
     callUs: number,
@@ -127,134 +235,17 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     { takenUs, request, session: client = planned.client }: Partial<OpenOperation>,
   ): Recorded {
     const { id, f, key, input = null } = planned;
-    const view = side.recorded(planned, answer, request ?? null);
+    const view = this.side.recorded(planned, answer, request ?? null);
     const recorded = Object.assign({ id, client, machine, f, key, input }, view) as Recorded;
     recorded.callUs = callUs;
     recorded.returnUs = returnUs;
-    recorded.deadlineUs = callUs + grantedUs(planned);
+    recorded.deadlineUs = callUs + this.grantedUs(planned);
     recorded.result = answer.result;
     recorded.error = answer.error;
     if (takenUs !== undefined) recorded.takenUs = takenUs;
-    finished.push(recorded);
+    this.finished.push(recorded);
     return recorded;
   }
-
-  function call(
-    place: number | null,
-    planned: PlanOperation,
-    done: (answer: OperationAnswer, recorded: Recorded) => void,
-    machine = chooseMachine(planned.client),
-    session = planned.client,
-  ): void {
-    const callUs = kernel.nowUs;
-    const node = machine === null ? null : servers.node(machine);
-    const { cause } = kernel;
-    if (kernel.isTracing) {
-      kernel.trace("client.call", machine, {
-        id: planned.id,
-        client: session,
-        ...side.traceCall(planned),
-      });
-    }
-    if (machine === null || node === null) {
-      done(REFUSAL, record(planned, "none", callUs, callUs, REFUSAL, { session }));
-      return;
-    }
-
-    if (latest.atUs === callUs) tieRanks.calls.set(planned.id, latest.count);
-    let recorded: Recorded | null = null;
-    const givesUp = kernel.schedule(
-      callUs + grantedUs(planned) + CLIENT_PATIENCE_MS * 1000,
-      0,
-      WORLD_LANE,
-      cause,
-      () => operation.settle(unanswered("deadline")),
-    );
-    const { f, key, input = null, deadlineMs = plan.deadlineMs, user } = planned;
-    const plain = user === undefined ? { f, key, input, deadlineMs } : { f, key, input, deadlineMs, user };
-    const request = side.request(planned, plain, machine, notedLate);
-    const operation: OpenOperation = {
-      planned,
-      session,
-      machine,
-      callUs,
-      takenUs: undefined,
-      request,
-      settle(answer) {
-        if (recorded !== null) {
-          lateAnswersUs.set(planned.id, kernel.nowUs);
-          if (servers.areOutside) notedLate();
-          return;
-        }
-        if (place === null) overlapping.delete(operation);
-        else open[place] = null;
-        kernel.cancel(givesUp);
-        if (kernel.isTracing) {
-          kernel.trace("client.return", machine, { id: planned.id, ...side.traceAnswer(answer) });
-        }
-        side.answered(planned, answer);
-        rankResponse(planned.id);
-        recorded = record(planned, machine, callUs, kernel.nowUs, answer, operation);
-        done(answer, recorded);
-      },
-    };
-    if (place === null) overlapping.add(operation);
-    else open[place] = operation;
-    /**
-     * Records when the machine starts on an operation whose client has already given up. The machine cannot know that, and
-     * performs it.
-     */
-    function notedLate(): void {
-      if (recorded !== null) recorded.takenUs = kernel.nowUs;
-    }
-    servers.enter(
-      machine,
-      () => {
-        if (kernel.nowUs > callUs) {
-          operation.takenUs = kernel.nowUs;
-          notedLate();
-        }
-        node.perform(request).then(
-          (answer) => {
-            servers.answered?.(machine, answer);
-            operation.settle(answer);
-            if (answer.result === "ok") servers.succeeded?.(machine);
-          },
-          (error: unknown) => {
-            servers.failed(machine, error);
-            operation.settle(unanswered(`threw: ${String(error)}`));
-          },
-        );
-      },
-      request,
-    );
-  }
-
-  const records: CallRecords = {
-    machineCrashed(machine) {
-      for (const operation of [...open, ...overlapping]) {
-        if (operation?.machine === machine) operation.settle(unanswered("crashed"));
-      }
-      side.machineCrashed(machine);
-    },
-    hasEnded: (operation) => finished.some(({ id }) => id === operation),
-    history() {
-      for (const operation of [...open, ...overlapping]) {
-        if (operation === null) continue;
-        const { planned, machine, callUs } = operation;
-        record(planned, machine, callUs, Number.POSITIVE_INFINITY, unanswered("open"), operation);
-      }
-      open.fill(null);
-      overlapping.clear();
-      const background = side.backgroundOperations?.(finished) ?? [];
-      const all: Operation[] = background.length === 0 ? finished : [...finished, ...background];
-      return all.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
-    },
-    lateAnswersUs,
-    tieRanks,
-    loads: () => side.loads(),
-  };
-  return { call, chooseMachine, grantedUs, records };
 }
 
 /** The result to record for an operation that received no response. */

@@ -2,11 +2,11 @@ import { operationCause } from "../kernel/cause.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import { REFUSED } from "../contract/history.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
-import type { OperationAnswer, Workload } from "../contract/workload.ts";
+import type { Application, OperationAnswer, Workload } from "../contract/workload.ts";
 import type { Sent } from "../contract/host.ts";
 import { drawTraffic } from "../plan/draw/draw-traffic.ts";
-import { createAnchors } from "./anchors.ts";
-import { type CallRecords, createCalls, type Servers } from "./calls.ts";
+import { type Anchors, createAnchors } from "./anchors.ts";
+import { Calls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 import type { OriginRecord } from "../contract/application.ts";
 
@@ -16,242 +16,279 @@ const POLL_US = 100_000;
 /** The exponential backoff between the attempts of `insist`. */
 const BACKOFF_US = { first: 50_000, max: 2_000_000 };
 
-export interface Clients extends CallRecords {
+interface AddedCall {
+  readonly operation: PlanOperation;
+  readonly machine: string;
+}
+
+/** An operation that is retried until it succeeds. */
+interface Retried {
+  readonly clientIndex: number | null;
+  readonly first: PlanOperation;
+  /** Creates a further attempt with the given id. */
+  readonly attempt: (id: string) => PlanOperation;
+  /** Default: the client's own machine, or the next one that is up. */
+  readonly machine?: string;
+  readonly untilUs: number;
+  readonly done: (hasSucceeded: boolean) => void;
+}
+
+/** The clients of a run: one `PlannedClient` for each client of the plan, and the extra calls that drivers make. */
+export class Clients extends Calls {
+  readonly anchors: Anchors | null;
+  /** Until this time, clients wait while all machines are down. It is 0 without the rule `waiting-clients`. */
+  readonly waitsUntilUs: number;
+  /** The scheduled start of each client's next operation, by client index. */
+  readonly upcoming: Scheduled[] = [];
+  /** The arguments of the latest `release`. */
+  released: { readonly untilMs: number; readonly shiftUs: number; readonly endUs: number };
+  /** The functions that resume the clients which wait for the next `release`. */
+  paused: (() => void)[] = [];
+  /** The number of clients that are not waiting, plus the added and open-loop calls in progress. */
+  busyCount = 0;
+  private readonly workload: Workload;
+  private readonly application: Application | undefined;
+  private readonly callMeasured: Application["request"] | undefined;
+  private readonly addedCalls: AddedCall[] = [];
+  private readonly demandedIds = new Set<string>();
+
+  constructor(kernel: Kernel, plan: Plan, workload: Workload, servers: Servers, measuring?: Measuring) {
+    super(kernel, plan, workload, servers);
+    const { healMs } = plan.phases;
+    const callSystem = measuring && createMeasuredCalls(this, measuring);
+    this.workload = workload;
+    this.application =
+      measuring && callSystem && workload.createApplication?.(kernel, plan, measuring.world, callSystem);
+    this.callMeasured = this.application?.request ?? callSystem;
+    this.waitsUntilUs =
+      measuring === undefined && hasRule(plan, "waiting-clients") ? Math.round(healMs * 1000) : 0;
+    this.released = { untilMs: plan.progress === undefined ? Infinity : healMs, shiftUs: 0, endUs: Infinity };
+    this.anchors = createAnchors(plan);
+  }
+
   /** Schedules every operation of the plan. */
-  start(): void;
-  /** Calls an unscheduled operation now, even if its client has another one in progress. */
-  readonly send: (operation: PlanOperation, machine: string) => Sent;
-  /** Calls an operation of a leader term or a script now, and lists it in `added` with its actual time. */
-  sendAdded(operation: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void;
+  start(): void {
+    const { plan } = this;
+    this.application?.start();
+    const byClient = new Map<string, PlanOperation[]>(plan.clients.map((client) => [client.id, []]));
+    for (const operation of plan.operations)
+      if (operation.during === undefined) byClient.get(operation.client)?.push(operation);
+    const traffic = drawTraffic(plan, this.workload);
+    plan.clients.forEach(({ id }, index) => {
+      const listed = (byClient.get(id) ?? []).sort((a, b) => a.atMs - b.atMs);
+      new PlannedClient(this, index, listed, traffic.get(id)).resume();
+    });
+  }
+
   /**
    * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients wait
    * for this when the faults have ended, and again before the final reads. Until `endUs` they may catch up with the workload, or
    * retry a failed final read.
    */
-  release(untilMs: number, shiftMs: number, endUs: number): void;
+  release(untilMs: number, shiftMs: number, endUs: number): void {
+    const { paused } = this;
+    this.released = { untilMs, shiftUs: Math.round(shiftMs * 1000), endUs };
+    this.paused = [];
+    for (const resume of paused) resume();
+  }
+
+  /** Whether every client of the plan has finished, or waits for `release`. */
+  readonly areIdle = (): boolean => this.busyCount === 0 && this.application?.isIdle() !== false;
+
+  /** Moves the next scheduled operation forward to now. The final reads keep their times. */
+  hurry(): void {
+    const { kernel, plan } = this;
+    const [next] = this.upcoming
+      .filter(({ due }) => due > kernel.nowUs && due < plan.phases.healMs * 1000)
+      .sort((a, b) => a.due - b.due);
+    if (next !== undefined) kernel.reschedule(next, kernel.nowUs);
+  }
+
+  /** Calls an operation of the plan, and calls `done` when its client may send the next one. */
+  perform(clientIndex: number, planned: PlanOperation, done: () => void): void {
+    const { plan, callMeasured } = this;
+    const isFinalRead = planned.atMs >= plan.phases.settleMs;
+    if (callMeasured !== undefined && !isFinalRead) {
+      if (plan.measurement === "closed-loop") return callMeasured(planned, done);
+      this.busyCount++;
+      callMeasured(planned, () => this.busyCount--);
+      return done();
+    }
+    if (plan.progress === undefined || !isFinalRead) return this.dispatch(clientIndex, planned, done);
+    // Retry only the audit read, because other operations are not safe to repeat.
+    const untilUs = planned.f === this.workload.audit ? this.released.endUs : 0;
+    this.sendAttempt({ clientIndex, first: planned, attempt: (id) => ({ ...planned, id }), untilUs, done });
+  }
+
+  /** Calls an unscheduled operation now, even if its client has another one in progress. */
+  readonly send = (planned: PlanOperation, machine: string): Sent => {
+    const { kernel } = this;
+    const sent: Sent = { ended: null };
+    const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
+    this.scheduleAt(kernel.nowUs, planned, () => this.dispatch(null, planned, done, machine));
+    return sent;
+  };
+
+  /** Calls an operation of a leader term or a script now, and lists it in `added` with its actual time. */
+  sendAdded(planned: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void {
+    const { nowUs } = this.kernel;
+    const operation = { ...planned, atMs: nowUs / 1000 };
+    this.addedCalls.push({ operation, machine });
+    this.busyCount++;
+    const onResponse = (answer: OperationAnswer): void => {
+      this.busyCount--;
+      done(answer);
+    };
+    this.scheduleAt(nowUs, operation, () => this.dispatch(null, operation, onResponse, machine));
+  }
+
   /** Retries an operation on a machine until it succeeds, doubling the deadline each time. Gives up at `untilUs`. */
   insist(
-    attempt: (id: string) => PlanOperation,
+    attempt: Retried["attempt"],
     id: string,
     machine: string,
     untilUs: number,
-    done: (hasSucceeded: boolean) => void,
-  ): void;
-  /** Whether every client of the plan has finished, or waits for `release`. */
-  readonly areIdle: () => boolean;
+    done: Retried["done"],
+  ): void {
+    const { nowUs } = this.kernel;
+    const first = { ...attempt(id), atMs: nowUs / 1000 };
+    this.addedCalls.push({ operation: first, machine });
+    this.scheduleAt(nowUs, first, () =>
+      this.sendAttempt({ clientIndex: null, first, attempt, machine, untilUs, done }),
+    );
+  }
+
+  scheduleAt(atUs: number, { id }: PlanOperation, work: () => void): Scheduled {
+    const cause = operationCause(id);
+    return this.kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
+  }
+
+  override machineCrashed(machine: string): void {
+    this.application?.machineCrashed(machine);
+    super.machineCrashed(machine);
+  }
+
   /** The operations that were called and are not in the plan. */
-  added(): readonly { readonly operation: PlanOperation; readonly machine: string }[];
+  added(): readonly AddedCall[] {
+    return this.addedCalls;
+  }
+
   /** The ids of the operations that had to succeed. For a retried operation, this is its last attempt. */
-  demanded(): ReadonlySet<string>;
-  /** Moves the next scheduled operation forward to now. The final reads keep their times. */
-  hurry(): void;
+  demanded(): ReadonlySet<string> {
+    return this.demandedIds;
+  }
+
   /** The record of the application's queries to its origin database, or undefined if the plan has no application. */
-  originRecord(): OriginRecord | undefined;
+  originRecord(): OriginRecord | undefined {
+    return this.application?.record();
+  }
+
+  private sendAttempt(retried: Retried, planned = retried.first, number = 1, followsFailure = false): void {
+    const { kernel } = this;
+    const { clientIndex, first, attempt, machine, untilUs, done } = retried;
+    const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
+    // A retry may succeed only because the failed attempt still holds a pool's dead connection, so this rule requires a second success.
+    const needsConfirming = followsFailure && hasRule(this.plan, "confirmed-recovery");
+    const onResponse = ({ result, error }: OperationAnswer): void => {
+      const hasSucceeded = result === "ok" || error === REFUSED;
+      const atUs = Math.max(kernel.nowUs, nextUs);
+      if (hasSucceeded ? !needsConfirming : atUs >= untilUs) {
+        this.demandedIds.add(planned.id);
+        return done(hasSucceeded);
+      }
+      const grantedUs = this.grantedUs(planned);
+      const wantedUs = hasSucceeded ? grantedUs : Math.min(2 * grantedUs, untilUs - atUs);
+      const deadlineMs = Math.ceil(Math.max(this.grantedUs(first), wantedUs) / 1000);
+      const retry = { ...attempt(`${first.id}~${number + 1}`), atMs: atUs / 1000, deadlineMs };
+      this.addedCalls.push({ operation: retry, machine: machine ?? this.homes.get(first.client) ?? "" });
+      this.scheduleAt(atUs, retry, () => this.sendAttempt(retried, retry, number + 1, !hasSucceeded));
+    };
+    this.dispatch(clientIndex, planned, onResponse, machine);
+  }
 }
 
 /**
- * Creates the clients. Each sends one operation at a time, at its planned time or when the previous one has ended. It calls its
+ * One client of the plan. It sends one operation at a time, at its planned time or when the previous one has ended. It calls its
  * own machine, or the next one that is up while its own is down. In an open loop, it does not wait for the previous operation.
  *
  * With the rule `waiting-clients`, a client waits while all machines are down, at most until the faults end. Its later operations
  * are then compressed evenly into the rest of the fault phase.
  */
-export function createClients(
-  kernel: Kernel,
-  plan: Plan,
-  workload: Workload,
-  servers: Servers,
-  measuring?: Measuring,
-): Clients {
-  const calls = createCalls(kernel, plan, workload, servers);
-  const { call, chooseMachine, grantedUs, records } = calls;
-  const callSystem = measuring && createMeasuredCalls(kernel, plan, calls, measuring);
-  const application =
-    measuring && callSystem && workload.createApplication?.(kernel, plan, measuring.world, callSystem);
-  const callMeasured = application?.request ?? callSystem;
-  /** The scheduled start of each client's next operation, by client index. */
-  const upcoming: Scheduled[] = [];
-  const homeMachines = new Map(plan.clients.map((client) => [client.id, client.machine]));
+class PlannedClient {
+  private readonly clients: Clients;
+  private readonly index: number;
+  /** Returns the client's next operation: first those of the plan's `traffic`, and then the listed ones. */
+  private readonly take: () => PlanOperation | undefined;
+  private next: PlanOperation | undefined;
+  /** Compresses the client's schedule after a wait: the time left, divided by the planned time left. */
+  private pace = 1;
 
-  const waitsUntilUs =
-    measuring === undefined && hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
-  /**
-   * Whether a success after a failure must be repeated. It may have succeeded only because the failed attempt still held a pool's
-   * dead connection.
-   */
-  const confirmsRecovery = hasRule(plan, "confirmed-recovery");
-
-  const added: { operation: PlanOperation; machine: string }[] = [];
-  const demanded = new Set<string>();
-  let released = {
-    untilMs: plan.progress === undefined ? Infinity : plan.phases.healMs,
-    shiftUs: 0,
-    endUs: Infinity,
-  };
-  let paused: (() => void)[] = [];
-  let busyCount = 0;
-  const anchors = createAnchors(plan);
-
-  /** @param machine default: the client's own machine, or the next one that is up */
-  function insist(
-    client: number | null,
-    first: PlanOperation,
-    attempt: (id: string) => PlanOperation,
-    { machine, untilUs }: { readonly machine?: string; readonly untilUs: number },
-    done: (hasSucceeded: boolean) => void,
-  ): void {
-    function sendAttempt(planned: PlanOperation, number: number, followsFailure: boolean): void {
-      const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
-      const onResponse = ({ result, error }: OperationAnswer): void => {
-        const hasSucceeded = result === "ok" || error === REFUSED;
-        const atUs = Math.max(kernel.nowUs, nextUs);
-        if (hasSucceeded ? !(followsFailure && confirmsRecovery) : atUs >= untilUs) {
-          demanded.add(planned.id);
-          return done(hasSucceeded);
-        }
-        const wantedUs = hasSucceeded ? grantedUs(planned) : Math.min(2 * grantedUs(planned), untilUs - atUs);
-        const deadlineMs = Math.ceil(Math.max(grantedUs(first), wantedUs) / 1000);
-        const retry = { ...attempt(`${first.id}~${number + 1}`), atMs: atUs / 1000, deadlineMs };
-        added.push({ operation: retry, machine: machine ?? homeMachines.get(first.client) ?? "" });
-        scheduleAt(atUs, retry, () => sendAttempt(retry, number + 1, !hasSucceeded));
-      };
-      call(client, planned, onResponse, machine);
-    }
-    sendAttempt(first, 1, false);
-  }
-
-  function scheduleAt(atUs: number, { id }: PlanOperation, work: () => void): Scheduled {
-    const cause = operationCause(id);
-    return kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
-  }
-
-  /** Calls an operation of the plan, and calls `done` when its client may send the next one. */
-  function perform(client: number, planned: PlanOperation, done: () => void): void {
-    if (callMeasured !== undefined && planned.atMs < plan.phases.settleMs) {
-      if (plan.measurement === "closed-loop") return callMeasured(planned, done);
-      busyCount++;
-      callMeasured(planned, () => busyCount--);
-      return done();
-    }
-    if (plan.progress === undefined) return call(client, planned, done);
-    const { endUs } = released;
-    if (planned.atMs < plan.phases.settleMs) return call(client, planned, done);
-    // Retry only the audit read, because other operations are not safe to repeat.
-    const untilUs = planned.f === workload.audit ? endUs : 0;
-    insist(client, planned, (id) => ({ ...planned, id }), { untilUs }, done);
-  }
-
-  function runClient(
-    client: number,
+  constructor(
+    clients: Clients,
+    index: number,
     listed: readonly PlanOperation[],
     drawn?: Iterator<PlanOperation, undefined>,
-  ): void {
-    let index = 0;
-    const take = (): PlanOperation | undefined => drawn?.next().value ?? listed[index++];
-    let next = take();
-    /** Compresses the client's schedule after a wait: the time left, divided by the planned time left. */
-    let pace = 1;
-    function dueUs({ atMs }: PlanOperation): number {
-      const atUs = Math.round(atMs * 1000);
-      if (atMs >= plan.phases.healMs) return atUs + released.shiftUs;
-      return atUs >= waitsUntilUs ? atUs : waitsUntilUs - Math.round((waitsUntilUs - atUs) * pace);
-    }
-    function callOrWait(planned: PlanOperation): void {
-      const retryUs = kernel.nowUs + POLL_US;
-      if (retryUs >= waitsUntilUs || chooseMachine(planned.client) !== null) {
-        perform(client, planned, anchors === null ? scheduleNext : () => endAnchored(planned));
-        return;
-      }
-      pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
-      kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
-    }
-    function endAnchored({ id }: PlanOperation): void {
-      anchors?.end(id, kernel.nowUs);
-      scheduleNext();
-    }
-    function scheduleNext(): void {
-      const isBeforeFinalReads = (): boolean => (next?.atMs ?? Infinity) < plan.phases.settleMs;
-      while (kernel.nowUs > released.endUs && isBeforeFinalReads()) next = take();
-      const planned = next;
-      if (planned === undefined || planned.atMs >= released.untilMs) {
-        busyCount--;
-        if (planned !== undefined) paused.push(resume);
-        return;
-      }
-      const anchoredUs = anchors === null ? 0 : anchors.earliestUs(planned, resume);
-      if (anchoredUs === null) {
-        busyCount--;
-        return;
-      }
-      next = take();
-      const earliestUs =
-        planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      upcoming[client] = scheduleAt(Math.max(dueUs(planned), earliestUs, anchoredUs), planned, () =>
-        callOrWait(planned),
-      );
-    }
-    function resume(): void {
-      busyCount++;
-      scheduleNext();
-    }
-    resume();
+  ) {
+    let takenCount = 0;
+    this.clients = clients;
+    this.index = index;
+    this.take = () => drawn?.next().value ?? listed[takenCount++];
+    this.next = this.take();
   }
 
-  return {
-    ...records,
-    machineCrashed(machine) {
-      application?.machineCrashed(machine);
-      records.machineCrashed(machine);
-    },
-    originRecord: () => application?.record(),
-    start() {
-      application?.start();
-      const byClient = new Map<string, PlanOperation[]>(plan.clients.map((client) => [client.id, []]));
-      for (const operation of plan.operations)
-        if (operation.during === undefined) byClient.get(operation.client)?.push(operation);
-      const traffic = drawTraffic(plan, workload);
-      plan.clients.forEach(({ id }, client) => {
-        runClient(
-          client,
-          (byClient.get(id) ?? []).sort((a, b) => a.atMs - b.atMs),
-          traffic.get(id),
-        );
-      });
-    },
-    send(planned, machine) {
-      const sent: Sent = { ended: null };
-      const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
-      scheduleAt(kernel.nowUs, planned, () => call(null, planned, done, machine));
-      return sent;
-    },
-    sendAdded(planned, machine, done) {
-      const operation = { ...planned, atMs: kernel.nowUs / 1000 };
-      added.push({ operation, machine });
-      busyCount++;
-      const onResponse = (answer: OperationAnswer): void => {
-        busyCount--;
-        done(answer);
-      };
-      scheduleAt(kernel.nowUs, operation, () => call(null, operation, onResponse, machine));
-    },
-    release(untilMs, shiftMs, endUs) {
-      const waiting = paused;
-      [released, paused] = [{ untilMs, shiftUs: Math.round(shiftMs * 1000), endUs }, []];
-      for (const resume of waiting) resume();
-    },
-    insist(attempt, id, machine, untilUs, done) {
-      const first = { ...attempt(id), atMs: kernel.nowUs / 1000 };
-      added.push({ operation: first, machine });
-      scheduleAt(kernel.nowUs, first, () => insist(null, first, attempt, { machine, untilUs }, done));
-    },
-    areIdle: () => busyCount === 0 && application?.isIdle() !== false,
-    added: () => added,
-    demanded: () => demanded,
-    hurry() {
-      const [next] = upcoming
-        .filter(({ due }) => due > kernel.nowUs && due < plan.phases.healMs * 1000)
-        .sort((a, b) => a.due - b.due);
-      if (next !== undefined) kernel.reschedule(next, kernel.nowUs);
-    },
+  readonly resume = (): void => {
+    this.clients.busyCount++;
+    this.scheduleNext();
   };
+
+  private readonly scheduleNext = (): void => {
+    const { clients } = this;
+    const { kernel, plan, released, anchors } = clients;
+    // A client that has run out of time to catch up skips to its final reads.
+    while (kernel.nowUs > released.endUs && (this.next?.atMs ?? Infinity) < plan.phases.settleMs)
+      this.next = this.take();
+    const planned = this.next;
+    if (planned === undefined || planned.atMs >= released.untilMs) {
+      clients.busyCount--;
+      if (planned !== undefined) clients.paused.push(this.resume);
+      return;
+    }
+    const anchoredUs = anchors === null ? 0 : anchors.earliestUs(planned, this.resume);
+    if (anchoredUs === null) {
+      clients.busyCount--;
+      return;
+    }
+    this.next = this.take();
+    const earliestUs = planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
+    const atUs = Math.max(this.dueUs(planned), earliestUs, anchoredUs);
+    clients.upcoming[this.index] = clients.scheduleAt(atUs, planned, () => this.callOrWait(planned));
+  };
+
+  private dueUs({ atMs }: PlanOperation): number {
+    const { plan, released, waitsUntilUs } = this.clients;
+    const atUs = Math.round(atMs * 1000);
+    if (atMs >= plan.phases.healMs) return atUs + released.shiftUs;
+    return atUs >= waitsUntilUs ? atUs : waitsUntilUs - Math.round((waitsUntilUs - atUs) * this.pace);
+  }
+
+  private callOrWait(planned: PlanOperation): void {
+    const { clients } = this;
+    const { kernel, anchors, waitsUntilUs } = clients;
+    const retryUs = kernel.nowUs + POLL_US;
+    if (retryUs >= waitsUntilUs || clients.chooseMachine(planned.client) !== null) {
+      clients.perform(
+        this.index,
+        planned,
+        anchors === null ? this.scheduleNext : () => this.endAnchored(planned),
+      );
+      return;
+    }
+    this.pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
+    kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => this.callOrWait(planned));
+  }
+
+  private endAnchored({ id }: PlanOperation): void {
+    this.clients.anchors?.end(id, this.clients.kernel.nowUs);
+    this.scheduleNext();
+  }
 }

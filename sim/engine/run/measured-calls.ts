@@ -1,11 +1,11 @@
 /** Client calls in a performance measurement. They may overlap, and they cross the network if the client's own machine is down. */
 import type { RunRecord } from "../contract/invariant.ts";
-import type { Plan, PlanOperation } from "../contract/plan.ts";
+import type { PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
-import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
+import { WORLD_LANE } from "../kernel/kernel.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import { type Calls, CLIENT_PATIENCE_MS, type Recorded } from "./calls.ts";
+import { type Calls, CLIENT_PATIENCE_MS, type OnEnd, type Recorded } from "./calls.ts";
 import type { WindowMeter } from "./window-meter.ts";
 import type { MeasuredCall, OperationAnswer } from "../contract/workload.ts";
 
@@ -16,17 +16,13 @@ export interface Measuring {
   readonly areClientsEmbedded: boolean;
 }
 
-type Done = (answer: OperationAnswer, recorded: Recorded) => void;
-
 const NO_RESPONSE: OperationAnswer = { result: "indeterminate", error: "deadline" };
 
 export function createMeasuredCalls(
-  kernel: Kernel,
-  plan: Plan,
-  { call, chooseMachine, grantedUs }: Calls,
+  calls: Calls,
   { world, meter, areClientsEmbedded }: Measuring,
 ): MeasuredCall {
-  const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
+  const { kernel, plan, homes } = calls;
   /**
    * Checkers expect one operation at a time per client, so overlapping operations of c1 are recorded under the sessions c1, c1+1,
    * c1+2 and so on.
@@ -52,9 +48,9 @@ export function createMeasuredCalls(
     return nearest;
   }
 
-  function callRemotely(planned: PlanOperation, home: string, session: string, done: Done): void {
+  function callRemotely(planned: PlanOperation, home: string, session: string, done: OnEnd): void {
     const dueUs = kernel.nowUs;
-    const givesUpUs = dueUs + grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
+    const givesUpUs = dueUs + calls.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
     const machine = nearestTo(home);
     const own = draw.at(planned.id);
     function respond(answer: OperationAnswer, recorded: Recorded): void {
@@ -66,7 +62,7 @@ export function createMeasuredCalls(
       );
     }
     const outUs = machine === null ? 0 : latencyUs(home, machine, own.uniform("request"));
-    at(dueUs + outUs, () => call(null, planned, respond, machine, session));
+    at(dueUs + outUs, () => calls.dispatch(null, planned, respond, machine, session));
   }
 
   return (planned, done) => {
@@ -81,8 +77,8 @@ export function createMeasuredCalls(
       done(answer, recorded);
     }
     const home = homes.get(client) as string;
-    const machine = chooseMachine(client);
-    if (machine === home || !areClientsEmbedded) call(null, planned, end, machine, session);
+    const machine = calls.chooseMachine(client);
+    if (machine === home || !areClientsEmbedded) calls.dispatch(null, planned, end, machine, session);
     else callRemotely(planned, home, session, end);
   };
 }

@@ -7,7 +7,7 @@ import { chargedPort, createCpuMeters } from "../world/machines/cpu-meter.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
-import { type BuiltWorld, createWorld } from "../world/world.ts";
+import { type BuiltWorld, createWorld, type WorldOptions } from "../world/world.ts";
 import { type Accounts, createAccounts } from "../contract/accounts.ts";
 import { type AuditLedger, createAuditLedger } from "../contract/audit-ledger.ts";
 import { createHealthLedger, type HealthLedger } from "../contract/health-ledger.ts";
@@ -24,15 +24,15 @@ import { stateName, type SystemNote } from "../contract/system-note.ts";
 import { describeError } from "../text/describe-error.ts";
 import { isWithinBudget } from "./over-budget.ts";
 import { otherChoices } from "./other-choices.ts";
-import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.ts";
+import { BehaviourRecorder } from "./behaviour/behaviour.ts";
 import { changedEnv } from "./changed-env.ts";
-import { type Clients, createClients } from "./clients.ts";
+import { Clients } from "./clients.ts";
 import { createExpiryMeter, type ExpiryMeter } from "./expiry-meter.ts";
 import { FaultBudget, mayOverestimateLoss } from "./fault-budget.ts";
 import { createFaultGate, type FaultGate } from "./fault-gate.ts";
 import { createMover, unusedAtFirst } from "./moves.ts";
 import { movesMachines } from "../contract/members.ts";
-import { createOperator, type Operator } from "./operator.ts";
+import { createOperator, type OperatedMachines, type Operator } from "./operator.ts";
 import type { StatusSamples } from "../contract/node-status.ts";
 import { pollStatus } from "./poll-status.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -108,24 +108,11 @@ const EVENTS_PER_OPERATION_MAX = 200;
 export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const { system } = options;
   const plan = system.revealSecrets?.(given) ?? given;
-  if (plan.cpu !== undefined && system.host !== undefined) {
-    throw new RangeError(
-      `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,
-    );
-  }
-  if (
-    plan.application !== undefined &&
-    (system.host !== undefined || system.workload.createApplication === undefined)
-  ) {
-    throw new RangeError(
-      `${plan.scenario}: "${plan.origin === undefined ? "application" : "origin"}" does not apply to your own systems or to real processes; take it out`,
-    );
-  }
+  rejectUnsupportedSettings(plan, system);
   const host = system.host?.(plan, options.calls, options);
   const { kernel, tripwire, planChooser } = buildKernel(plan, options, host);
   const nodes = new Map<string, SystemNode>();
   const observed = createObservations(host);
-  const { audit, health, accounts, crashedAtUs, rejections, contradictions, behaviour } = observed;
 
   const guarantees = system.policies.find(({ name }) => name === subjectBaseName(plan.policy));
   const isRelative =
@@ -136,23 +123,8 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     plan.cluster.machines,
     { ...plan.network, zones: plan.cluster.zones },
     {
-      boot(env) {
-        behaviour.booted(env.id, env.incarnation);
-        const linked = plan.cluster.transport === "connections" ? connected(env) : env;
-        const seen = options.fingerprinter?.watch(linked) ?? linked;
-        nodes.set(env.id, host?.boot(seen) ?? system.boot(meter?.watch(seen) ?? seen, plan));
-      },
-      crashed(machine, incarnation) {
-        const node = nodes.get(machine);
-        if (node !== undefined) accounts.close(machine, incarnation, node, kernel.nowUs);
-        budget.crashed(machine);
-        node?.cutOff?.();
-        nodes.delete(machine);
-        behaviour.crashed(machine);
-        crashedAtUs.set(`${machine}@${incarnation}`, kernel.nowUs);
-        if (host === undefined) clients.machineCrashed(machine);
-        else host.crashed(machine);
-      },
+      boot: (env) => void nodes.set(env.id, bootNode(simulation, env, options)),
+      crashed: (machine, incarnation) => endIncarnation(simulation, nodes, machine, incarnation),
       terminate: (machine) => host?.terminate(machine) ?? mover.terminate(machine),
       processes: (machine) => nodes.get(machine)?.processes?.() ?? [],
       allProcesses: system.processes ?? [],
@@ -160,59 +132,13 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
         observed.killedProcesses.add(process);
         nodes.get(machine)?.kill?.(process);
       },
-      journal(machine, incarnation, note: SystemNote) {
-        if (observed.reports?.note({ machine, incarnation, atUs: kernel.nowUs }, note) === false) return;
-        const { type, operation, edge, data } = note;
-        accounts.note(machine, incarnation, note);
-        behaviour.noted(machine, note);
-        // Monitors assume that the faults are within the budget.
-        if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
-          contradictions.push(note.contradiction);
-        if (note.survived !== undefined) rejections.push({ machine, message: note.survived });
-        if (note.checked !== undefined) health.note(machine, incarnation, kernel.nowUs, note.checked);
-        if (operation !== null && edge !== null) {
-          audit.note({ atUs: kernel.nowUs, machine, incarnation, type, operation, edge });
-        }
-        const node = edge === "end" ? nodes.get(machine) : undefined;
-        if (node !== undefined) accounts.look(machine, incarnation, node, kernel.nowUs);
-        if (kernel.isTracing) kernel.trace("journal", machine, { type, operation, ...toObject(data) });
-        const step = world.moments.listener === null ? undefined : host?.stepOf?.(note);
-        if (step !== undefined) world.moments.note(machine, "reaches", step);
-        if (note.becomes !== undefined) world.moments.note(machine, "reaches", stateName(note.becomes));
-      },
+      journal: (machine, incarnation, note) => observeNote(simulation, machine, incarnation, note),
       error(machine, error) {
-        rejections.push({ machine, message: `uncaught: ${describeError(error)}` });
+        observed.rejections.push({ machine, message: `uncaught: ${describeError(error)}` });
       },
     },
     describeOnce((frame) => system.describeFrame(frame)),
-    {
-      longJourneyMs: plan.deadlineMs / 2,
-      hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
-      kindOf: (frame) => system.kindOf?.(frame) ?? null,
-      ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
-      origin:
-        plan.origin &&
-        createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin"), originSamplingOf(plan)),
-      syncLatency: plan.disk?.sync,
-      diskCapacityBytes: plan.disk?.capacityBytes,
-      createCpuMeter:
-        plan.cpu &&
-        createCpuMeters(
-          kernel,
-          plan.cpu,
-          describeOnce(
-            (frame) => system.workOf?.(frame) ?? { kind: system.kindOf?.(frame) ?? "", records: 0 },
-          ),
-        ),
-      hasStrictSyncs: hasRule(plan, "strict-syncs"),
-      uptimesMs: plan.cluster.uptimesMs,
-      clocksStopMs: plan.cluster.clocksStopMs,
-      wallStartMs: system.wallStartMs,
-      release: plan.cluster.release,
-      unused: unusedAtFirst(plan),
-      createProcessor: host?.createProcessor,
-      createDisk: host?.createDisk,
-    },
+    worldOptionsOf({ plan, system, host, kernel }),
   );
   const nodeOf = (machine: string): SystemNode | undefined => nodes.get(machine);
   const budgeted = { plan, guarantees, nodeOf, nowMs: () => kernel.nowUs / 1000 };
@@ -221,39 +147,19 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     budget.countCrashes(() => plan.faults.map((fault) => observed.atLeader.get(fault) ?? fault));
   const gate = createFaultGate(budgeted, system, world, budget);
   const mover = createMover(world, nodeOf, gate);
-  const operator = createOperator(
-    kernel,
-    plan,
-    world.moments,
-    movesMachines(plan)
-      ? { node: () => mover, enter: (_machine, work) => work() }
-      : {
-          node: (machine) => nodes.get(machine) ?? null,
-          enter: (machine, work) => world.machine(machine).enter(work),
-        },
-  );
+  const operated: OperatedMachines = movesMachines(plan)
+    ? { node: () => mover, enter: (_machine, work) => work() }
+    : {
+        node: (machine) => nodes.get(machine) ?? null,
+        enter: (machine, work) => world.machine(machine).enter(work),
+      };
+  const operator = createOperator(kernel, plan, world.moments, operated);
   options.states?.((machine) => nodes.get(machine)?.snapshot?.() ?? null);
-  const servers: Servers = {
-    node: (machine) => (host === undefined ? (nodes.get(machine) ?? null) : host.through(machine)),
-    areOutside: host?.clientMachine === null,
-    enter(machine, work, { f, input }) {
-      const clientMachine = host === undefined ? machine : host.clientMachine;
-      if (clientMachine === null) work();
-      else world.machine(clientMachine).enter(work, world.machine(clientMachine).cpu?.callUs(f, input));
-    },
-    ...(plan.cpu !== undefined && {
-      answered: (machine, answer) => world.machine(machine).cpu?.answer(answer),
-    }),
-    succeeded: (machine) => world.moments.resultListener?.(machine),
-    failed(machine, error) {
-      if (error instanceof MachineStopped) return;
-      rejections.push({ machine, message: `an operation threw ${describeError(error)}` });
-    },
-  };
+  const servers = serversOf({ plan, host, world, nodes, observed });
   const windowMeter = plan.measurement && createWindowMeter(kernel, plan, world);
   const measuring = windowMeter && { world, meter: windowMeter, areClientsEmbedded: host === undefined };
-  const clients = createClients(kernel, plan, system.workload, servers, measuring);
-  return {
+  const clients = new Clients(kernel, plan, system.workload, servers, measuring);
+  const simulation: Simulation = {
     plan,
     system,
     host,
@@ -273,14 +179,140 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     statuses: system.reportsStatus?.(plan) === true ? pollStatus(kernel, world, nodes) : undefined,
     observed,
   };
+  return simulation;
+}
 
-  function connected(env: MachineEnv): MachineEnv {
-    const port = system.connect?.(env, plan);
-    if (port === undefined) return env;
-    const machine = world.machine(env.id);
-    const charged = machine.cpu === null ? port : chargedPort(port, machine.cpu, machine.processor);
-    return changedEnv(env, { network: world.network.watchConnected(machine, charged) });
+function rejectUnsupportedSettings(plan: Plan, system: System): void {
+  if (plan.cpu !== undefined && system.host !== undefined) {
+    throw new RangeError(
+      `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,
+    );
   }
+  if (
+    plan.application !== undefined &&
+    (system.host !== undefined || system.workload.createApplication === undefined)
+  ) {
+    throw new RangeError(
+      `${plan.scenario}: "${plan.origin === undefined ? "application" : "origin"}" does not apply to your own systems or to real processes; take it out`,
+    );
+  }
+}
+
+function worldOptionsOf({
+  plan,
+  system,
+  host,
+  kernel,
+}: Pick<Simulation, "plan" | "system" | "host" | "kernel">): WorldOptions {
+  return {
+    longJourneyMs: plan.deadlineMs / 2,
+    hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
+    kindOf: (frame) => system.kindOf?.(frame) ?? null,
+    ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
+    origin:
+      plan.origin &&
+      createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin"), originSamplingOf(plan)),
+    syncLatency: plan.disk?.sync,
+    diskCapacityBytes: plan.disk?.capacityBytes,
+    createCpuMeter:
+      plan.cpu &&
+      createCpuMeters(
+        kernel,
+        plan.cpu,
+        describeOnce((frame) => system.workOf?.(frame) ?? { kind: system.kindOf?.(frame) ?? "", records: 0 }),
+      ),
+    hasStrictSyncs: hasRule(plan, "strict-syncs"),
+    uptimesMs: plan.cluster.uptimesMs,
+    clocksStopMs: plan.cluster.clocksStopMs,
+    wallStartMs: system.wallStartMs,
+    release: plan.cluster.release,
+    unused: unusedAtFirst(plan),
+    createProcessor: host?.createProcessor,
+    createDisk: host?.createDisk,
+  };
+}
+
+function serversOf({
+  plan,
+  host,
+  world,
+  nodes,
+  observed,
+}: Pick<Simulation, "plan" | "host" | "world" | "nodes" | "observed">): Servers {
+  return {
+    node: (machine) => (host === undefined ? (nodes.get(machine) ?? null) : host.through(machine)),
+    areOutside: host?.clientMachine === null,
+    enter(machine, work, { f, input }) {
+      const clientMachine = host === undefined ? machine : host.clientMachine;
+      if (clientMachine === null) work();
+      else world.machine(clientMachine).enter(work, world.machine(clientMachine).cpu?.callUs(f, input));
+    },
+    ...(plan.cpu !== undefined && {
+      answered: (machine, answer) => world.machine(machine).cpu?.answer(answer),
+    }),
+    succeeded: (machine) => world.moments.resultListener?.(machine),
+    failed(machine, error) {
+      if (error instanceof MachineStopped) return;
+      observed.rejections.push({ machine, message: `an operation threw ${describeError(error)}` });
+    },
+  };
+}
+
+function bootNode(simulation: Simulation, env: MachineEnv, { fingerprinter }: RunOptions): SystemNode {
+  const { plan, system, host, meter, observed } = simulation;
+  observed.behaviour.booted(env.id, env.incarnation);
+  const linked = plan.cluster.transport === "connections" ? withConnections(simulation, env) : env;
+  const watched = fingerprinter?.watch(linked) ?? linked;
+  return host?.boot(watched) ?? system.boot(meter?.watch(watched) ?? watched, plan);
+}
+
+function withConnections({ plan, system, world }: Simulation, env: MachineEnv): MachineEnv {
+  const port = system.connect?.(env, plan);
+  if (port === undefined) return env;
+  const machine = world.machine(env.id);
+  const charged = machine.cpu === null ? port : chargedPort(port, machine.cpu, machine.processor);
+  return changedEnv(env, { network: world.network.watchConnected(machine, charged) });
+}
+
+function endIncarnation(
+  { host, kernel, budget, clients, observed }: Simulation,
+  nodes: Map<string, SystemNode>,
+  machine: string,
+  incarnation: number,
+): void {
+  const node = nodes.get(machine);
+  if (node !== undefined) observed.accounts.close(machine, incarnation, node, kernel.nowUs);
+  budget.crashed(machine);
+  node?.cutOff?.();
+  nodes.delete(machine);
+  observed.behaviour.crashed(machine);
+  observed.crashedAtUs.set(`${machine}@${incarnation}`, kernel.nowUs);
+  if (host === undefined) clients.machineCrashed(machine);
+  else host.crashed(machine);
+}
+
+/** Passes a machine's journal entry to the ledgers, the trace, and the faults that wait for a step. */
+function observeNote(simulation: Simulation, machine: string, incarnation: number, note: SystemNote): void {
+  const { plan, host, kernel, world, nodes, observed } = simulation;
+  const { audit, health, accounts, rejections, contradictions, behaviour } = observed;
+  if (observed.reports?.note({ machine, incarnation, atUs: kernel.nowUs }, note) === false) return;
+  const { type, operation, edge, data } = note;
+  accounts.note(machine, incarnation, note);
+  behaviour.noted(machine, note);
+  // Monitors assume that the faults are within the budget.
+  if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
+    contradictions.push(note.contradiction);
+  if (note.survived !== undefined) rejections.push({ machine, message: note.survived });
+  if (note.checked !== undefined) health.note(machine, incarnation, kernel.nowUs, note.checked);
+  if (operation !== null && edge !== null) {
+    audit.note({ atUs: kernel.nowUs, machine, incarnation, type, operation, edge });
+  }
+  const node = edge === "end" ? nodes.get(machine) : undefined;
+  if (node !== undefined) accounts.look(machine, incarnation, node, kernel.nowUs);
+  if (kernel.isTracing) kernel.trace("journal", machine, { type, operation, ...toObject(data) });
+  const step = world.moments.listener === null ? undefined : host?.stepOf?.(note);
+  if (step !== undefined) world.moments.note(machine, "reaches", step);
+  if (note.becomes !== undefined) world.moments.note(machine, "reaches", stateName(note.becomes));
 }
 
 function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): PlanKernel {
@@ -315,7 +347,7 @@ function createObservations(host: Host | undefined): Observations {
     heldBack: new Set(),
     killedProcesses: new Set(),
     atLeader: new Map(),
-    behaviour: createBehaviour(),
+    behaviour: new BehaviourRecorder(),
     reports: host === undefined ? null : new ReportCollector(),
   };
 }

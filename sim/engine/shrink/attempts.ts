@@ -1,5 +1,6 @@
 import { AbortedError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
+import type { KnownNames } from "../plan/load/load-names.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -44,28 +45,6 @@ export class AttemptsOver extends Error {
   }
 }
 
-/** The state of shrinking. Every shrinking step changes the current plan through these methods. */
-export interface Attempts {
-  /** The smallest plan so far that fails in the same way. */
-  readonly plan: Plan;
-  /** The violation in the run of the current plan. */
-  readonly violation: Violation;
-  readonly counts: AttemptCounts;
-  /**
-   * Runs a slightly simpler plan. If it fails in the same way, it becomes the current plan.
-   *
-   * @throws AttemptsOver when no further run is allowed
-   */
-  attempt(candidate: Plan): Promise<boolean>;
-  /**
-   * During `work`, runs shortened copies of the candidates, provided that the shortened current plan still fails. The plan itself
-   * keeps its recovery time, and the changes of `work` are discarded unless a full-length run confirms them.
-   */
-  withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void>;
-  /** Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and faults. */
-  retryFrom(earlier: Pick<Attempts, "plan" | "violation">, work: () => Promise<void>): Promise<void>;
-}
-
 export interface AttemptOptions {
   readonly registry: Registry;
   readonly fingerprint: Fingerprint;
@@ -82,111 +61,143 @@ export interface AttemptOptions {
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
 
-/**
- * @param first the original failing run, whose failure every candidate must reproduce
- * @param earlier previous attempts, whose current plan is the starting point
- */
-export function createAttempts(first: Outcome, options: AttemptOptions, earlier?: Attempts): Attempts {
-  const { registry, fingerprint, candidatesMax, runner, firstRunsMs, isOver, onKept } = options;
-  const known = namesOf(registry);
-  const eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
-  const limitMs = limitMsAfter(firstRunsMs);
-  const counts = {
+/** The state of shrinking. Every shrinking step changes the current plan through these methods. */
+export class Attempts {
+  readonly counts: { -readonly [Name in keyof AttemptCounts]: AttemptCounts[Name] } = {
     tried: 0,
     kept: 0,
     passed: 0,
     failedOtherwise: 0,
     unfinished: 0,
     broken: 0,
-    firstError: null as string | null,
+    firstError: null,
     invalid: 0,
     unfair: 0,
   };
-  let { plan } = earlier ?? first;
-  let violation = earlier?.violation ?? (matching(first, fingerprint) as Violation);
-  const seen = new Set([planText(plan)]);
-  let toRun = whole;
-  let isRetrying = false;
+  private readonly options: AttemptOptions;
+  private readonly known: KnownNames;
+  private readonly eventsMax: number;
+  private readonly seenPlans: Set<string>;
+  private current: Pick<Attempts, "plan" | "violation">;
+  /** Converts a candidate to the plan that is really run: see `withShortRuns`. */
+  private toRun = whole;
+  private isRetrying = false;
 
-  const attempts: Attempts = {
-    get plan() {
-      return plan;
-    },
-    get violation() {
-      return violation;
-    },
-    counts,
-    async attempt(candidate) {
-      const text = planText(toRun(candidate));
-      if (seen.has(text)) return false;
-      seen.add(text);
-      if (checkPlan(candidate, known).length > 0 || !hasItsMachines(systemOf(registry, plan), candidate)) {
-        counts.invalid++;
-        return false;
-      }
-      if (!isFair(plan, candidate)) {
-        counts.unfair++;
-        return false;
-      }
-      const over = isOver();
-      if (over !== null) throw new AttemptsOver(over);
-      if (counts.tried >= candidatesMax) throw new AttemptsOver("candidates");
-      counts.tried++;
-      const result = await finish(toRun(candidate));
-      if (result.kind !== "ran") {
-        counts[result.kind]++;
-        if (result.kind === "broken") counts.firstError ??= result.message;
-        return false;
-      }
-      const { found, hasPassed } = result;
-      if (found === null || isExcusedUnlike(found, violation)) {
-        if (hasPassed) counts.passed++;
-        else counts.failedOtherwise++;
-        return false;
-      }
-      counts.kept++;
-      plan = candidate;
-      violation = found;
-      if (!isRetrying) onKept(attempts);
-      return true;
-    },
-    async retryFrom(start, work) {
-      const best = { plan, violation };
-      ({ plan, violation } = start);
-      isRetrying = true;
-      try {
-        await work();
-      } finally {
-        isRetrying = false;
-        if (partCount(plan) < partCount(best.plan)) onKept(attempts);
-        else ({ plan, violation } = best);
-      }
-    },
-    async withShortRuns(shorten, work) {
-      const before = { plan, violation };
-      toRun = shorten;
-      try {
-        if (!(await attempts.attempt(plan))) toRun = whole;
-        await work();
-      } finally {
-        if (toRun !== whole && plan !== before.plan) {
-          const result = await runner(
-            { candidate: plan, fingerprint, eventsMax },
-            { isAborted: () => false, limitMs },
-          );
-          if (result.kind === "ran" && result.found !== null) seen.add(planText(plan));
-          else ({ plan, violation } = before);
-        }
-        toRun = whole;
-      }
-    },
-  };
-  return attempts;
+  /**
+   * @param first the original failing run, whose failure every candidate must reproduce
+   * @param earlier previous attempts, whose current plan is the starting point
+   */
+  constructor(first: Outcome, options: AttemptOptions, earlier?: Attempts) {
+    this.options = options;
+    this.known = namesOf(options.registry);
+    this.eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
+    this.current = earlier?.current ?? {
+      plan: first.plan,
+      violation: matching(first, options.fingerprint) as Violation,
+    };
+    this.seenPlans = new Set([planText(this.plan)]);
+  }
 
-  async function finish(candidate: Plan): Promise<TrialResult> {
-    const isAborted = (): boolean => isOver() !== null;
+  /** The smallest plan so far that fails in the same way. */
+  get plan(): Plan {
+    return this.current.plan;
+  }
+
+  /** The violation in the run of the current plan. */
+  get violation(): Violation {
+    return this.current.violation;
+  }
+
+  /**
+   * Runs a slightly simpler plan. If it fails in the same way, it becomes the current plan.
+   *
+   * @throws AttemptsOver when no further run is allowed
+   */
+  async attempt(candidate: Plan): Promise<boolean> {
+    const { counts } = this;
+    const { isOver, candidatesMax, onKept } = this.options;
+    if (!this.admit(candidate)) return false;
+    const over = isOver();
+    if (over !== null) throw new AttemptsOver(over);
+    if (counts.tried >= candidatesMax) throw new AttemptsOver("candidates");
+    counts.tried++;
+    const result = await this.run(this.toRun(candidate));
+    if (result.kind !== "ran") {
+      counts[result.kind]++;
+      if (result.kind === "broken") counts.firstError ??= result.message;
+      return false;
+    }
+    const { found, hasPassed } = result;
+    if (found === null || isExcusedUnlike(found, this.violation)) {
+      if (hasPassed) counts.passed++;
+      else counts.failedOtherwise++;
+      return false;
+    }
+    counts.kept++;
+    this.current = { plan: candidate, violation: found };
+    if (!this.isRetrying) onKept(this);
+    return true;
+  }
+
+  /** Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and faults. */
+  async retryFrom(
+    { plan, violation }: Pick<Attempts, "plan" | "violation">,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    const best = this.current;
+    this.current = { plan, violation };
+    this.isRetrying = true;
     try {
-      return await runner({ candidate, fingerprint, eventsMax }, { isAborted, limitMs });
+      await work();
+    } finally {
+      this.isRetrying = false;
+      if (partCount(this.plan) < partCount(best.plan)) this.options.onKept(this);
+      else this.current = best;
+    }
+  }
+
+  /**
+   * During `work`, runs shortened copies of the candidates, provided that the shortened current plan still fails. The plan itself
+   * keeps its recovery time, and the changes of `work` are discarded unless a full-length run confirms them.
+   */
+  async withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void> {
+    const before = this.current;
+    this.toRun = shorten;
+    try {
+      if (!(await this.attempt(this.plan))) this.toRun = whole;
+      await work();
+    } finally {
+      if (this.toRun !== whole && this.plan !== before.plan) {
+        const { runner, fingerprint, firstRunsMs } = this.options;
+        const trial = { candidate: this.plan, fingerprint, eventsMax: this.eventsMax };
+        const result = await runner(trial, { isAborted: () => false, limitMs: limitMsAfter(firstRunsMs) });
+        if (result.kind === "ran" && result.found !== null) this.seenPlans.add(planText(this.plan));
+        else this.current = before;
+      }
+      this.toRun = whole;
+    }
+  }
+
+  /** Whether a candidate is new, valid and fair. It is counted if it is invalid or unfair. */
+  private admit(candidate: Plan): boolean {
+    const text = planText(this.toRun(candidate));
+    if (this.seenPlans.has(text)) return false;
+    this.seenPlans.add(text);
+    if (
+      checkPlan(candidate, this.known).length > 0 ||
+      !hasItsMachines(systemOf(this.options.registry, this.plan), candidate)
+    )
+      this.counts.invalid++;
+    else if (isFair(this.plan, candidate)) return true;
+    else this.counts.unfair++;
+    return false;
+  }
+
+  private async run(candidate: Plan): Promise<TrialResult> {
+    const { runner, fingerprint, firstRunsMs, isOver } = this.options;
+    const limits = { isAborted: () => isOver() !== null, limitMs: limitMsAfter(firstRunsMs) };
+    try {
+      return await runner({ candidate, fingerprint, eventsMax: this.eventsMax }, limits);
     } catch (error) {
       throw error instanceof AbortedError ? new AttemptsOver(isOver() ?? "interrupted") : error;
     }

@@ -7,13 +7,7 @@ import type { Plan } from "../contract/plan.ts";
 import { type Fingerprint, fingerprintOf } from "./signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
 import { anchorToEvents } from "./anchor.ts";
-import {
-  type AttemptCounts,
-  type AttemptOptions,
-  type Attempts,
-  AttemptsOver,
-  createAttempts,
-} from "./attempts.ts";
+import { type AttemptCounts, type AttemptOptions, Attempts, AttemptsOver } from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
 import { milderChoices, withAppliedChoices } from "./milder-choices.ts";
@@ -140,7 +134,7 @@ export async function shrink(
     },
     onKept: reportProgress,
   };
-  const attempts = createAttempts(outcome, limits);
+  const attempts = new Attempts(outcome, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
     // The plan of a race trial is already minimal: it contains only what its two requests need.
@@ -156,7 +150,7 @@ export async function shrink(
   }
 
   // Anchoring takes only a few runs, so it is exempt from the limits that the search may have exhausted.
-  const result = createAttempts(outcome, { ...limits, ...UNLIMITED }, attempts);
+  const result = new Attempts(outcome, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");
 

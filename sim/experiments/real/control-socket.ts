@@ -3,37 +3,106 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { Proxies, Inside } from "./proxies.ts";
 import { type FromInside, hearMessages, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
-import type { ProgramLink } from "../../engine/contract/programs.ts";
+import type { Perform, ProgramLink } from "../../engine/contract/programs.ts";
 
-export interface ControlSocket extends ProgramLink {
-  /** Asks the program to remove members of its cluster. Resolves with null, or with what went wrong. */
-  remove(members: readonly string[]): Promise<string | null>;
-  /** Makes a background process of the program fail. */
-  fail(process: string): void;
-  /** Turns off random faults in the current program and in every later incarnation. */
-  calm(): void;
-  close(): void;
-}
+export class ControlSocket implements ProgramLink {
+  address = "";
+  isStarted = false;
+  readonly ports = new Set<number>();
+  private readonly proxies: Proxies;
+  private readonly inside: Inside;
+  private readonly onMessage: (message: FromInside) => void;
+  private readonly server = createServer({ noDelay: true }, (socket) => this.accept(socket));
+  /** The connection of the running program, or null if none is connected. */
+  private current: Socket | null = null;
+  private isCalm = false;
+  private lastId = 0;
+  private readonly performing = new Map<number, (answer: OperationAnswer) => void>();
+  private readonly removing = new Map<number, (problem: string | null) => void>();
 
-/** @param onMessage called with each hook point or journal entry that the program reports */
-export async function createControlSocket(
-  proxies: Proxies,
-  inside: Inside,
-  onMessage: (message: FromInside) => void,
-): Promise<ControlSocket> {
-  let present: Socket | null = null;
-  let isStarted = false;
-  const ports = new Set<number>();
-  let isCalm = false;
-  let lastId = 0;
-  const performing = new Map<number, (answer: OperationAnswer) => void>();
-  const removing = new Map<number, (problem: string | null) => void>();
-
-  function send(message: ToProgram): void {
-    if (present !== null) sendMessage(present, message);
+  /** @param onMessage called with each hook point or journal entry that the program reports */
+  constructor(proxies: Proxies, inside: Inside, onMessage: (message: FromInside) => void) {
+    this.proxies = proxies;
+    this.inside = inside;
+    this.onMessage = onMessage;
   }
 
-  function take(socket: Socket, message: ToSimulator): void {
+  /** Opens a local port, and sets `address` to it. */
+  async listen(): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
+      this.server.once("error", reject).listen(0, "127.0.0.1", resolve);
+    });
+    this.address = `127.0.0.1:${(this.server.address() as AddressInfo).port}`;
+  }
+
+  get isListening(): boolean {
+    return this.ports.size > 0;
+  }
+
+  readonly perform: Perform = (request, machine) => {
+    if (this.current === null) return Promise.resolve({ result: "fail", error: "refused" });
+    const id = ++this.lastId;
+    return new Promise((resolve) => {
+      this.performing.set(id, resolve);
+      this.send({ kind: "perform", id, request, machine });
+    });
+  };
+
+  /** Asks the program to remove members of its cluster. Resolves with null, or with what went wrong. */
+  remove(members: readonly string[]): Promise<string | null> {
+    if (this.current === null) return Promise.resolve("refused");
+    const id = ++this.lastId;
+    return new Promise((resolve) => {
+      this.removing.set(id, resolve);
+      this.send({ kind: "remove", id, members });
+    });
+  }
+
+  /** Makes a background process of the program fail. */
+  fail(process: string): void {
+    this.send({ kind: "fail", process });
+  }
+
+  /** Turns off random faults in the current program and in every later incarnation. */
+  calm(): void {
+    this.isCalm = true;
+    this.send({ kind: "calm" });
+  }
+
+  close(): void {
+    this.server.close();
+    this.current?.destroy();
+  }
+
+  private send(message: ToProgram): void {
+    if (this.current !== null) sendMessage(this.current, message);
+  }
+
+  private accept(socket: Socket): void {
+    this.current = socket;
+    this.isStarted = false;
+    this.ports.clear();
+    if (this.isCalm) this.send({ kind: "calm" });
+    socket.on("error", () => {});
+    socket.on("close", () => {
+      if (this.current === socket) this.disconnect();
+    });
+    hearMessages<ToSimulator>(socket, (message) => {
+      if (this.current === socket) this.receive(socket, message);
+    });
+  }
+
+  private disconnect(): void {
+    this.current = null;
+    this.isStarted = false;
+    for (const settle of this.performing.values()) settle({ result: "indeterminate", error: "crashed" });
+    for (const settle of this.removing.values()) settle("crashed");
+    this.performing.clear();
+    this.removing.clear();
+  }
+
+  private receive(socket: Socket, message: ToSimulator): void {
+    const { proxies, inside, ports, performing, removing } = this;
     switch (message.kind) {
       case "connect": {
         const { id, host, port } = message;
@@ -56,7 +125,7 @@ export async function createControlSocket(
         inside.act(() => proxies.admit(message.port, message.realPort));
         return;
       case "started":
-        isStarted = true;
+        this.isStarted = true;
         return;
       case "answer":
         performing.get(message.id)?.(message.answer);
@@ -68,65 +137,7 @@ export async function createControlSocket(
         return;
       case "hook":
       case "note":
-        inside.act(() => onMessage(message));
+        inside.act(() => this.onMessage(message));
     }
   }
-
-  const server = createServer({ noDelay: true }, (socket) => {
-    present = socket;
-    isStarted = false;
-    ports.clear();
-    if (isCalm) send({ kind: "calm" });
-    socket.on("error", () => {});
-    socket.on("close", () => {
-      if (present !== socket) return;
-      present = null;
-      isStarted = false;
-      for (const settle of performing.values()) settle({ result: "indeterminate", error: "crashed" });
-      for (const settle of removing.values()) settle("crashed");
-      performing.clear();
-      removing.clear();
-    });
-    hearMessages<ToSimulator>(socket, (message) => {
-      if (present === socket) take(socket, message);
-    });
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject).listen(0, "127.0.0.1", resolve);
-  });
-  return {
-    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
-    get isStarted() {
-      return isStarted;
-    },
-    get isListening() {
-      return ports.size > 0;
-    },
-    ports,
-    perform(request, machine) {
-      if (present === null) return Promise.resolve({ result: "fail", error: "refused" });
-      const id = ++lastId;
-      return new Promise((resolve) => {
-        performing.set(id, resolve);
-        send({ kind: "perform", id, request, machine });
-      });
-    },
-    remove(members) {
-      if (present === null) return Promise.resolve("refused");
-      const id = ++lastId;
-      return new Promise((resolve) => {
-        removing.set(id, resolve);
-        send({ kind: "remove", id, members });
-      });
-    },
-    fail: (process) => send({ kind: "fail", process }),
-    calm() {
-      isCalm = true;
-      send({ kind: "calm" });
-    },
-    close() {
-      server.close();
-      present?.destroy();
-    },
-  };
 }

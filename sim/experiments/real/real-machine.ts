@@ -13,7 +13,7 @@ import { messageTapsOf, follow } from "./message-taps.ts";
 import { flipBit } from "./flip-bit.ts";
 import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
 import type { FromInside } from "./link.ts";
-import { createControlSocket, type ControlSocket } from "./control-socket.ts";
+import { ControlSocket } from "./control-socket.ts";
 import { freePort } from "./ports.ts";
 import { type RunningProcess, startProcess, untilListening } from "./process.ts";
 import type { RealKernel } from "./real-kernel.ts";
@@ -91,7 +91,8 @@ export class RealMachine {
       listen: messageTapsOf(id, plan, programs, stepped),
     };
     this.proxies = await createProxies(inside);
-    this.link = await createControlSocket(this.proxies, inside, (message) => this.hear(message));
+    this.link = new ControlSocket(this.proxies, inside, (message) => this.hear(message));
+    await this.link.listen();
     await mkdir(this.folder, { recursive: true });
     const isFilled = plan.faults.some((fault) => fault.kind === "full-disk" && fault.machine === id);
     if (isFilled) this.disk = await openOwnDisk(this.folder, reaper);

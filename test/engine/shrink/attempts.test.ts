@@ -3,7 +3,7 @@ import { systems } from "../../../sim/cache/index.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
-import { AttemptsOver, createAttempts } from "../../../sim/engine/shrink/attempts.ts";
+import { Attempts, AttemptsOver } from "../../../sim/engine/shrink/attempts.ts";
 import { fingerprintOf } from "../../../sim/engine/shrink/signature.ts";
 import { defined } from "../../support/defined.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
@@ -19,7 +19,7 @@ test.each([
   { name: "drops a larger plan when it runs out of attempts", sizes: [8, 6, 3], reported: [5] },
 ])("a retry from an earlier plan $name", async ({ sizes, reported }) => {
   const progress: number[] = [];
-  const attempts = createAttempts(outcome, {
+  const attempts = new Attempts(outcome, {
     registry,
     fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
     candidatesMax: 3,

@@ -1,4 +1,14 @@
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, type YAMLError } from "yaml";
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseDocument,
+  type YAMLError,
+} from "yaml";
 import { DEPTH_MAX, FLAWS } from "./load-json.ts";
 import { pathText, type Path, type Position, type Source } from "./load-problem.ts";
 
@@ -60,7 +70,7 @@ function read(text: string): Read {
     const offset = offsetOf(node);
     problems.push({ position: positionOf(offset), path: pathText(path), offset, message });
   };
-  inspect(document.contents, [], new Set(), complain);
+  inspect(document.contents, [], new Set(), { document, complain });
   if (problems.length > 0) return { problems };
 
   let value: unknown;
@@ -77,71 +87,68 @@ function read(text: string): Read {
   return {
     source: {
       value,
-      locate: (path, at) => positionOf(offsetOfPath(document.contents, path, at)),
+      locate: (path, at) => positionOf(offsetOfPath(document, path, at)),
     },
   };
+}
 
-  /**
-   * Finds what YAML allows and cache-sim does not: repeated keys, keys that are no text, and circular
-   * aliases.
-   */
-  function inspect(
-    node: unknown,
-    path: Path,
-    around: ReadonlySet<unknown>,
-    complain: (node: Node, path: Path, message: string) => void,
-  ): void {
-    if (isAlias(node)) {
-      const target = node.resolve(document);
-      if (target === undefined)
-        complain(node, path, `*${node.source} has no anchor &${node.source} before it`);
-      else if (around.has(target)) complain(node, path, `*${node.source} contains itself`);
-      return;
+interface Inspection {
+  readonly document: Document;
+  readonly complain: (node: Node, path: Path, message: string) => void;
+}
+
+/** Reports what YAML allows but cache-sim does not: duplicate keys, keys that are not scalars, and circular aliases. */
+function inspect(node: unknown, path: Path, around: ReadonlySet<unknown>, inspection: Inspection): void {
+  const { document, complain } = inspection;
+  if (isAlias(node)) {
+    const target = node.resolve(document);
+    if (target === undefined) complain(node, path, `*${node.source} has no anchor &${node.source} before it`);
+    else if (around.has(target)) complain(node, path, `*${node.source} contains itself`);
+    return;
+  }
+  if (!isMap(node) && !isSeq(node)) return;
+  if (path.length >= DEPTH_MAX) return complain(node, [], FLAWS.deep);
+  const inside = new Set(around).add(node);
+  if (isSeq(node)) {
+    for (const [index, item] of node.items.entries()) inspect(item, [...path, index], inside, inspection);
+    return;
+  }
+  const seen = new Set<string>();
+  for (const { key, value } of node.items) {
+    if (!isScalar(key)) {
+      complain((key ?? node) as Node, path, "expected a plain name before the colon");
+      continue;
     }
-    if (!isMap(node) && !isSeq(node)) return;
-    if (path.length >= DEPTH_MAX) return complain(node, [], FLAWS.deep);
-    const inside = new Set(around).add(node);
+    const name = String(key.value);
+    if (name === "__proto__") complain(key, [...path, name], FLAWS.forbidden);
+    else if (seen.has(name)) complain(key, [...path, name], FLAWS.duplicate);
+    seen.add(name);
+    inspect(value, [...path, name], inside, inspection);
+  }
+}
+
+function offsetOfPath(document: Document, path: Path, at: "key" | "value"): number {
+  let node: unknown = document.contents;
+  let offset = offsetOf(document.contents);
+  for (const [depth, part] of path.entries()) {
+    if (isAlias(node)) node = node.resolve(document);
     if (isSeq(node)) {
-      for (const [index, item] of node.items.entries()) inspect(item, [...path, index], inside, complain);
-      return;
+      const item = node.items[Number(part)] as Node | undefined;
+      if (item === undefined) return offset;
+      node = item;
+      offset = offsetOf(item);
+      continue;
     }
-    const seen = new Set<string>();
-    for (const { key, value } of node.items) {
-      if (!isScalar(key)) {
-        complain((key ?? node) as Node, path, "expected a plain name before the colon");
-        continue;
-      }
-      const name = String(key.value);
-      if (name === "__proto__") complain(key, [...path, name], FLAWS.forbidden);
-      else if (seen.has(name)) complain(key, [...path, name], FLAWS.duplicate);
-      seen.add(name);
-      inspect(value, [...path, name], inside, complain);
-    }
+    const pair = isMap(node)
+      ? node.items.find(({ key }) => isScalar(key) && String(key.value) === part)
+      : null;
+    if (!pair) return offset;
+    node = pair.value;
+    // If a part is missing in a mapping, the problem is reported at the name of the mapping.
+    const isWanted = depth === path.length - 1 && at === "value" && node !== null;
+    offset = offsetOf((isWanted ? node : pair.key) as Node);
   }
-
-  function offsetOfPath(root: Node | null, path: Path, at: "key" | "value"): number {
-    let node: unknown = root;
-    let offset = offsetOf(root);
-    for (const [depth, part] of path.entries()) {
-      if (isAlias(node)) node = node.resolve(document);
-      if (isSeq(node)) {
-        const item = node.items[Number(part)] as Node | undefined;
-        if (item === undefined) return offset;
-        node = item;
-        offset = offsetOf(item);
-        continue;
-      }
-      const pair = isMap(node)
-        ? node.items.find(({ key }) => isScalar(key) && String(key.value) === part)
-        : null;
-      if (!pair) return offset;
-      node = pair.value;
-      // If a part is missing in a mapping, the problem is reported at the name of the mapping.
-      const isWanted = depth === path.length - 1 && at === "value" && node !== null;
-      offset = offsetOf((isWanted ? node : pair.key) as Node);
-    }
-    return offset;
-  }
+  return offset;
 }
 
 function offsetOf(node: Node | null): number {

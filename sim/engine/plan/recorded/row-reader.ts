@@ -2,7 +2,7 @@ import type { ScenarioTrace } from "../scenario/scenario-trace.ts";
 import { createCsvReader, type CsvReader, type CsvRecord } from "./csv.ts";
 import { type CsvDialect, dialectOf, isBlank, withoutSeparatorLine } from "./dialect.ts";
 import { timeReader } from "./read-time.ts";
-import { createRecorder, type Recorded, type Recorder } from "./recorder.ts";
+import { type Recorded, RowCollector } from "./row-collector.ts";
 
 /** Reads the text of a recorded trace in pieces of any length. */
 export interface RowReader {
@@ -23,7 +23,7 @@ export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
   let beginning: string | null = "";
   let csv: CsvReader;
   let dialect: CsvDialect;
-  let recorder: Recorder | null = null;
+  let collector: RowCollector | null = null;
   let isDone = false;
   /**
    * Records buffered until the time format is known. Detecting it needs all of them, because the dates of a single day may not
@@ -41,14 +41,14 @@ export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
 
   function take(records: readonly CsvRecord[], isLast: boolean): boolean {
     let rows = records.filter((record) => record.line > dialect.headerLine && !isBlank(record));
-    if (recorder === null) {
+    if (collector === null) {
       for (const row of rows) waiting.push(row);
       if (!isLast && waiting.length < spec.rows) return false;
       const { places } = dialect;
-      recorder = createRecorder(file, spec, places, timeReader(file, waiting, places.time, spec));
+      collector = new RowCollector(file, spec, places, timeReader(file, waiting, places.time, spec));
       rows = waiting.splice(0);
     }
-    const into = recorder;
+    const into = collector;
     isDone = rows.some((row) => into.take(row));
     return isDone;
   }
@@ -63,7 +63,7 @@ export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
     end() {
       const records = beginning === null ? [] : begin(beginning, beginning);
       if (!isDone) take([...records, ...csv.end()], true);
-      return (recorder as Recorder).end();
+      return (collector as RowCollector).end();
     },
   };
 }

@@ -11,19 +11,6 @@ export interface Behaviour {
   readonly transitions: readonly number[];
 }
 
-export interface BehaviourRecorder {
-  happened(feature: string): void;
-  counted(feature: string, count: number): void;
-  faultStarted(kind: string): void;
-  faultStopped(kind: string): void;
-  booted(machine: string, incarnation: number): void;
-  crashed(machine: string): void;
-  noted(machine: string, note: SystemNote): void;
-  /** Records that a message of this kind was sent in the current state. */
-  sent(kind: string): void;
-  result(): Behaviour;
-}
-
 /** One machine's part of the cluster's abstract state. */
 interface MachineState {
   isUp: boolean;
@@ -48,116 +35,116 @@ const FEATURES_MAX = 1000;
  *
  * The hash of a state is a sum over the machines, so an entry costs one addition and one set lookup, whatever the cluster's size.
  */
-export function createBehaviour(): BehaviourRecorder {
-  const features = new Set<string>();
-  const counts = new Map<string, number>();
+export class BehaviourRecorder {
+  private readonly features = new Set<string>();
+  private readonly counts = new Map<string, number>();
   /** Transition hashes as signed 32-bit integers, which is how `fold` returns them. */
-  const transitions = new Set<number>();
-  const machines = new Map<string, MachineState>();
-  const words = new Map<string, number>();
-  let cluster = 0;
+  private readonly transitions = new Set<number>();
+  private readonly machines = new Map<string, MachineState>();
+  private readonly wordHashes = new Map<string, number>();
+  private clusterHash = 0;
 
-  function word(text: string): number {
-    let hash = words.get(text);
-    if (hash === undefined) words.set(text, (hash = mixString(0, text) | 0));
+  happened(feature: string): void {
+    if (this.features.size < FEATURES_MAX) this.features.add(feature);
+  }
+
+  counted(feature: string, count: number): void {
+    this.happened(feature);
+    if (this.features.has(feature)) this.counts.set(feature, count);
+  }
+
+  faultStarted(kind: string): void {
+    this.happened(`fault/${kind}`);
+    this.toggleFault(kind, 1);
+  }
+
+  faultStopped(kind: string): void {
+    this.toggleFault(kind, -1);
+  }
+
+  booted(machine: string, incarnation: number): void {
+    const state = this.stateOf(machine);
+    state.isUp = true;
+    state.incarnation = Math.min(2, incarnation);
+    this.moveTo(this.rehash(state), "boot");
+  }
+
+  crashed(machine: string): void {
+    const state = this.stateOf(machine);
+    state.isUp = false;
+    state.health.clear();
+    state.aspects.clear();
+    this.moveTo(this.rehash(state), "crash");
+  }
+
+  noted(machine: string, { type, checked, becomes }: SystemNote): void {
+    if (checked === undefined && becomes === undefined) return this.moveTo(this.clusterHash, type);
+    const state = this.stateOf(machine);
+    let hasChanged = false;
+    for (const { peer, status } of checked ?? []) {
+      if (status !== null && this.enter(state.health, peer, status, "health")) hasChanged = true;
+    }
+    if (becomes !== undefined && this.enter(state.aspects, becomes.of, becomes.state, becomes.aspect))
+      hasChanged = true;
+    this.moveTo(hasChanged ? this.rehash(state) : this.clusterHash, type);
+  }
+
+  /** Records that a message of this kind was sent in the current state. */
+  sent(kind: string): void {
+    this.moveTo(this.clusterHash, kind);
+  }
+
+  result(): Behaviour {
+    return {
+      features: [...this.features].sort(),
+      counts: [...this.counts].sort(([a], [b]) => (a < b ? -1 : 1)),
+      transitions: [...new Uint32Array([...this.transitions].map(finalize)).sort()],
+    };
+  }
+
+  private word(text: string): number {
+    let hash = this.wordHashes.get(text);
+    if (hash === undefined) this.wordHashes.set(text, (hash = mixString(0, text) | 0));
     return hash;
   }
 
-  function happened(feature: string): void {
-    if (features.size < FEATURES_MAX) features.add(feature);
-  }
-
-  function stateOf(machine: string): MachineState {
-    let state = machines.get(machine);
+  private stateOf(machine: string): MachineState {
+    let state = this.machines.get(machine);
     if (state === undefined) {
       state = { isUp: false, incarnation: 0, health: new Map(), aspects: new Map(), hash: 0 };
-      machines.set(machine, state);
+      this.machines.set(machine, state);
     }
     return state;
   }
 
-  function rehash(state: MachineState): void {
-    let hash = mixInt(state.isUp ? 1 : 2, state.incarnation);
-    let peers = 0;
-    for (const status of state.health.values()) peers = (peers + finalize(word(status))) >>> 0;
+  /** Updates the hash of a machine's state, and returns the cluster hash that results. */
+  private rehash(state: MachineState): number {
+    const before = state.hash;
+    let parts = 0;
+    for (const status of state.health.values()) parts = (parts + finalize(this.word(status))) >>> 0;
     for (const [aspect, value] of state.aspects)
-      peers = (peers + finalize(mixInt(word(aspect), word(value)))) >>> 0;
-    hash = finalize(mixInt(hash, peers));
-    cluster = (cluster - state.hash + hash) | 0;
-    state.hash = hash;
+      parts = (parts + finalize(mixInt(this.word(aspect), this.word(value)))) >>> 0;
+    state.hash = finalize(mixInt(mixInt(state.isUp ? 1 : 2, state.incarnation), parts));
+    return (this.clusterHash - before + state.hash) | 0;
   }
 
-  function noteTransition(before: number, event: string): void {
-    if (transitions.size < TRANSITIONS_MAX) transitions.add(fold(fold(before, word(event)), cluster));
-  }
-
-  function step(event: string, change: () => void): void {
-    const before = cluster;
-    change();
-    noteTransition(before, event);
+  /** Records the transition from the current cluster state to the next one, which may be the same. */
+  private moveTo(clusterHash: number, event: string): void {
+    if (this.transitions.size < TRANSITIONS_MAX)
+      this.transitions.add(fold(fold(this.clusterHash, this.word(event)), clusterHash));
+    this.clusterHash = clusterHash;
   }
 
   /** Stores a state, and records the change as a feature. @returns whether the state has changed */
-  function enter(known: Map<string, string>, key: string, value: string, aspect: string): boolean {
+  private enter(known: Map<string, string>, key: string, value: string, aspect: string): boolean {
     const before = known.get(key);
     if (before === value) return false;
     known.set(key, value);
-    if (before !== undefined) happened(`state/${aspect} ${before}>${value}`);
+    if (before !== undefined) this.happened(`state/${aspect} ${before}>${value}`);
     return true;
   }
 
-  const toggleFault = (kind: string, sign: 1 | -1): void =>
-    step(kind, () => {
-      cluster = (cluster + sign * finalize(word(`fault ${kind}`))) | 0;
-    });
-
-  return {
-    happened,
-    counted(feature, count) {
-      happened(feature);
-      if (features.has(feature)) counts.set(feature, count);
-    },
-    faultStarted(kind) {
-      happened(`fault/${kind}`);
-      toggleFault(kind, 1);
-    },
-    faultStopped: (kind) => toggleFault(kind, -1),
-    booted(machine, incarnation) {
-      const state = stateOf(machine);
-      step("boot", () => {
-        state.isUp = true;
-        state.incarnation = Math.min(2, incarnation);
-        rehash(state);
-      });
-    },
-    crashed(machine) {
-      const state = stateOf(machine);
-      step("crash", () => {
-        state.isUp = false;
-        state.health.clear();
-        state.aspects.clear();
-        rehash(state);
-      });
-    },
-    noted(machine, { type, checked, becomes }) {
-      if (checked === undefined && becomes === undefined) return noteTransition(cluster, type);
-      const state = stateOf(machine);
-      let hasChanged = false;
-      for (const { peer, status } of checked ?? []) {
-        if (status !== null && enter(state.health, peer, status, "health")) hasChanged = true;
-      }
-      if (becomes !== undefined) {
-        hasChanged = enter(state.aspects, becomes.of, becomes.state, becomes.aspect) || hasChanged;
-      }
-      const before = cluster;
-      if (hasChanged) rehash(state);
-      noteTransition(before, type);
-    },
-    sent: (kind) => noteTransition(cluster, kind),
-    result: () => ({
-      features: [...features].sort(),
-      counts: [...counts].sort(([a], [b]) => (a < b ? -1 : 1)),
-      transitions: [...new Uint32Array([...transitions].map(finalize)).sort()],
-    }),
-  };
+  private toggleFault(kind: string, sign: 1 | -1): void {
+    this.moveTo((this.clusterHash + sign * finalize(this.word(`fault ${kind}`))) | 0, kind);
+  }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type Behaviour, createBehaviour } from "../../../../sim/engine/run/behaviour/behaviour.ts";
+import { type Behaviour, BehaviourRecorder } from "../../../../sim/engine/run/behaviour/behaviour.ts";
 
 const note = (type: string) => ({ type, operation: null, edge: null, data: null });
 const checked = (peer: string, status: string) => ({
@@ -9,7 +9,7 @@ const checked = (peer: string, status: string) => ({
 
 /** Two machines start, one suspects the other, which then crashes. */
 function story(one: string, other: string): Behaviour {
-  const behaviour = createBehaviour();
+  const behaviour = new BehaviourRecorder();
   behaviour.booted(one, 1);
   behaviour.booted(other, 1);
   behaviour.noted(one, checked(other, "healthy"));
@@ -28,7 +28,7 @@ describe("the behaviour of a run", () => {
 
   test("tells the first incarnation of a machine from later ones, which are alike", () => {
     const [first, second, third] = [1, 2, 3].map((incarnation) => {
-      const behaviour = createBehaviour();
+      const behaviour = new BehaviourRecorder();
       behaviour.booted("n1", incarnation);
       return behaviour.result().transitions;
     });
@@ -41,7 +41,7 @@ describe("the behaviour of a run", () => {
   });
 
   test("tells apart what happened in which state, and what only happened again", () => {
-    const calm = createBehaviour();
+    const calm = new BehaviourRecorder();
     calm.booted("n1", 1);
     calm.noted("n1", note("write"));
     const once = calm.result().transitions.length;
@@ -54,7 +54,7 @@ describe("the behaviour of a run", () => {
   });
 
   test("comes back to the state before when a fault has ended", () => {
-    const behaviour = createBehaviour();
+    const behaviour = new BehaviourRecorder();
     behaviour.booted("n1", 1);
     behaviour.noted("n1", note("write"));
     const before = behaviour.result().transitions;
