@@ -41,6 +41,8 @@ import { withLeadership } from "./adapter/leadership.ts";
 import { BACKGROUND, createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
 import { reportsStatus } from "./adapter/cache-status.ts";
 import { hasFault } from "./adapter/uses.ts";
+import { drawWarm } from "./application/draw-warm.ts";
+import { meterExpiry } from "./monitors/expiry-meter.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
 import type { ConfigurableSystem } from "../engine/registry/registry.ts";
@@ -123,6 +125,8 @@ export function createCacheSystem(
     }),
     tellsRecovery: true,
     countHits,
+    meterExpiry,
+    drawWarm,
     reportsStatus,
     samplesMonitors: true,
     protocols: PROTOCOLS,

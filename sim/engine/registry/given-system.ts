@@ -5,7 +5,7 @@ import type { Workload } from "../contract/workload.ts";
 import type { OwnOperation } from "./custom/own-system.ts";
 import { createOwnWorkload } from "./custom/own-workload.ts";
 import { withNormalizedInvariants } from "./given-invariants.ts";
-import type { Registry } from "./registry.ts";
+import type { ConfigurableSystem, Registry } from "./registry.ts";
 
 /** A system object that a program passes to the library. If it has no workload, it uses that of the registry's first system. */
 export type GivenSystem = Omit<Opaque<"givenSystem", System>, "workload"> & {
@@ -13,9 +13,20 @@ export type GivenSystem = Omit<Opaque<"givenSystem", System>, "workload"> & {
 };
 
 /** Converts a user's system object to the form that the engine runs. */
-export function adaptSystem(given: System, { invariants, loaders = [] }: Registry): System {
-  const normalized = withNormalizedInvariants(given, invariants);
+export function adaptSystem(given: System, { systems, invariants, loaders = [] }: Registry): System {
+  const normalized = withNormalizedInvariants(withDefaultCapabilities(given, systems), invariants);
   return loaders.reduce((system, { adapt }) => adapt?.(system) ?? system, normalized);
+}
+
+/**
+ * A user's system may declare TTL modes or have an application, but the public types offer no way to measure expiry or to draw
+ * warm values for it. So it gets these capabilities from the registry's first system.
+ */
+function withDefaultCapabilities(system: System, [first]: readonly ConfigurableSystem[]): ConfigurableSystem {
+  const needsThem =
+    system.workload?.createApplication !== undefined ||
+    system.policies.some(({ ttlModes }) => ttlModes !== undefined);
+  return needsThem ? { meterExpiry: first?.meterExpiry, drawWarm: first?.drawWarm, ...system } : system;
 }
 
 /** A workload that only lists the operations. */
@@ -32,7 +43,7 @@ export function systemGiven(given: GivenSystem, systems: readonly System[]): Sys
   }
   const workload = workloadGiven(given.workload, given.name) ?? systems[0]?.workload;
   if (workload === undefined) throw new RangeError(`system: ${given.name} defines no client workload`);
-  return { ...given, workload };
+  return withDefaultCapabilities({ ...given, workload }, systems);
 }
 
 export function workloadGiven(given: GivenSystem["workload"], name: string): Workload | undefined {

@@ -11,7 +11,8 @@ import {
   subjectProblem,
   promisesOf,
 } from "../contract/subject-text.ts";
-import type { RunOptions } from "../run/run-options.ts";
+import type { MeteredSystem, RunOptions } from "../run/run-options.ts";
+import type { WarmingSystem } from "../plan/draw/plan-application.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
 import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
 import type { Job } from "./job.ts";
@@ -35,8 +36,8 @@ export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly releases?: LoadedReleases | undefined;
 }
 
-/** A system whose scenarios may name a deployed configuration. */
-export interface ConfigurableSystem extends System {
+/** A system with the capabilities that are not part of the public contract, such as reading a deployed configuration. */
+export interface ConfigurableSystem extends MeteredSystem, WarmingSystem {
   readonly configure?: Configurator;
 }
 

@@ -1,10 +1,13 @@
+import type { Kernel } from "../kernel/kernel.ts";
 import type { Chooser } from "../kernel/choices.ts";
 import type { TraceSink } from "../kernel/trace-sink.ts";
 import type { CallSink } from "../contract/call.ts";
 import type { Extras } from "../contract/host.ts";
+import type { History } from "../contract/history.ts";
+import type { MachineEnv } from "../world/machines/machine-env.ts";
 import type { Invariant } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
-import type { System } from "../contract/system.ts";
+import type { SubjectGuarantees, System } from "../contract/system.ts";
 import type { Snapshot } from "../contract/system-node.ts";
 import type { Fingerprinter } from "./run-fingerprint.ts";
 
@@ -48,3 +51,18 @@ export interface RunOptions extends Extras {
 
 /** Returns the present state of a machine, or null if it is down or reports none. */
 export type StateOf = (machine: string) => Snapshot | null;
+
+/** Measures how early the values of a run may expire, which depends on how the system passes TTLs between machines. */
+export interface ExpiryMeter {
+  /** Wraps a machine's environment to measure the transit times of its messages. */
+  watch(env: MachineEnv): MachineEnv;
+  /** By how many microseconds any value of the run may have expired too early. */
+  allowanceUs(history: History, crashCount: number): number;
+}
+
+export interface MeteredSystem extends System {
+  /** Returns null if the plan's clock skew alone says how early values may expire. */
+  readonly meterExpiry?:
+    | ((kernel: Kernel, plan: Plan, guarantees?: SubjectGuarantees) => ExpiryMeter | null)
+    | undefined;
+}

@@ -27,7 +27,6 @@ import { otherChoices } from "./other-choices.ts";
 import { BehaviourRecorder } from "./behaviour/behaviour.ts";
 import { changedEnv } from "./changed-env.ts";
 import { Clients } from "./clients.ts";
-import { createExpiryMeter, type ExpiryMeter } from "./expiry-meter.ts";
 import { FaultBudget, mayOverestimateLoss } from "./fault-budget.ts";
 import { createFaultGate, type FaultGate } from "./fault-gate.ts";
 import { createMover, unusedAtFirst } from "./moves.ts";
@@ -35,7 +34,7 @@ import { movesMachines } from "../contract/members.ts";
 import { createOperator, type OperatedMachines, type Operator } from "./operator.ts";
 import type { StatusSamples } from "../contract/node-status.ts";
 import { pollStatus } from "./poll-status.ts";
-import type { RunOptions } from "./run-options.ts";
+import type { ExpiryMeter, MeteredSystem, RunOptions } from "./run-options.ts";
 import type { Servers } from "./calls.ts";
 import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
@@ -92,7 +91,7 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly budget: FaultBudget;
   readonly gate: FaultGate;
   readonly clients: Clients;
-  /** Measures early expiry. Null unless TTLs are relative. */
+  /** Measures early expiry. Null if the system does not need that for this plan. */
   readonly meter: ExpiryMeter | null;
   /** Measures resource use. Undefined unless the plan is a measurement. */
   readonly windowMeter: WindowMeter | undefined;
@@ -106,7 +105,7 @@ const EVENTS_PER_OPERATION_MAX = 200;
 
 /** Builds the simulation for a plan, without starting any machine. */
 export function buildSimulation(given: Plan, options: RunOptions): Simulation {
-  const { system } = options;
+  const system: MeteredSystem = options.system;
   const plan = system.revealSecrets?.(given) ?? given;
   rejectUnsupportedSettings(plan, system);
   const host = system.host?.(plan, options.calls, options);
@@ -115,9 +114,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const observed = createObservations(host);
 
   const guarantees = system.policies.find(({ name }) => name === subjectBaseName(plan.policy));
-  const isRelative =
-    plan.cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true;
-  const meter = isRelative ? createExpiryMeter(kernel, plan) : null;
+  const meter = system.meterExpiry?.(kernel, plan, guarantees) ?? null;
   const world = createWorld(
     kernel,
     plan.cluster.machines,

@@ -3,7 +3,7 @@
  * removes it, and both arrive at random. Eviction follows Che's approximation (Che, Tung and Wang, 2002): a value is evicted once it
  * has been idle for a time that is the same for all keys. Keys are then independent, so each is simulated alone.
  */
-import type { Draw } from "../../kernel/draw.ts";
+import type { Draw } from "../../engine/kernel/draw.ts";
 
 export interface KeyRates {
   readonly key: string;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { createExpiryMeter } from "../../../sim/engine/run/expiry-meter.ts";
-import type { Operation } from "../../../sim/engine/contract/history.ts";
-import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.ts";
-import { cachePlan } from "../../support/cache-plan.ts";
-import { history } from "../check/history-builder.ts";
+import { createExpiryMeter } from "../../sim/cache/monitors/expiry-meter.ts";
+import type { Operation } from "../../sim/engine/contract/history.ts";
+import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts";
+import { cachePlan } from "../support/cache-plan.ts";
+import { history } from "../engine/check/history-builder.ts";
 
 /** Two machines, and messages that arrive when the test says so. */
 function meterOf(clockDriftPpm = 0) {

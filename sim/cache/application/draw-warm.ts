@@ -1,11 +1,9 @@
 /** Decides which values `application.warm` stores before the first request. */
-import type { ApplicationSettings } from "../../contract/application.ts";
-import type { PlanOperation } from "../../contract/plan.ts";
-import { groupBy, sumOf } from "../../kernel/collections.ts";
-import type { Draw } from "../../kernel/draw.ts";
-import type { Scenario } from "../scenario/scenario.ts";
-import { keyShares } from "./draw-plan-operations.ts";
-import { applicationOf } from "./plan-application.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { keyShares } from "../../engine/plan/draw/draw-plan-operations.ts";
+import { applicationOf, type DrawWarm } from "../../engine/plan/draw/plan-application.ts";
 import { drawSteadyState, type KeyRates, type Retention } from "./steady-state.ts";
 
 /** The lowest assumed request rate. A rate that starts at zero is raised to it, so that values without a TTL are still pre-warmed. */
@@ -13,17 +11,7 @@ const PER_MS_MIN = 1e-9;
 /** Estimates for the size of a stored value: its typical length without padding, and the quotes around it. */
 const VALUE_BYTES = { unpadded: 9, quotes: 2 };
 
-/**
- * @param keys the keys of the workload, the most popular first
- * @param shares each key's share of the requests, if `workload.popularity` does not give it
- */
-export function drawWarm(
-  scenario: Scenario,
-  keys: readonly string[],
-  operations: readonly PlanOperation[],
-  draw: Draw,
-  shares?: readonly number[],
-): Pick<ApplicationSettings, "warm"> {
+export const drawWarm: DrawWarm = (scenario, keys, operations, draw, shares) => {
   const { warm = false, reads, ttl } = scenario.application ?? {};
   if (warm === false || reads === "direct") return {};
   const { beginsMs = 0, warmUpMs = 0 } = scenario.workload;
@@ -47,7 +35,7 @@ export function drawWarm(
       ...(ttl !== undefined && { remainingMs: values.map(({ remainingMs }) => Math.floor(remainingMs) + 1) }),
     },
   };
-}
+};
 
 function retentionOf(scenario: Scenario, keys: readonly string[]): Retention {
   const { cluster, thresholds, configuration } = scenario;

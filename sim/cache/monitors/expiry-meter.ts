@@ -6,19 +6,12 @@
  * a margin for drift. Machines cannot know the transit time, but the simulator can. So the allowance is as small as this run
  * permits, and does not depend on wall clocks.
  */
-import type { Kernel } from "../kernel/kernel.ts";
-import type { MachineEnv } from "../world/machines/machine-env.ts";
-import type { History } from "../contract/history.ts";
-import type { Plan } from "../contract/plan.ts";
-import { countEach } from "../kernel/collections.ts";
-import { changedEnv } from "./changed-env.ts";
-
-export interface ExpiryMeter {
-  /** Wraps a machine's environment to measure the transit times of its messages. */
-  watch(env: MachineEnv): MachineEnv;
-  /** By how many microseconds any value of the run may have expired too early. */
-  allowanceUs(history: History, crashCount: number): number;
-}
+import type { Kernel } from "../../engine/kernel/kernel.ts";
+import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { countEach } from "../../engine/kernel/collections.ts";
+import { changedEnv } from "../../engine/run/changed-env.ts";
+import type { ExpiryMeter, MeteredSystem } from "../../engine/run/run-options.ts";
 
 interface Sent {
   readonly incarnation: number;
@@ -36,6 +29,12 @@ interface Known {
 /** An upper bound on the rounding error of one clock conversion. */
 const ROUNDING_US = 50;
 const MILLION = 1_000_000;
+
+/** Measures only if the plan asks for relative TTLs and the policy supports them. */
+export const meterExpiry: MeteredSystem["meterExpiry"] = (kernel, plan, guarantees) =>
+  plan.cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true
+    ? createExpiryMeter(kernel, plan)
+    : null;
 
 export function createExpiryMeter(
   kernel: Pick<Kernel, "nowUs">,
