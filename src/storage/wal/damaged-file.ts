@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
 
 /**
@@ -14,4 +15,14 @@ export async function keepDamagedFile(computer: Computer, path: string): Promise
     // An earlier start may have kept this very file, and then failed.
     if (existing === null || existing.ino === ino) return keptPath;
   }
+}
+
+/** The total size of the damaged files that are kept in a folder. Zero if the folder cannot be read. */
+export async function damagedBytesIn(computer: Computer, folder: string): Promise<number> {
+  let bytes = 0;
+  for (const name of await computer.readdir(folder).catch(() => [])) {
+    if (/\.damaged-\d+$/.test(name))
+      bytes += (await computer.stat(join(folder, name)).catch(() => null))?.size ?? 0;
+  }
+  return bytes;
 }

@@ -119,7 +119,9 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       if (spare.hasLent && appends.some((job) => purposeFor(job) === null)) await repayReserve();
       await write(Buffer.concat(appends.map(({ bytes }) => bytes)));
     } catch (error) {
-      return appendFromReserve(appends, explain(error));
+      const problem = explain(error);
+      if (problem.code === "disk-full" && (await spare.makeWayForDamagedLogs())) return appendAll(appends);
+      return appendFromReserve(appends, problem);
     }
     for (const { resolve } of appends) resolve();
   }

@@ -4,7 +4,9 @@
  *
  * Asking the file system for its free space would not do: the answer ignores quotas, and another program can take that space at any time.
  */
+import { dirname } from "node:path";
 import { mix32 } from "../../base/hash.ts";
+import { damagedBytesIn } from "./damaged-file.ts";
 import type { AppendPurpose } from "./disk.ts";
 import type { Computer, OpenFile } from "./file-system.ts";
 import { isNoRoom } from "./folders.ts";
@@ -28,6 +30,8 @@ export class ReservedSpace {
   bytes = 0;
   /** The length that the file returns to after it has lent space. */
   private claimedBytes = 0;
+  /** Finite while the reserve makes way for damaged logs. */
+  private bytesMax = Infinity;
   private isMeasured = false;
   private readonly computer: Computer;
   private readonly path: string;
@@ -65,8 +69,22 @@ export class ReservedSpace {
 
   /** Resolves to false if the disk had too little space. The file then keeps what it got. */
   async growTo(bytes: number): Promise<boolean> {
-    await this.change(() => Math.max(this.bytes, bytes));
+    if (this.bytesMax < bytes && (await this.damagedBytes()) === 0) this.bytesMax = Infinity;
+    await this.change(() => Math.max(this.bytes, Math.min(bytes, this.bytesMax)));
     return this.bytes >= bytes;
+  }
+
+  /**
+   * Shrinks the reserve by the size of the damaged logs beside it, until they are removed. A disk of the recommended size cannot hold a
+   * damaged log, the new log and a whole reserve, so the node could never catch up. Resolves to whether space was freed.
+   */
+  async makeWayForDamagedLogs(): Promise<boolean> {
+    if (this.bytesMax < Infinity || this.bytes <= BASE_BYTES) return false;
+    const damagedBytes = await this.damagedBytes();
+    if (damagedBytes === 0) return false;
+    this.bytesMax = Math.max(BASE_BYTES, this.bytes - damagedBytes);
+    await this.claim(this.bytesMax);
+    return true;
   }
 
   /** Makes the present length permanent, up to a limit. */
@@ -83,6 +101,10 @@ export class ReservedSpace {
     const hasSpace = this.bytes >= this.claimedBytes + bytes;
     await this.change(() => Math.min(this.bytes, this.claimedBytes));
     return hasSpace;
+  }
+
+  private damagedBytes(): Promise<number> {
+    return damagedBytesIn(this.computer, dirname(this.path));
   }
 
   private async free(purpose: AppendPurpose | "rewrite", bytes: number): Promise<boolean> {

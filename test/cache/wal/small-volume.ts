@@ -1,12 +1,16 @@
+import { basename } from "node:path";
 import { createSimulatedComputer } from "../../../sim/cache/adapter/simulated-computer.ts";
 import { FileTree } from "../../../sim/engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../sim/engine/world/disks/stored-file.ts";
 import { createDiskOn, type FileDisk } from "../../../src/storage/wal/file-disk.ts";
+import { defined } from "../../support/defined.ts";
 
 /** A folder in memory with a quota, which a test can change. */
 export interface SmallVolume {
   capacityBytes: number;
   usedBytes(): number;
+  /** The files by name, which a test can damage or delete. */
+  readonly files: FileTree["root"]["entries"];
   open(): FileDisk;
 }
 
@@ -21,14 +25,19 @@ export function createSmallVolume(capacityBytes: number): SmallVolume {
       if (volume.usedBytes() + bytes > volume.capacityBytes) throw new Error("the disk is full");
     },
   });
+  async function duplicate(from: string, to: string): Promise<void> {
+    files.root.entries.set(basename(to), defined(files.root.entries.get(basename(from))));
+  }
+
   const volume: SmallVolume = {
     capacityBytes,
+    files: files.root.entries,
     usedBytes: () =>
-      [...files.root.entries.values()].reduce(
+      [...new Set(files.root.entries.values())].reduce(
         (sum: number, entry) => sum + (entry instanceof StoredFile ? entry.length : 0),
         0,
       ),
-    open: () => createDiskOn(computer, "/", 16_384),
+    open: () => createDiskOn({ ...computer, duplicate }, "/", 16_384),
   };
   return volume;
 }
