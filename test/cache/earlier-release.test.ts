@@ -8,7 +8,8 @@ import { describe, expect, test } from "vitest";
 import { plainRevision, wholeRevision } from "../../src/base/plain-revision.ts";
 import { compareVersions, type Revision, type Version } from "../../src/base/version.ts";
 import { createCodec } from "../../src/wire/codec.ts";
-import type { Message } from "../../src/base/messages.ts";
+import { createFrameReader } from "../../src/wire/frame-reader.ts";
+import type { Message, PullReply } from "../../src/base/messages.ts";
 import { MESSAGE_TYPES } from "../../src/wire/message-kind.ts";
 import recorded from "./frames-of-eea0d04.json" with { type: "json" };
 
@@ -63,3 +64,23 @@ describe("the touch of a loaded value, to a release that has no word for it", ()
     );
   });
 });
+
+test.each([1, 127, 128, 1_843_200_000_000_000])(
+  "a promised counter of %i in a pull reply stays apart from a dropped one, and is the same number to earlier releases",
+  (counter) => {
+    const recordedReply = frames.map(({ message }) => message).find(({ type }) => type === "pull-reply");
+    const { forgotten: _forgotten, ...plain } = recordedReply as PullReply;
+    for (const field of ["promised", "forgotten"]) {
+      const reply = { ...plain, [field]: counter };
+      const frame = codec.encode(reply);
+      expect(codec.decode(frame)).toEqual(reply);
+      // Earlier releases read one varint after the other fields.
+      const reader = createFrameReader(10_000);
+      reader.open(codec.encode(plain));
+      const otherBytes = reader.remaining();
+      reader.open(frame);
+      for (let skipped = 0; skipped < otherBytes; skipped++) reader.byte();
+      expect([reader.varint(), reader.remaining()]).toEqual([counter, 0]);
+    }
+  },
+);

@@ -9,7 +9,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 import { evicts, type Keeping, refuses } from "./cache-settings.ts";
-import { corrupts } from "./uses.ts";
+import { corrupts, mayChangeEpoch } from "./uses.ts";
 import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 /** The answer of a node that has not read its disk yet. */
@@ -170,10 +170,11 @@ export function leftoversOf(
     addresses = [],
     countsBackgroundWork = true,
     awaitsCatchUp = true,
+    nodeCountMax = Infinity,
   }: Keeping,
 ): Gauge[] {
   const stats = cache.getStats();
-  const { nodeCount } = stats;
+  const nodeCount = Math.min(stats.nodeCount, nodeCountMax);
   const maxOf = ({ ofAll, ofEach }: typeof REQUESTS): number => ofAll + ofEach * nodeCount;
   const calledCount = addresses.filter(
     (name) => !cache.members().members.some(({ id }) => id === name),
@@ -289,25 +290,36 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
 
 /** Whether the node has no room for the write that shows progress: a deletion where it refuses, or else a value. */
 export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
-  if (plan.thresholds?.["recordsMax"] === undefined) return false;
+  const { recordsMax, stubsMax = 0 } = plan.thresholds ?? {};
+  if (recordsMax === undefined) return false;
   // To clear a group is to write a value, which may not use the reserve.
   const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
-  return cache.getUsage().some(({ what, level, max }) => what === "records" && level >= max * share);
+  // A full node excuses failed operations, so its own count and its own limit do not decide.
+  return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
 /** A node takes over whatever the others hold when it starts again, and in each new epoch: after a change of members, or a flush. */
-export function hasTakenOverIn(cache: Cache, incarnation: number): boolean {
-  return incarnation > 1 || cache.getStateSnapshot().membership.configuration.epoch > 1;
+export function hasTakenOverIn(cache: Cache, plan: Plan, incarnation: number): boolean {
+  if (incarnation > 1) return true;
+  return mayChangeEpoch(plan) && cache.getStateSnapshot().membership.configuration.epoch > 1;
 }
 
-/** How much the node uses of each of its limits. */
+/** How much the node uses of each of its limits. A node cannot raise a limit that the plan has set. */
 export function usageOf(
   cache: Cache,
   plan: Pick<Plan, "thresholds" | "cluster">,
   hasTakenOver: boolean,
 ): Gauge[] {
   const holderCount = hasTakenOver ? plan.cluster.machines.length : 1;
-  return cache.getUsage().map(({ what, level, max }) => {
+  const { recordsMax, stubsMax = 0, bytesMax, hintsMax } = plan.thresholds ?? {};
+  const planned: Partial<Record<keyof typeof NAMES, number | undefined>> = {
+    records: recordsMax && recordsMax + stubsMax,
+    values: recordsMax,
+    bytes: bytesMax,
+    hints: hintsMax,
+  };
+  return cache.getUsage().map(({ what, level, max: reportedMax }) => {
+    const max = Math.min(reportedMax, planned[what] ?? Infinity);
     // A node that evicts has the same reserve for tombstones.
     const mayBeFull = refuses(plan) || (evicts(plan) && what === "records");
     return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, holderCount) : max };

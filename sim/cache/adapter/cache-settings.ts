@@ -265,6 +265,8 @@ export interface Keeping {
   readonly countsBackgroundWork?: boolean;
   /** Whether every node must have caught up. Default: true. */
   readonly awaitsCatchUp?: boolean;
+  /** How many nodes the plan has. The bounds grow with the number of nodes, so a node's own count must not exceed this. */
+  readonly nodeCountMax?: number;
 }
 
 /** Only the `repair` process refills a restarted node, so the simulator waits for a node to catch up only if the policy runs it. */
@@ -283,6 +285,7 @@ export function keepingOf(
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
     countsBackgroundWork: checksAccounting({ monitors, rules }),
     awaitsCatchUp: awaitsCatchUp(background),
+    nodeCountMax: cluster.machines.length + faults.filter(({ kind }) => kind === "new-name").length,
     replication: hasFixedOwners ? replication : null,
     fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),

@@ -3,7 +3,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { mayLackCapacity } from "./cache-settings.ts";
-import { spoilsLog } from "./uses.ts";
+import { mayFlush, spoilsLog } from "./uses.ts";
 
 type FaultKind = Plan["faults"][number]["kind"];
 
@@ -12,9 +12,9 @@ const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-lo
 
 /** The time of the run until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
-  const { cluster, faults, protocol, releases, timing } = plan;
+  const { cluster, faults, releases, timing } = plan;
   // A flush deletes keys without tombstones. An earlier release cannot tell its peers that it has dropped none.
-  if (protocol === "flushes" || releases !== undefined || mayLackCapacity(plan)) return 0;
+  if (mayFlush(plan) || releases !== undefined || mayLackCapacity(plan)) return 0;
   // Without a write-ahead log, a node discards its records if its peers have started over while they could not reach it.
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;

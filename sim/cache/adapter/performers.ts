@@ -5,6 +5,7 @@ import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { REFUSED } from "../../engine/contract/history.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
 import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -30,6 +31,7 @@ import {
   hasApiOperations,
   isCalmAt,
   isRegular,
+  mayChangeEpoch,
   promisesNearCopies,
   usesNearCopies,
 } from "./uses.ts";
@@ -64,6 +66,10 @@ export function createPerformers(
     0,
   );
 
+  const fixedCluster = mayChangeEpoch(plan)
+    ? undefined
+    : { memberCount: membersAtFirst(plan).length, replication: plan.cluster.replication };
+
   const policyName = presentNameOf(policy.name);
   const canChange = policyName === "paxos" || policyName === "multi-paxos";
   const { recordsMax = Infinity, bytesMax } = plan.thresholds ?? {};
@@ -95,10 +101,13 @@ export function createPerformers(
 
     function apiCall(asked: CacheRequest): ReturnType<typeof runApiOperation> {
       if (asked.f === "near") look(asked.key);
+      const isQuiet = isUndisturbed && asked.deadlineMs >= plan.deadlineMs;
       return runApiOperation(cache, clock, asked, {
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
-        isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
+        isUndisturbed: isQuiet,
+        mustHaveStarted: isQuiet && machine.trueUs() / 1000 > plan.deadlineMs,
+        fixedCluster,
         staleMsMax: hasNear ? NEAR_STALE_MS : 0,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         mayBeFlushed: plan.protocol === "flushes",

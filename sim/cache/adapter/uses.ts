@@ -6,7 +6,7 @@ import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
 import { parseSubject, promisesOf } from "../../engine/contract/subject-text.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
-import { evicts } from "./cache-settings.ts";
+import { evicts, usesLru } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
 import { isRedisOperation } from "../workload/redis-input.ts";
 
@@ -104,10 +104,25 @@ export function hasFault(
 }
 
 /** Whether a fault may have damaged or exchanged a write-ahead log by this time of the run. */
-export function mayHaveSpoiledLog({ faults }: Pick<Plan, "faults">, nowMs = Infinity): boolean {
-  return faults.some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
+export function mayHaveSpoiledLog(plan: Plan, nowMs = Infinity): boolean {
+  return isScripted(plan) || plan.faults.some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
 }
 
 export function spoilsLog({ kind }: Plan["faults"][number]): boolean {
   return kind === "bit-rot" || kind === "older-disk" || kind === "foreign-disk";
+}
+
+/** A script injects faults and calls the cache as it goes, so its plan does not say what happens. */
+function isScripted({ clients, application, traffic }: Plan): boolean {
+  return clients.length === 0 && application === undefined && traffic === undefined;
+}
+
+/** Whether keys may be deleted all at once, which leaves no tombstones. */
+export function mayFlush(plan: Plan): boolean {
+  return plan.protocol === "flushes" || isScripted(plan);
+}
+
+/** Whether the cluster may leave its first epoch: by a change of members, by a flush, or to fence off an absent node. */
+export function mayChangeEpoch(plan: Plan): boolean {
+  return plan.changes !== undefined || plan.cluster.discovery === true || mayFlush(plan) || usesLru(plan);
 }

@@ -10,7 +10,7 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Alarms, StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { evicts } from "../adapter/cache-settings.ts";
-import { hasFault } from "../adapter/uses.ts";
+import { hasFault, mayChangeEpoch } from "../adapter/uses.ts";
 
 /** How long before or after an incident the node may report it. */
 const DELAY_US = 1_000_000;
@@ -142,7 +142,7 @@ function lostValues(
 
 /** A node rightly drops the keys that a change of members gives to others. */
 function mayGiveKeysAway({ plan }: RunRecord, machine: string, { members: view }: StatusSample): boolean {
-  if (view === null || view.epoch <= 1) return false;
+  if (view === null || view.epoch <= 1 || !mayChangeEpoch(plan)) return false;
   return view.members.length > plan.cluster.replication || !view.members.includes(machine);
 }
 

@@ -5,6 +5,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { Insight, Standing, Vote } from "../../../src/base/witness.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { mayFlush, mayHaveSpoiledLog } from "../adapter/uses.ts";
 import type { Backing } from "./backing.ts";
 
 /** The latest incarnation of a node. */
@@ -43,10 +44,12 @@ export interface ClusterView {
   readonly written: Map<string, CacheRecord>;
   /** By version and key: how many other records had been held by any node before it was. */
   readonly firstHeld: Map<string, number>;
+  /** By key: the highest counter of a record that any node was seen to drop. Null if the plan lets records vanish unseen. */
+  readonly dropped: Map<string, number> | null;
 }
 
 /** The view before any node has begun. */
-export const createView = (): ClusterView => ({
+export const createView = (plan?: Plan): ClusterView => ({
   nodes: new Map(),
   confirmed: new Map(),
   acknowledged: new Map(),
@@ -54,7 +57,12 @@ export const createView = (): ClusterView => ({
   flushedIn: 0,
   written: new Map(),
   firstHeld: new Map(),
+  dropped: plan !== undefined && mayDropUnseen(plan) ? null : new Map(),
 });
+
+function mayDropUnseen(plan: Plan): boolean {
+  return mayFlush(plan) || mayHaveSpoiledLog(plan) || (plan.releases ?? plan.overBudget) !== undefined;
+}
 
 /** The view of the run in which the machine begins an incarnation. */
 export const viewOf = sharedInRun(createView);

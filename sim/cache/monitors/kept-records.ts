@@ -7,9 +7,10 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { PRESENT } from "../../engine/world/machines/release.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
+import { mayHaveSpoiledLog } from "../adapter/uses.ts";
 
 /** The latest incarnation of each machine that had read its journal, in a run. */
-const incarnationsIn = sharedInRun(() => new Map<string, Cache>());
+const incarnationsIn = sharedInRun(() => new Map<string, { readonly cache: Cache; readonly disk: number }>());
 
 /**
  * Call this when an incarnation begins, and what it returns when the node has read its journal.
@@ -17,18 +18,25 @@ const incarnationsIn = sharedInRun(() => new Map<string, Cache>());
  * @returns rejects with an Error if the incarnation before held something that the journal does not have
  */
 export function requireKept(
-  { id, incarnation, release }: Pick<MachineEnv, "id" | "incarnation" | "release">,
+  machine: MachineEnv,
   plan: Plan,
   graceMs: number,
 ): (cache: Cache, nowMs: number) => Promise<void> {
-  const latest = incarnationsIn(plan, { id, incarnation });
+  const { id, release } = machine;
+  const disk = machine.disk.number;
+  const latest = incarnationsIn(plan, machine);
   // Other releases write some versions in other words.
   if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {
     if (release !== PRESENT) return;
-    const before = latest.get(id)?.getStateSnapshot();
-    latest.set(id, cache);
-    const lost = before && firstLost(id, before, cache.getStateSnapshot(), nowMs, graceMs);
+    const before = latest.get(id);
+    latest.set(id, { cache, disk });
+    if (before === undefined) return;
+    const after = cache.getStateSnapshot();
+    // A node may start without its records only if a fault has replaced or damaged its log, and it knows that it must catch up.
+    const mayHaveLostLog = before.disk !== disk || mayHaveSpoiledLog(plan, machine.trueUs() / 1000);
+    if (mayHaveLostLog && !after.catchUp.isDone) return;
+    const lost = firstLost(id, before.cache.getStateSnapshot(), after, nowMs, graceMs);
     if (lost !== undefined) throw new Error(lost);
   };
 }
@@ -40,8 +48,6 @@ function firstLost(
   nowMs: number,
   graceMs: number,
 ): string | undefined {
-  // A journal that is damaged is not relied on.
-  if (!after.catchUp.isDone) return undefined;
   const placement = createConfiguredPlacement(after.membership.configuration, after.replicationFactor);
   for (const record of before.records.values()) {
     const found = after.records.get(record.key);

@@ -11,7 +11,11 @@ import { isFlushable } from "../../../src/base/key-names.ts";
  *
  * @param readers how many replicas answer a read
  */
-export function missedWrite({ nodes, confirmed }: ClusterView, key: string, readers: number): string | null {
+export function missedWrite(
+  { nodes, confirmed, dropped }: ClusterView,
+  key: string,
+  readers: number,
+): string | null {
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
   // A replica that missed the write does not know its counter, so a load after a flush may get a lower one.
@@ -21,7 +25,7 @@ export function missedWrite({ nodes, confirmed }: ClusterView, key: string, read
     nodes,
     key,
     readers,
-    (vote) => isOutdated(vote, record) && !isLoadAfterFlush(vote),
+    (vote) => isOutdated(vote, record, dropped) && !isLoadAfterFlush(vote),
   );
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
@@ -46,13 +50,13 @@ function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, cou
  * @param version as the read has named it
  */
 export function missedRead(
-  { nodes }: ClusterView,
+  { nodes, dropped }: ClusterView,
   key: string,
   version: string,
   readers: number,
 ): string | null {
   const record = heldIn(nodes, key, version);
-  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
+  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record, dropped));
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read has returned ${version} of "${key}", and the next one can miss it: ${said.join(", ")}`;
@@ -115,8 +119,14 @@ function enoughOf(
   return null;
 }
 
-function isOutdated({ record, forgotten }: Vote, { version }: CacheRecord): boolean {
-  return record === null ? forgotten < version.counter : compareVersions(record.version, version) < 0;
+/** A replica without a record is up to date only if that record, or a later one of its key, was really dropped. */
+function isOutdated(
+  { record, forgotten }: Vote,
+  { key, version }: CacheRecord,
+  dropped: ClusterView["dropped"],
+): boolean {
+  if (record !== null) return compareVersions(record.version, version) < 0;
+  return Math.min(forgotten, dropped === null ? Infinity : (dropped.get(key) ?? 0)) < version.counter;
 }
 
 function sayVote(replica: string, { record }: Vote): string {
@@ -127,7 +137,7 @@ function sayVote(replica: string, { record }: Vote): string {
  * A node that has lost its memory votes on a key once it has taken over what the other replicas hold. Otherwise a read finds an old
  * value if it asks this node, and the one that missed the write.
  */
-export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): string | null {
+export function votesTooEarly({ nodes, confirmed, dropped }: ClusterView, key: string): string | null {
   const newest = confirmed.get(key);
   if (newest === undefined) return null;
   const { record, atUs } = newest;
@@ -139,7 +149,7 @@ export function votesTooEarly({ nodes, confirmed }: ClusterView, key: string): s
   for (const { id, isUp, insights, emptied } of nodes.values()) {
     if (!isUp || emptied === undefined || atUs >= emptied.atUs) continue;
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
-    if (vote === null || !isOutdated(vote, record)) continue;
+    if (vote === null || !isOutdated(vote, record, dropped)) continue;
     const { nodes: asked, groups } = vote.owners;
     // A new replica need not have everything: others have taken over what it owns. While members change, the old replicas count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;

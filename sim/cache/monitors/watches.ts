@@ -132,7 +132,7 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
       changes.add(cache);
       if (checksGrowth) startTimerCount = machine.timers.count();
     },
-    gauges: (cache) => usageOf(cache, plan, hasTakenOverIn(cache, machine.incarnation)),
+    gauges: (cache) => usageOf(cache, plan, hasTakenOverIn(cache, plan, machine.incarnation)),
     leftovers: (cache) => [
       ...leftoversOf(cache, holdings, machine.timers, keeping),
       ...(checksGrowth
@@ -165,7 +165,7 @@ function withFullChecks(basic: Watches, { machine, plan, settings }: Incarnation
       report(falselyIncompatible(event, plan));
     },
     gauges: (cache) => [
-      ...gaugesOf(cache, plan, hasTakenOverIn(cache, machine.incarnation)),
+      ...gaugesOf(cache, plan, hasTakenOverIn(cache, plan, machine.incarnation)),
       ...(size?.gauges() ?? []),
       ...(journal?.folder?.gauges() ?? []),
     ],

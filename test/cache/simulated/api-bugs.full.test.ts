@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import {
   type Cache,
+  CacheError,
   LoadError,
   type LoadOptions,
   type Lock,
@@ -144,6 +145,23 @@ test.each<[string, string, RegExp, Change]>([
         return { stored: 0, skipped: 6, failed: 0, error: null };
       },
     }),
+  ],
+  [
+    "an import claims that deletes were forgotten in a new cluster",
+    "backup",
+    /the cluster cannot have dropped a tombstone yet/,
+    (cache) => ({
+      async importFrom(file) {
+        if (!file.includes("restored")) return cache.importFrom(file);
+        return { stored: 0, skipped: 0, failed: 6, error: new CacheError("deletes-forgotten", "planted") };
+      },
+    }),
+  ],
+  [
+    "a node reports a change of members that never happened",
+    "backup",
+    /the plan changes no members/,
+    (cache) => ({ members: () => ({ ...cache.members(), epoch: 3 }) }),
   ],
   [
     "a damaged file is taken for an empty one",

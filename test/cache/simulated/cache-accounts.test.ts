@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 import {
   gaugesOf,
   hasTakenOverIn,
+  isFull,
   leftoversOf,
   talliesOf,
+  usageOf,
 } from "../../../sim/cache/adapter/cache-accounts.ts";
 import { createHoldings } from "../../../sim/cache/monitors/holdings.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
@@ -91,10 +93,24 @@ test("a message is unreadable only where the network flips bits", () => {
   expect(isRight({ links: [{ from: "n1", to: "n2", corrupt: 0.01 }] })).toBe(true);
 });
 
-test("a node has taken over what others hold after a restart, and in any later epoch", () => {
+test("a node has taken over what others hold after a restart, and in a later epoch that the plan explains", () => {
   const inEpoch = (epoch: number): Cache =>
     ({ getStateSnapshot: () => ({ membership: { configuration: { epoch } } }) }) as unknown as Cache;
-  expect(hasTakenOverIn(inEpoch(1), 1)).toBe(false);
-  expect(hasTakenOverIn(inEpoch(1), 2)).toBe(true);
-  expect(hasTakenOverIn(inEpoch(2), 1)).toBe(true);
+  const steady = cachePlan({ clients: [{ id: "c1", machine: "n1" }] });
+  const changing = { ...steady, changes: [{ atMs: 1, drain: ["n3"] }] };
+  expect(hasTakenOverIn(inEpoch(1), changing, 1)).toBe(false);
+  expect(hasTakenOverIn(inEpoch(1), steady, 2)).toBe(true);
+  expect(hasTakenOverIn(inEpoch(2), changing, 1)).toBe(true);
+  expect(hasTakenOverIn(inEpoch(2), steady, 1)).toBe(false);
+});
+
+test("a node that reports a wrong limit is neither full earlier nor allowed more records", () => {
+  const holding = (count: number, max: number): Cache =>
+    ({
+      getUsage: () => [{ what: "records", level: count, max }],
+      getStateSnapshot: () => ({ records: new Set(Array.from({ length: count }, (_, index) => index)) }),
+    }) as unknown as Cache;
+  const plan = cachePlan({ thresholds: { recordsMax: 4 } });
+  expect([isFull(holding(5, 1), plan), isFull(holding(6, 100), plan)]).toEqual([false, true]);
+  expect(usageOf(holding(7, 100), plan, false)).toEqual([{ name: "records", level: 7, max: 6 }]);
 });

@@ -52,8 +52,14 @@ describe("a read can miss what was confirmed", () => {
     { name: "when as many owners as it asks have something older", n2: replica("n2", old), isMissed: true },
     { name: "when they hold nothing", n2: replica("n2", null), isMissed: true },
     {
+      name: "when one of them claims to have forgotten it, although no node has dropped it",
+      n2: replica("n2", null, { forgotten: 2 }),
+      isMissed: true,
+    },
+    {
       name: "but not when one of them has forgotten it",
       n2: replica("n2", null, { forgotten: 2 }),
+      dropped: 2,
       isMissed: false,
     },
     { name: "nor when one of them holds it", n2: replica("n2", present), isMissed: false },
@@ -63,8 +69,9 @@ describe("a read can miss what was confirmed", () => {
       n2: replica("n2", old, { epoch: 2 }),
       isMissed: false,
     },
-  ])("$name", ({ n2, isMissed }) => {
+  ])("$name", ({ n2, dropped = 0, isMissed }) => {
     const view = viewOf([replica("n1", present), n2, replica("n3", old)], present);
+    view.dropped?.set(KEY, dropped);
     expect(missedWrite(view, KEY, 2) !== null).toBe(isMissed);
   });
 

@@ -5,15 +5,16 @@ import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { countRecords, loading } from "./quiescence.ts";
 import { ask, type Call, drawTags, overwrite, remove } from "./key-call.ts";
 import type { Span } from "./model.ts";
-import { eventually, nowMs, requireFound, valueText } from "./session.ts";
+import { eventually, nowMs, requireFound, type Session, valueText } from "./session.ts";
 
 const STALES_MS = [0, 0, 400, 60_000, 60_000];
 /** The next step finds most of these stale. */
 const BRIEF_TTLS_MS = [20, 20, 150];
 const NOTHING_SHARE = 0.25;
 
-/** A load waits neither for replicas that its node suspects, nor for that node to catch up. */
-function mayGiveUp(cache: Cache): boolean {
+/** A load waits neither for replicas that its node suspects, nor for that node to catch up. Both need an earlier fault. */
+function mayGiveUp({ happened, cutOff }: Session, cache: Cache): boolean {
+  if (cutOff === null && happened.size === 0) return false;
   const { nodes, catchUp } = cache.getStateSnapshot();
   return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
 }
@@ -37,7 +38,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const negativeTtlMs = draw.pick("negative", [150, 60_000]);
   const waitForOthersMs = draw.pick("wait", [0, 100]);
   const options = { ttlMs, staleMs, negativeTtlMs, tags, waitForOthersMs, whenUnavailable: "fail" } as const;
-  const [wasImpatient, heldBefore] = [mayGiveUp(cache), countRecords(session, key)];
+  const [wasImpatient, heldBefore] = [mayGiveUp(session, cache), countRecords(session, key)];
   let calls = 0;
   const loader = (): string | undefined => (calls++, value);
   // A load goes on when its caller has given up.
@@ -61,7 +62,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   // Where the old value had not ended for all replicas, either may stay.
   if (model.keptOf(key, span) === "either") return overwrite(call);
   // A replica that forgets what the load has met cannot order the two.
-  const isExcused = wasImpatient || mayGiveUp(cache) || countRecords(session, key) < heldBefore;
+  const isExcused = wasImpatient || mayGiveUp(session, cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);
   if (!isStored) return overwrite(call);

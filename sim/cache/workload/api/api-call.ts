@@ -49,6 +49,10 @@ export interface ApiCall {
   readonly setBackMs: number;
   /** Whether the plan allows that the cluster has forgotten a delete by now. Default: it does not. */
   readonly mayHaveLostTombstones?: (() => boolean) | undefined;
+  /** The number of members and the replication factor, if the plan keeps the cluster in its first epoch. */
+  readonly fixedCluster?: { readonly memberCount: number; readonly replication: number } | undefined;
+  /** Whether nothing goes wrong in the whole run, and the nodes have had time to finish their start. */
+  readonly mustHaveStarted?: boolean | undefined;
   /** Like `must`, for exact counters and timings that follow from the implementation. Does nothing unless the plan checks accounting. */
   readonly internalCheck: typeof must;
   /** The rest of the operation's time. */

@@ -184,7 +184,8 @@ const BATCH_LOAD_MS = 30;
  * Many keys are loaded with one call, while looking them up takes longer than the loader has.
  * The loader is quick enough, so no load may fail, and no key is loaded twice.
  */
-export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }: ApiCall): Promise<void> {
+export async function manyKeys(apiCall: ApiCall): Promise<void> {
+  const { cache, clock, id, number, isUndisturbed, mustHaveStarted = false, left } = apiCall;
   const part = cache.namespace(`${API_NAMESPACE} loaded by ${id}`);
   const asked: string[] = [];
   /** On a machine that stands still, the loader takes longer. */
@@ -196,8 +197,8 @@ export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }
     if (2 * (clock.now().monoMs - monoMs) <= BATCH_LIMIT_MS) for (const key of keys) quick.add(key);
     return new Map(keys.map((key) => [key, `${id} ${key}`]));
   };
-  // A load does not wait for its own node to catch up, and stores nothing then.
-  const mustStore = isUndisturbed && cache.getStateSnapshot().catchUp.isDone;
+  // A load does not wait for its own node to catch up, and stores nothing then. That is an excuse only at the start of a run.
+  const mustStore = mustHaveStarted || (isUndisturbed && cache.getStateSnapshot().catchUp.isDone);
   const options = { loadMs: BATCH_LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
   const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options);
   must(loaded.size === BATCH_KEYS.length, `${loaded.size} of ${BATCH_KEYS.length} keys had a result`);

@@ -13,7 +13,7 @@ const KEPT_MS = 1.5 * NEAR_STALE_MS;
 /** Nobody changes the value, and nothing goes wrong. The key is in no namespace, since those are asked whether they were cleared. */
 export async function staysNear(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, isUndisturbed, nearCopiesMax = Number.POSITIVE_INFINITY, left } = apiCall;
-  if (!isUndisturbed || cache.getStats().near === undefined) return;
+  if (!isUndisturbed || apiCall.staleMsMax === 0) return;
   if (left().deadlineMs < ROUNDS * (MADE_MS + KEPT_MS)) return;
   const key = `near ${id}`;
   // If it ended while the copies of all nodes are compared, some would have it and others not.

@@ -89,6 +89,8 @@ export type ApiSurroundings = Pick<
   | "mayBeFlushed"
   | "setBackMs"
   | "mayHaveLostTombstones"
+  | "fixedCluster"
+  | "mustHaveStarted"
 > & { readonly checksAccounting?: boolean };
 
 /** @throws Error if an answer was wrong */
@@ -115,7 +117,9 @@ export async function runApiOperation(
   const internalCheck = surroundings.checksAccounting === false ? () => {} : must;
   const apiCall: ApiCall = { cache, clock, key, id, number, left, internalCheck, ...surroundings };
   try {
-    return { result: "ok", output: (await PERFORM[f as keyof typeof PERFORM](apiCall)) ?? null, error: null };
+    const output = (await PERFORM[f as keyof typeof PERFORM](apiCall)) ?? null;
+    requirePlannedCluster(apiCall);
+    return { result: "ok", output, error: null };
   } catch (error) {
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
@@ -126,6 +130,19 @@ export async function runApiOperation(
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
+}
+
+/** Operations skip some checks after a change of members. A node must not escape them by reporting a change that the plan lacks. */
+function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
+  if (fixedCluster === undefined) return;
+  const { epoch, members } = cache.members();
+  const { replicationFactor } = cache.getStateSnapshot();
+  must(
+    epoch === 1 &&
+      members.length === fixedCluster.memberCount &&
+      replicationFactor <= fixedCluster.replication,
+    `the plan changes no members, but ${cache.self} reports ${members.length} in epoch ${epoch}, with replication factor ${replicationFactor}`,
+  );
 }
 
 /** The model knows what these promise, and which faults they tolerate. */
