@@ -34,7 +34,7 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 import { MAJORITY_BUDGET, REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 import { tombstoneForMiss } from "./bury.ts";
-import { fullError, noRoomError, requireFit } from "./capacity.ts";
+import { fullError, noCapacityError, requireFit } from "./capacity.ts";
 import { type Coordinator, operationsOf } from "./coordinator.ts";
 import type { EndOf } from "./touches.ts";
 
@@ -249,7 +249,7 @@ class AbdCoordinator implements Coordinator {
       const held = fullWith(reply);
       return held === null || (held !== undefined && isLarger({ key: operation.key, value }, held));
     };
-    if (versions.isBlockedBy(isUseless)) throw noRoomError(operation);
+    if (versions.isBlockedBy(isUseless)) throw noCapacityError(operation);
   }
 }
 

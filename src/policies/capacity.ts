@@ -19,7 +19,7 @@ export function requireFit(
 }
 
 /** The error for a write that was rejected before anything was sent to the replicas. */
-export function noRoomError({ key }: Pick<Operation, "key">): StoreFullError {
+export function noCapacityError({ key }: Pick<Operation, "key">): StoreFullError {
   return new StoreFullError(
     `too many owners of ${keyText(key)} have no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit`,
   );

@@ -24,7 +24,7 @@ import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } f
 import type { Found, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { tombstoneForMiss } from "./bury.ts";
-import { fullError, noRoomError, requireFit } from "./capacity.ts";
+import { fullError, noCapacityError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
 import { type Coordinator, operationsOf } from "./coordinator.ts";
 import type { EndOf } from "./touches.ts";
@@ -140,7 +140,7 @@ class QuorumCoordinator implements Coordinator {
       reply.type === "read-reply" &&
       reply.isFull &&
       (reply.record === null || isLarger({ key, value }, reply.record));
-    if (quorumCall.isBlockedBy(isUseless)) throw noRoomError(operation);
+    if (quorumCall.isBlockedBy(isUseless)) throw noCapacityError(operation);
   }
 
   /** @returns the newest version that a replica held instead, if any */

@@ -110,8 +110,8 @@ export class EffectImpl<E, A> implements Effect<E, A> {
     return new EffectImpl(program, this.emit);
   }
 
-  private launchIn(surrounding: RunOptions | Context | undefined, onExit: (exit: Exit) => void): void {
-    const fiber = createFiberIn(surrounding);
+  private launchIn(parent: RunOptions | Context | undefined, onExit: (exit: Exit) => void): void {
+    const fiber = createFiberIn(parent);
     if (fiber === undefined) {
       onExit(INTERRUPTED);
       return;

@@ -22,14 +22,14 @@ export class FinalizerScope {
   /** The promise of the asynchronous finalizer that is running. */
   declare private pending: PromiseLike<void> | undefined;
   /** The scope that receives all finalizers after `moveTo`. */
-  declare private heir: FinalizerScope | undefined;
+  declare private successor: FinalizerScope | undefined;
 
   constructor() {
     this.top = undefined;
     this.endedWith = undefined;
     this.closing = undefined;
     this.pending = undefined;
-    this.heir = undefined;
+    this.successor = undefined;
   }
 
   /** How many finalizers are waiting. O(finalizers). */
@@ -40,7 +40,7 @@ export class FinalizerScope {
   }
 
   push(finalizer: Finalizer): void {
-    if (this.heir !== undefined) this.heir.push(finalizer);
+    if (this.successor !== undefined) this.successor.push(finalizer);
     else if (this.endedWith === undefined) this.top = { finalizer, below: this.top };
     else start(finalizer, this.endedWith);
   }
@@ -79,7 +79,7 @@ export class FinalizerScope {
     const pushed: Pushed[] = [];
     for (let each = this.top; each !== undefined; each = each.below) pushed.push(each);
     this.top = undefined;
-    this.heir = other;
+    this.successor = other;
     for (const { finalizer } of pushed.reverse()) other.push(finalizer);
   }
 

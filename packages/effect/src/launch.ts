@@ -11,10 +11,10 @@ import { isDefect } from "./result.ts";
 import type { RunOptions } from "./types.ts";
 
 /** Creates a fiber for a run with these options or this context. Returns undefined if they are already cancelled or ended. */
-export function createFiberIn(surrounding: RunOptions | Context | undefined): FiberRuntime | undefined {
-  if (surrounding instanceof OperationContext)
-    return surrounding.admitsChildren ? FiberRuntime.childOf(surrounding) : undefined;
-  const given = (surrounding ?? {}) as RunOptions & Partial<Context>;
+export function createFiberIn(parent: RunOptions | Context | undefined): FiberRuntime | undefined {
+  if (parent instanceof OperationContext)
+    return parent.admitsChildren ? FiberRuntime.childOf(parent) : undefined;
+  const given = (parent ?? {}) as RunOptions & Partial<Context>;
   const cancel: CancelToken | undefined = given.cancel;
   if (cancel?.isCanceled() === true) return undefined;
   const outer = isContext(given) ? given : undefined;

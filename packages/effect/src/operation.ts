@@ -2,7 +2,7 @@
  * The lifetime of a fiber or a `runEffect` call: its owner, its children, its finalizers and its end.
  *
  * `endWith` enforces structured concurrency: an operation ends only after all its children have ended and its finalizers have
- * run. A new operation has only a few fields. The rest are in `Belongings`, which is allocated on first use.
+ * run. A new operation has only a few fields. The rest are in `LazyState`, which is allocated on first use.
  */
 import { createSystemClock, type Clock } from "@phyxius/clock";
 import type { Waiter } from "@phyxius/clock/one-shot-timer";
@@ -13,7 +13,7 @@ import type { Cause } from "./result.ts";
 import { SharedTimer } from "./shared-timer.ts";
 
 /** The lazily allocated state of an operation. */
-class Belongings {
+class LazyState {
   /** The head of a list that runs through `olderSibling`. */
   declare youngestChild: Operation | undefined;
   /** The callback for when the last child has ended. */
@@ -68,7 +68,7 @@ class Shared {
 export abstract class Operation implements Waiter {
   // `declare` and assignment: V8 initialises class fields of derived classes much slower than it assigns.
   declare private owner: Operation | undefined;
-  declare private belongings: Belongings | undefined;
+  declare private lazyState: LazyState | undefined;
   /** The operation's phase or, once it has ended, the cause. */
   declare private phase: "running" | "ending" | Cause;
   /** Once the operation is interrupted, its own code may start no more children. */
@@ -79,7 +79,7 @@ export abstract class Operation implements Waiter {
 
   constructor(owner: Operation | undefined, generateId?: IdGenerator) {
     this.owner = owner;
-    this.belongings = undefined;
+    this.lazyState = undefined;
     this.phase = "running";
     this.isInterrupted = false;
     this.olderSibling = undefined;
@@ -152,7 +152,7 @@ export abstract class Operation implements Waiter {
   remainingMs(): number | undefined {
     let remainingMs: number | undefined;
     for (let operation: Operation | undefined = this; operation !== undefined; operation = operation.owner) {
-      const deadline = operation.belongings?.deadline;
+      const deadline = operation.lazyState?.deadline;
       if (deadline === undefined) continue;
       const leftMs = Math.ceil(deadline.monoMs - deadline.clock.now().monoMs);
       const ownMs = Math.max(0, Math.min(leftMs, deadline.timeoutMs));
@@ -188,7 +188,7 @@ export abstract class Operation implements Waiter {
 
   /** Called when the deadline's timer fires. */
   onDue(): void {
-    const deadline = this.belongings?.deadline;
+    const deadline = this.lazyState?.deadline;
     if (deadline === undefined || !this.canExpire) return;
     deadline.onExpire?.();
     this.expire(deadline.timeoutMs);
@@ -206,36 +206,36 @@ export abstract class Operation implements Waiter {
 
   /** Moves a child to this operation's owner, or makes it a root if there is none. */
   promote(child: Operation): void {
-    const heir = this.owner;
-    if (heir === undefined) child.own.shared = this.shared;
-    child.own.generateId ??= this.belongings?.generateId;
+    const successor = this.owner;
+    if (successor === undefined) child.own.shared = this.shared;
+    child.own.generateId ??= this.lazyState?.generateId;
     this.removeChild(child);
-    child.owner = heir;
-    heir?.addChild(child);
+    child.owner = successor;
+    successor?.addChild(child);
     // Interrupt the child only if the new owner is interrupting this operation. An operation started since is part of its
     // cleanup.
-    if (heir?.isInterrupted === true && heir.own.ending?.has(this) === true) child.interrupt();
+    if (successor?.isInterrupted === true && successor.own.ending?.has(this) === true) child.interrupt();
   }
 
   /** Fixes the operation's outcome, so that later events cannot change it. */
   protected decide(): void {
     this.phase = "ending";
-    cancel(this.belongings?.deadline);
+    cancel(this.lazyState?.deadline);
   }
 
   /** Cancels the token, so that cooperating code stops, and interrupts all children. */
   protected interruptWithin(reason: Error | undefined, done: () => void): void {
     this.isInterrupted = true;
-    this.belongings?.token?.cancel();
+    this.lazyState?.token?.cancel();
     this.interruptChildren(reason, done);
   }
 
   /** Ends the operation now if it has no children or finalizers. If this returns true, deliver the result and call `leaveOwner`. */
   protected endAtOnce(cause: Cause): boolean {
-    const { belongings } = this;
-    if (belongings !== undefined) {
-      if (hasChildren(belongings) || belongings.scope !== undefined) return false;
-      cancel(belongings.deadline);
+    const { lazyState } = this;
+    if (lazyState !== undefined) {
+      if (hasChildren(lazyState) || lazyState.scope !== undefined) return false;
+      cancel(lazyState.deadline);
     }
     this.phase = cause;
     return true;
@@ -277,7 +277,7 @@ export abstract class Operation implements Waiter {
   /** The id generator of this operation or of its nearest ancestor that has one. */
   private get generateId(): IdGenerator | undefined {
     for (let operation: Operation | undefined = this; operation !== undefined; operation = operation.owner)
-      if (operation.belongings?.generateId !== undefined) return operation.belongings.generateId;
+      if (operation.lazyState?.generateId !== undefined) return operation.lazyState.generateId;
     return undefined;
   }
 
@@ -287,22 +287,22 @@ export abstract class Operation implements Waiter {
     return (root.own.shared ??= new Shared());
   }
 
-  private get own(): Belongings {
-    return (this.belongings ??= new Belongings());
+  private get own(): LazyState {
+    return (this.lazyState ??= new LazyState());
   }
 
   private interruptChildren(reason: Error | undefined, done: () => void): void {
-    const { belongings } = this;
-    if (belongings?.youngestChild === undefined) {
+    const { lazyState } = this;
+    if (lazyState?.youngestChild === undefined) {
       done();
       return;
     }
-    belongings.whenChildless = done;
+    lazyState.whenChildless = done;
     const children: Operation[] = [];
-    for (let child: Operation | undefined = belongings.youngestChild; child; child = child.olderSibling) {
+    for (let child: Operation | undefined = lazyState.youngestChild; child; child = child.olderSibling) {
       children.push(child);
     }
-    belongings.ending = new Set(children);
+    lazyState.ending = new Set(children);
     // Interrupt the youngest first, as with finalizers. Iterate over a copy, because a child may leave the list at once.
     for (const child of children) child.interrupt(reason);
   }
@@ -337,7 +337,7 @@ export abstract class Operation implements Waiter {
   }
 }
 
-function hasChildren({ youngestChild }: Belongings): boolean {
+function hasChildren({ youngestChild }: LazyState): boolean {
   return youngestChild !== undefined;
 }
 

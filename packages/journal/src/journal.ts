@@ -34,7 +34,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   #createdAt: Instant;
   #ring = new EntryRing<T>(0);
   /** True while subscribers and hooks are being notified of an append or its rejection. */
-  #isTelling = false;
+  #isNotifying = false;
 
   constructor(options: JournalOptions<T>) {
     checkOptions(options);
@@ -62,7 +62,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
    * @throws JournalOverflowError when a `bounded:error` journal is full.
    */
   append(data: T): JournalEntry<T> {
-    if (this.#isTelling) throw new JournalReentrancyError();
+    if (this.#isNotifying) throw new JournalReentrancyError();
     const ring = this.#ring;
     const isFull = ring.size >= this.#maxEntries;
     if (isFull && this.#overflow === "bounded:error") this.#refuse();
@@ -73,7 +73,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
 
     if (isFull) ring.replaceOldest(entry);
     else ring.push(entry);
-    if (this.#emit !== undefined || this.#subscribers.size > 0) this.#tell(entry, isFull);
+    if (this.#emit !== undefined || this.#subscribers.size > 0) this.#notify(entry, isFull);
     return entry;
   }
 
@@ -215,18 +215,18 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   #refuse(): never {
     const maxEntries = this.#maxEntries;
     const at = this.#clock.now();
-    this.#isTelling = true;
+    this.#isNotifying = true;
     try {
       this.#emit?.({ type: "journal:overflow", policy: this.#overflow, maxEntries, at });
     } finally {
-      this.#isTelling = false;
+      this.#isNotifying = false;
     }
     throw new JournalOverflowError(maxEntries);
   }
 
-  #tell(entry: JournalEntry<T>, hasDropped: boolean): void {
+  #notify(entry: JournalEntry<T>, hasDropped: boolean): void {
     const { id, sequence: seq, timestamp: at } = entry;
-    this.#isTelling = true;
+    this.#isNotifying = true;
     try {
       if (hasDropped) {
         const maxEntries = this.#maxEntries;
@@ -235,7 +235,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
       this.#emit?.({ type: "journal:append", id, seq, size: this.#ring.size, at });
       this.#subscribers.notify(entry);
     } finally {
-      this.#isTelling = false;
+      this.#isNotifying = false;
     }
   }
 

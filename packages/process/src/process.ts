@@ -11,7 +11,7 @@ import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks
 import { startTimer } from "@phyxius/clock/one-shot-timer";
 import { attempt, isPromiseLike } from "./attempt.ts";
 import { type Behavior, behaviorOfSpec } from "./behavior.ts";
-import { type Child, Life } from "./life.ts";
+import { type Child, Incarnation } from "./incarnation.ts";
 import type { LinkedList } from "./linked-list.ts";
 import { Inbox, type Numbered } from "./inbox.ts";
 import { type PendingAsk, PendingAsks } from "./pending-asks.ts";
@@ -19,7 +19,7 @@ import { ProcessError } from "./process-errors.ts";
 import type { ProcessId } from "./process-id.ts";
 import { Reporter, type Turn } from "./reporter.ts";
 import { type RestartDecision, type RestartPolicy, createRestartPolicy } from "./restart-policy.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { ProcessEnvironment } from "./environment.ts";
 import type { ProcessRef, ProcessSpec, ProcessStatus, StopReason } from "./types.ts";
 
 const ASK_TIMEOUT_MS = 5_000;
@@ -54,7 +54,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
   declare isListed: boolean;
   declare readonly id: ProcessId;
   declare readonly behavior: Behavior<TMsg, TState, TCtx>;
-  declare readonly surroundings: Surroundings;
+  declare readonly environment: ProcessEnvironment;
   /** The list of processes that are stopped together with this one. It leaves the list once it has ended for good. */
   declare private readonly siblings: LinkedList<Child> | undefined;
   declare private readonly mailbox: Inbox<Item<TMsg>>;
@@ -64,7 +64,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
   /** Created on the first failure. */
   declare private restarts: RestartPolicy | undefined;
   declare private status: ProcessStatus;
-  declare private life: Life<TMsg, TState, TCtx> | undefined;
+  declare private incarnation: Incarnation<TMsg, TState, TCtx> | undefined;
   declare private sequence: number;
   /**
    * True while `init`, `handle` or the cleanup of an incarnation runs. This includes emitting their events, since a listener may
@@ -82,23 +82,23 @@ export class Process<TMsg, TState, TCtx> implements Child {
   /** Makes a process that has not started. */
   constructor(
     behavior: Behavior<TMsg, TState, TCtx>,
-    surroundings: Surroundings,
+    environment: ProcessEnvironment,
     siblings: LinkedList<Child> | undefined,
   ) {
     this.older = undefined;
     this.newer = undefined;
     this.isListed = false;
-    this.id = surroundings.idFor(behavior.name);
+    this.id = environment.idFor(behavior.name);
     this.behavior = behavior;
-    this.surroundings = surroundings;
+    this.environment = environment;
     this.siblings = siblings;
     this.mailbox = new Inbox(behavior.maxInbox, behavior.mailboxPolicy);
     this.asks = new PendingAsks();
-    const { emit } = surroundings;
-    this.reporter = emit === undefined ? undefined : new Reporter(this.id, emit, surroundings);
+    const { emit } = environment;
+    this.reporter = emit === undefined ? undefined : new Reporter(this.id, emit, environment);
     this.restarts = undefined;
     this.status = "starting";
-    this.life = undefined;
+    this.incarnation = undefined;
     this.sequence = 0;
     this.isBusy = false;
     this.isTurnQueued = false;
@@ -142,14 +142,14 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.status = "stopping";
     this.restartTimer?.cancel();
     this.restartTimer = undefined;
-    this.life?.cancelTimers();
+    this.incarnation?.cancelTimers();
     this.dropQueued(() => new ProcessError(`${this.id} was stopped`, this.id));
     if (!this.isBusy) this.finishStop();
     return promise;
   }
 
   createChild<M, S, C>(spec: ProcessSpec<M, S, C>, ctx: C, siblings: LinkedList<Child>): Process<M, S, C> {
-    return new Process(behaviorOfSpec(spec, ctx), this.surroundings, siblings);
+    return new Process(behaviorOfSpec(spec, ctx), this.environment, siblings);
   }
 
   private createRef(): ProcessRef<TMsg> {
@@ -163,7 +163,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
         requireDuration("timeout", timeout);
         const describeTimeout = () => `${id} did not answer within ${timeout}ms`;
         return this.asks.ask(
-          { clock: this.surroundings.clock, timeoutMs: timeout, describeTimeout },
+          { clock: this.environment.clock, timeoutMs: timeout, describeTimeout },
           (resolve, ask) => {
             if (!this.enqueue(build(resolve), ask)) ask.rejectWith(() => this.refusal());
           },
@@ -183,17 +183,17 @@ export class Process<TMsg, TState, TCtx> implements Child {
   private begin(): void {
     const { behavior } = this;
     this.restartTimer = undefined;
-    this.restarts?.begin(this.surroundings.clock.now().monoMs);
+    this.restarts?.begin(this.environment.clock.now().monoMs);
     this.status = "starting";
     this.isBusy = true;
     this.reporter?.started(behavior.name);
-    const born = new Life<TMsg, TState, TCtx>(this);
-    this.life = born;
+    const incarnation = new Incarnation<TMsg, TState, TCtx>(this);
+    this.incarnation = incarnation;
     attempt(
-      () => behavior.init(born.tools),
+      () => behavior.init(incarnation.tools),
       (state) => {
         this.isBusy = false;
-        born.state = { value: state };
+        incarnation.state = { value: state };
         if (this.stopping !== undefined) return this.finishStop();
         this.status = "running";
         this.reporter?.ready();
@@ -218,17 +218,17 @@ export class Process<TMsg, TState, TCtx> implements Child {
   }
 
   private takeTurn(): void {
-    const { life, behavior } = this;
+    const { incarnation, behavior } = this;
     this.isTurnQueued = false;
-    if (this.isBusy || this.status !== "running" || life?.state === undefined) return;
+    if (this.isBusy || this.status !== "running" || incarnation?.state === undefined) return;
     const item = this.mailbox.takeNext();
     if (item === undefined) return;
-    const { state } = life;
+    const { state } = incarnation;
     this.isBusy = true;
     const turn = this.reporter?.turnStarted(item.msg, item.seq);
     let next: TState | void | PromiseLike<TState | void>;
     try {
-      next = behavior.handle(state.value, item.msg, life.tools);
+      next = behavior.handle(state.value, item.msg, incarnation.tools);
     } catch (error) {
       this.failTurn(item, turn, error);
       return;
@@ -269,7 +269,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
       this.isDown = true;
       this.dropAll(() => new ProcessError(`${id} has failed`, id, { cause: error }));
     }
-    this.endCurrentLife({ type: "error", error }, () => {
+    this.endIncarnation({ type: "error", error }, () => {
       if (this.stopping !== undefined) this.finishStop();
       else if (decision?.kind === "restart") this.restartIn(decision.delayMs);
       else this.siblings?.remove(this);
@@ -279,14 +279,14 @@ export class Process<TMsg, TState, TCtx> implements Child {
   private decideRestart(): RestartDecision | undefined {
     const { supervision } = this.behavior;
     if (supervision.type === "none") return undefined;
-    const { random, clock } = this.surroundings;
+    const { random, clock } = this.environment;
     this.restarts ??= createRestartPolicy(supervision, random);
     return this.restarts.decide(clock.now().monoMs);
   }
 
   private restartIn(delayMs: number): void {
     if (delayMs > 0) {
-      this.restartTimer = startTimer(this.surroundings.clock, delayMs, { onDue: () => this.begin() });
+      this.restartTimer = startTimer(this.environment.clock, delayMs, { onDue: () => this.begin() });
       return;
     }
     // Restart in a separate promise job, so that other processes can run between a failure and the restart.
@@ -301,9 +301,9 @@ export class Process<TMsg, TState, TCtx> implements Child {
     });
   }
 
-  private endCurrentLife(reason: StopReason, done: () => void): void {
-    const ended = this.life;
-    this.life = undefined;
+  private endIncarnation(reason: StopReason, done: () => void): void {
+    const ended = this.incarnation;
+    this.incarnation = undefined;
     if (ended === undefined) return done();
     this.isBusy = true;
     ended.end(
@@ -330,7 +330,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     const { id } = this;
     const { reason, done } = this.stopping as Stopping;
     this.dropAll(() => new ProcessError(`${id} was stopped`, id));
-    this.endCurrentLife(reason, () => {
+    this.endIncarnation(reason, () => {
       this.status = "stopped";
       this.reporter?.stopped(reason);
       this.siblings?.remove(this);

@@ -3,7 +3,7 @@ import { emitQuietly, messageType } from "./events.ts";
 import type { ProcessId } from "./process-id.ts";
 import type { RestartDecision } from "./restart-policy.ts";
 import { reportDecision } from "./supervisor.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { ProcessEnvironment } from "./environment.ts";
 import type { EmitFn, MailboxPolicy, StopReason } from "./types.ts";
 
 /** The event fields of the message that is being handled. */
@@ -17,12 +17,12 @@ export class Reporter {
   // The fields use `declare` and assignment, which V8 runs faster than class fields.
   declare private readonly id: ProcessId;
   declare private readonly emit: EmitFn;
-  declare private readonly surroundings: Surroundings;
+  declare private readonly environment: ProcessEnvironment;
 
-  constructor(id: ProcessId, emit: EmitFn, surroundings: Surroundings) {
+  constructor(id: ProcessId, emit: EmitFn, environment: ProcessEnvironment) {
     this.id = id;
     this.emit = emit;
-    this.surroundings = surroundings;
+    this.environment = environment;
   }
 
   started(name: string): void {
@@ -55,13 +55,13 @@ export class Reporter {
 
   turnStarted(msg: unknown, seq: number): Turn {
     const msgType = messageType(msg);
-    const startedMs = this.surroundings.clock.now().monoMs;
+    const startedMs = this.environment.clock.now().monoMs;
     emitQuietly(this.emit, { type: "process:msg:start", id: this.id, msgType, seq, at: this.wallMs() });
     return { msgType, seq, startedMs };
   }
 
   turnEnded({ msgType, seq, startedMs }: Turn): void {
-    const durationMs = this.surroundings.clock.now().monoMs - startedMs;
+    const durationMs = this.environment.clock.now().monoMs - startedMs;
     emitQuietly(this.emit, { type: "process:msg:end", id: this.id, msgType, seq, durationMs });
   }
 
@@ -70,6 +70,6 @@ export class Reporter {
   }
 
   private wallMs(): number {
-    return this.surroundings.clock.now().wallMs;
+    return this.environment.clock.now().wallMs;
   }
 }

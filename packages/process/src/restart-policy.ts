@@ -19,7 +19,7 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
   const restartTimesMs: number[] = [];
   let attempt = 0;
   /** When the latest incarnation started or was due to start. Undefined for the first one. */
-  let bornMs: number | undefined;
+  let startedMs: number | undefined;
 
   function delayOf(attemptNumber: number, nowMs: number): number {
     let delayMs = 0;
@@ -31,7 +31,7 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
         delayMs *= 1 + ((random() * 2 - 1) * backoff.jitter) / 100;
     }
     // Wait at least 1 ms if the process failed within 1 ms of starting, or it could restart forever without time passing.
-    const leastMs = bornMs !== undefined && nowMs - bornMs < 1 ? 1 : 0;
+    const leastMs = startedMs !== undefined && nowMs - startedMs < 1 ? 1 : 0;
     return Math.max(Math.round(delayMs), leastMs);
   }
 
@@ -46,14 +46,14 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
         restartTimesMs.push(nowMs);
       }
       // A process that ran for longer than the maximum delay has recovered, so reset the backoff.
-      if (bornMs !== undefined && nowMs - bornMs > (backoff?.max ?? 0)) attempt = 0;
+      if (startedMs !== undefined && nowMs - startedMs > (backoff?.max ?? 0)) attempt = 0;
       attempt++;
       const delayMs = delayOf(attempt, nowMs);
-      bornMs = nowMs + delayMs;
+      startedMs = nowMs + delayMs;
       return { kind: "restart", attempt, delayMs };
     },
     begin(nowMs) {
-      bornMs = nowMs;
+      startedMs = nowMs;
     },
   };
 }

@@ -6,8 +6,8 @@ import { LinkedList } from "./linked-list.ts";
 import { ProcessError } from "./process-errors.ts";
 import { createProcessCounter, createProcessId, processCounterOf } from "./process-id.ts";
 import { Process } from "./process.ts";
-import type { Child } from "./life.ts";
-import { Surroundings } from "./surroundings.ts";
+import type { Child } from "./incarnation.ts";
+import { ProcessEnvironment } from "./environment.ts";
 import type {
   HandlerSpec,
   ProcessRef,
@@ -58,8 +58,8 @@ export function spawn<TMsg, TState, TCtx = unknown>(
   options?: Omit<SupervisorOptions, "clock">,
 ): ProcessRef<TMsg> {
   requireClock("clock", clock);
-  const surroundings = new Surroundings({ ...options, clock }, processCounterOf(clock));
-  const process = new Process(behaviorOfSpec(spec, ctx), surroundings, undefined);
+  const environment = new ProcessEnvironment({ ...options, clock }, processCounterOf(clock));
+  const process = new Process(behaviorOfSpec(spec, ctx), environment, undefined);
   process.start();
   return process.ref;
 }
@@ -67,7 +67,7 @@ export function spawn<TMsg, TState, TCtx = unknown>(
 /** A supervisor for processes with a state. */
 export function createRootSupervisor(options: RootSupervisorOptions): RootSupervisor {
   requireClock("options.clock", options?.clock);
-  const nursery = createNursery(new Surroundings(options, createProcessCounter()));
+  const nursery = createNursery(new ProcessEnvironment(options, createProcessCounter()));
   return {
     spawn: (spec, ctx) => nursery.start(behaviorOfSpec(spec, ctx)),
     stop: nursery.stop,
@@ -77,7 +77,7 @@ export function createRootSupervisor(options: RootSupervisorOptions): RootSuperv
 /** A supervisor for processes that are little more than a message handler. */
 export function createSupervisor(options: SupervisorOptions = {}): HandlerSupervisor {
   if (options.clock !== undefined) requireClock("options.clock", options.clock);
-  const nursery = createNursery(new Surroundings(options, createProcessCounter()));
+  const nursery = createNursery(new ProcessEnvironment(options, createProcessCounter()));
   function spawnEither(spec: HandlerSpec<never> | ProcessSpec<never, unknown>, ctx?: unknown) {
     requireSpec(spec);
     const isFull = spec.init !== undefined && spec.handle.length >= 2;
@@ -89,7 +89,7 @@ export function createSupervisor(options: SupervisorOptions = {}): HandlerSuperv
 }
 
 /** Processes that are stopped together. */
-function createNursery(surroundings: Surroundings) {
+function createNursery(environment: ProcessEnvironment) {
   const children = new LinkedList<Child>();
   /** Set before any process is stopped, because an `onStop` may run before `stopped` is assigned. */
   let isClosed = false;
@@ -98,7 +98,7 @@ function createNursery(surroundings: Surroundings) {
     start: <TMsg, TState, TCtx>(behavior: Behavior<TMsg, TState, TCtx>): ProcessRef<TMsg> => {
       if (isClosed)
         throw new ProcessError("The supervisor is stopped: it cannot spawn", createProcessId(behavior.name));
-      const process = new Process(behavior, surroundings, children);
+      const process = new Process(behavior, environment, children);
       process.start();
       return process.ref;
     },

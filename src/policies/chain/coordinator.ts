@@ -7,11 +7,11 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { createRevisions, type Revisions } from "../../replication/quorum/revisions.ts";
 import { isValue } from "../../storage/store/stored-value.ts";
 import { tombstoneForMiss } from "../bury.ts";
-import { noRoomError, requireFit } from "../capacity.ts";
+import { noCapacityError, requireFit } from "../capacity.ts";
 import type { Found, PolicyNode } from "../policy.ts";
 import { type Coordinator, operationsOf } from "../coordinator.ts";
 import type { EndOf } from "../touches.ts";
-import type { Held } from "./messages.ts";
+import type { KeyStatus } from "./messages.ts";
 import type { Choose, Requests } from "./requests.ts";
 
 const tail: Choose = (chain) => chain.at(-1) as string;
@@ -148,19 +148,19 @@ class ChainCoordinator implements Coordinator {
     operation: Operation,
     kind: "get" | "version",
     value: string | null,
-  ): Promise<Held[]> {
+  ): Promise<KeyStatus[]> {
     const { key } = operation;
     requireFit(this.kit.store, operation, value);
     const answers = await this.requests.ask(operation, kind, this.nearest(key));
-    const lacksRoom = ({ isFull, record }: Held): boolean =>
+    const lacksCapacity = ({ isFull, record }: KeyStatus): boolean =>
       isFull && (record === null || isLarger({ key, value }, record));
-    if (value !== null && answers.some(lacksRoom)) throw noRoomError(operation);
+    if (value !== null && answers.some(lacksCapacity)) throw noCapacityError(operation);
     return answers;
   }
 }
 
 /** Picks the response with the newest record. If none has a record, picks the one with the lowest forgotten counter. */
-function newestOf(answers: readonly Held[]): Held {
+function newestOf(answers: readonly KeyStatus[]): KeyStatus {
   return answers.reduce((best, each) => {
     if (best.record === null) return each.record !== null || each.counter < best.counter ? each : best;
     if (each.record === null || isNewer(best.record, each.record)) return best;

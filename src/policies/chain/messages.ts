@@ -11,7 +11,7 @@ export function chainOf(placement: Placement, key: string): readonly string[] {
 }
 
 /** A replica's state of one key, as it reports it to a coordinator. */
-export interface Held {
+export interface KeyStatus {
   /** The replica's record. A response to `version` includes it only if the replica is full. */
   readonly record: CacheRecord | null;
   /** Whether the record is known to be committed. True if there is no record. */
@@ -23,11 +23,11 @@ export interface Held {
   readonly isWhole: boolean;
 }
 
-export function writeHeld({ counter, isCommitted, isFull, isWhole }: Held): Json {
+export function writeStatus({ counter, isCommitted, isFull, isWhole }: KeyStatus): Json {
   return [counter, Number(isCommitted), Number(isFull), Number(isWhole)];
 }
 
-export function readHeld(reply: ReplyMessage | null): Held | null {
+export function readStatus(reply: ReplyMessage | null): KeyStatus | null {
   if (reply?.type !== "policy-reply") return null;
   const [counter, committed, full, whole] = itemsOf(reply.body);
   return isCount(counter)
@@ -42,7 +42,7 @@ export function readHeld(reply: ReplyMessage | null): Held | null {
 }
 
 /** A write that is passing through the chain. */
-export interface Write {
+export interface ChainWrite {
   /** The coordinator, its incarnation, and the number of its request. */
   readonly origin: string;
   readonly incarnation: number;
@@ -53,11 +53,11 @@ export interface Write {
   readonly isSame: boolean;
 }
 
-export function writeWrite({ origin, incarnation, request, isSame, passed }: Write): Json {
+export function encodeWrite({ origin, incarnation, request, isSame, passed }: ChainWrite): Json {
   return [origin, incarnation, request, Number(isSame), ...passed];
 }
 
-export function readWrite(body: Json): Write | null {
+export function decodeWrite(body: Json): ChainWrite | null {
   const [origin, incarnation, request, same, ...passed] = itemsOf(body);
   return typeof origin === "string" && isCount(incarnation) && isCount(request) && passed.every(isCount)
     ? { origin, incarnation, request, passed, isSame: same === 1 }

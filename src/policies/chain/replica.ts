@@ -6,7 +6,15 @@ import { compareVersions, formatVersion } from "../../base/version.ts";
 import { isCount, replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { Leases } from "./leases.ts";
-import { chainOf, type Held, itemsOf, readWrite, type Write, writeHeld, writeWrite } from "./messages.ts";
+import {
+  chainOf,
+  type KeyStatus,
+  itemsOf,
+  decodeWrite,
+  type ChainWrite,
+  writeStatus,
+  encodeWrite,
+} from "./messages.ts";
 import type { Requests } from "./requests.ts";
 import { createStateTransfer } from "./state-transfer.ts";
 
@@ -52,7 +60,7 @@ class ChainReplica implements Replica {
       const incarnation = from === self ? rpc.incarnation : message.incarnation;
       this.take(record, { origin: from, incarnation, request: message.request, passed: [], isSame: true });
     } else if (kind === "pass" && record !== null) {
-      const write = readWrite(body);
+      const write = decodeWrite(body);
       if (write !== null) this.take(record, write);
     }
     return null;
@@ -79,7 +87,7 @@ class ChainReplica implements Replica {
     return isAllowed;
   }
 
-  private heldOf({ kind, key }: PolicyRequest): Held {
+  private statusOf({ kind, key }: PolicyRequest): KeyStatus {
     const { store } = this.kit;
     const held = store.get(key);
     const isFull = store.isFull(held);
@@ -99,18 +107,18 @@ class ChainReplica implements Replica {
     // A request from another epoch may have been sent to the wrong replicas.
     if (request.body !== membership.epoch || !this.mayVote(request.key)) return null;
     if (membership.configuration.previous !== null || leases.isHeld()) {
-      const held = this.heldOf(request);
-      return replyTo(kit, request, writeHeld(held), held.record);
+      const held = this.statusOf(request);
+      return replyTo(kit, request, writeStatus(held), held.record);
     }
     const reply = messages.answerLater(from, request);
     leases.wait(() => {
-      const held = this.heldOf(request);
-      if (this.mayVote(request.key)) reply(writeHeld(held), held.record);
+      const held = this.statusOf(request);
+      if (this.mayVote(request.key)) reply(writeStatus(held), held.record);
     });
     return null;
   }
 
-  private take(record: CacheRecord, write: Write): void {
+  private take(record: CacheRecord, write: ChainWrite): void {
     const { membership, self, messages, store } = this.kit;
     const { key } = record;
     if (chainOf(membership, key)[write.passed.length] !== self || !this.mayVote(key)) return;
@@ -126,7 +134,7 @@ class ChainReplica implements Replica {
   }
 
   /** Forwards this node's current record. Forwarding an older one could resurrect it after its tombstone is collected. */
-  private passOn({ key, version }: CacheRecord, write: Write): void {
+  private passOn({ key, version }: CacheRecord, write: ChainWrite): void {
     const { hooks, self, membership, store, rpc, messages } = this.kit;
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
@@ -141,10 +149,14 @@ class ChainReplica implements Replica {
     const passed = [...write.passed, rpc.incarnation];
     const next = chain[passed.length];
     if (next === undefined) this.acknowledge(key, isSame ? formatVersion(record.version) : null, write);
-    else messages.send(next, { kind: "pass", key, record, body: writeWrite({ ...write, passed, isSame }) });
+    else messages.send(next, { kind: "pass", key, record, body: encodeWrite({ ...write, passed, isSame }) });
   }
 
-  private acknowledge(key: string, version: string | null, { origin, incarnation, request }: Write): void {
+  private acknowledge(
+    key: string,
+    version: string | null,
+    { origin, incarnation, request }: ChainWrite,
+  ): void {
     const { messages, membership, self } = this.kit;
     if (version !== null) this.noteCommitted(key, version);
     messages.send(origin, { kind: "commit", key, body: [version, incarnation, request] });

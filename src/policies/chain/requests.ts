@@ -6,7 +6,7 @@ import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import { fullError } from "../capacity.ts";
-import { chainOf, type Held, readHeld } from "./messages.ts";
+import { chainOf, type KeyStatus, readStatus } from "./messages.ts";
 import type { Probes } from "./probes.ts";
 
 const NO_LEASE = "; a replica may be waiting for its lease, which needs a majority of the members";
@@ -22,7 +22,11 @@ export interface Requests {
    * Reads from the replica that `choose` picks, or from all. Uses a majority during a membership change, or if the chosen replica
    * has not finished its state transfer.
    */
-  readonly ask: (operation: Operation, kind: "get" | "version", choose: Choose | "all") => Promise<Held[]>;
+  readonly ask: (
+    operation: Operation,
+    kind: "get" | "version",
+    choose: Choose | "all",
+  ) => Promise<KeyStatus[]>;
   /** Resolves when all replicas hold the record or a newer one. */
   readonly commit: (operation: Operation, record: CacheRecord) => Promise<void>;
   /** Called when the tail has acknowledged a write of this node, or a full replica has rejected it. */
@@ -60,14 +64,14 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
           targets,
           needed,
           request: requestOf(kind, key, null),
-          refuses: (reply) => readHeld(reply) === null,
+          refuses: (reply) => readStatus(reply) === null,
         });
         call.diagnosis = diagnose(key, call.targets, NO_LEASE);
         if ((await unlessMoved(call, call.ended)) !== "complete") continue;
-        const answers = call.replies.flatMap((reply) => readHeld(reply) ?? []);
+        const answers = call.replies.flatMap((reply) => readStatus(reply) ?? []);
         if (isChanging && kind === "get") {
           // A new replica may not know yet what the old ones have forgotten.
-          const counter = call.leastOf((reply) => readHeld(reply)?.counter ?? 0);
+          const counter = call.leastOf((reply) => readStatus(reply)?.counter ?? 0);
           return answers.map((held) => ({ ...held, counter }));
         }
         if (choose === "all" || needsMajority || answers.every(({ isWhole }) => isWhole)) return answers;

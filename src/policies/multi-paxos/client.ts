@@ -9,8 +9,8 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { lostSight } from "../register/lost-sight.ts";
-import { noRoomError, requireFit } from "../capacity.ts";
+import { unknownOutcomeError } from "../register/unknown-outcome.ts";
+import { noCapacityError, requireFit } from "../capacity.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { createPuts, type Put } from "../register/puts.ts";
 import { createTurns, type Turns } from "../register/turns.ts";
@@ -22,7 +22,7 @@ import { sequenceAfter } from "./sessions.ts";
 import { runTransactions, type TransactionHost } from "./transactions.ts";
 import type { PolicyTransactions } from "../transaction.ts";
 
-interface Changed<Outcome> {
+interface ChangeResult<Outcome> {
   readonly result: Outcome;
   /** Null if nothing was written. */
   readonly version: Version | null;
@@ -78,7 +78,7 @@ export class Client implements TransactionHost {
    * A read-modify-write, retried until the key is unchanged. The version that `decide` gets is not the version of the write, but for an
    * `update` it is above the versions of all earlier writes.
    */
-  async change<Outcome>(operation: Operation, decide: Decide<Outcome>): Promise<Changed<Outcome>> {
+  async change<Outcome>(operation: Operation, decide: Decide<Outcome>): Promise<ChangeResult<Outcome>> {
     const { store } = this.kit;
     const turn = this.turns.take(operation);
     if (turn !== null) await turn;
@@ -160,13 +160,13 @@ export class Client implements TransactionHost {
       function done(result: Result, { termCount }: Request): void {
         isPending = false;
         if (result.outcome === "disk-full") return reject(diskFullError(command));
-        if (result.outcome === "unknown") return reject(lostSight(operation));
+        if (result.outcome === "unknown") return reject(unknownOutcomeError(operation));
         if (result.outcome === "full" && termCount > 1) {
-          const message = `${noRoomError(operation).message}. An earlier leader may have kept the write`;
+          const message = `${noCapacityError(operation).message}. An earlier leader may have kept the write`;
           return reject(new IndeterminateError(message, null));
         }
         if (result.outcome !== "written") operation.mayHaveHappened = false;
-        if (result.outcome === "full") reject(noRoomError(operation));
+        if (result.outcome === "full") reject(noCapacityError(operation));
         else resolve(result);
       }
       const setBackMs = command.value === null ? 0 : this.kit.ttl.setBackMs();

@@ -18,7 +18,7 @@ import type { Json } from "../../base/messages.ts";
 import { listOf } from "./commands.ts";
 
 /** One record of an entry. `back` is its offset from the entry's position, because short numbers serialize faster. */
-type Row = readonly [
+type EntryRow = readonly [
   key: string,
   value: string | null,
   expireAfterMs: number,
@@ -28,7 +28,7 @@ type Row = readonly [
   incarnation: number,
   changes?: readonly Version[],
 ];
-type Content = readonly [epoch: number, sinceMs: number, rows: readonly Row[]];
+type EntryContent = readonly [epoch: number, sinceMs: number, rows: readonly EntryRow[]];
 
 /** The number of epochs in one membership change. An entry older than that may have been superseded in groups that no longer exist. */
 const CHANGE_EPOCHS = 2;
@@ -47,7 +47,7 @@ export function entryOf(
   const { self, incarnation, membership, ttl } = kit;
   const { counter } = (records.at(-1) as CacheRecord).version;
   const nowMs = ttl.nowMs();
-  const rows: Row[] = [];
+  const rows: EntryRow[] = [];
   for (const { key, value, expireAtMs, operation, version, changes } of records) {
     if (key === LOG_KEY) continue;
     const [afterMs, back] = [expireAtMs - nowMs, counter - version.counter];
@@ -60,18 +60,18 @@ export function entryOf(
   return {
     key: LOG_KEY,
     version: { counter, node: self, incarnation },
-    value: JSON.stringify([finalEpochOf(membership.configuration), nowMs, rows] satisfies Content),
+    value: JSON.stringify([finalEpochOf(membership.configuration), nowMs, rows] satisfies EntryContent),
     expireAtMs: nowMs + FOREVER_MS,
     operation: ENTRY[kind],
   };
 }
 
 /** The value comes from a peer. A malformed one counts as an entry without records, on every replica alike. */
-function readContent(value: string): Content {
+function readContent(value: string): EntryContent {
   try {
     const [epoch, sinceMs, rows] = JSON.parse(value) as Json[];
     if (isCount(epoch) && typeof sinceMs === "number" && Array.isArray(rows) && rows.every(isRow))
-      return [epoch, sinceMs, rows as Row[]];
+      return [epoch, sinceMs, rows as EntryRow[]];
   } catch {
     // The value is not a JSON array.
   }
@@ -126,19 +126,19 @@ export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
  * The position of the last entry, if it is large and the whole quorum has applied it; otherwise null. Its records exist only because the
  * entry was committed in its own term, and now a quorum holds them all. So they are committed, and need not be appended again.
  */
-export function finishedPosition(kit: PolicyKit, votes: ReadonlyMap<string, Vote>): number | null {
+export function finishedPosition(kit: PolicyKit, votes: ReadonlyMap<string, ElectionVote>): number | null {
   const { last } = tailOf(kit);
   for (const [node, { body }] of votes) if (node !== kit.self && body["applied"] !== last) return null;
   return hasLog(kit) && largeEntryOf(kit)?.isApplied === true ? last : null;
 }
 
-interface Vote {
+interface ElectionVote {
   readonly body: { readonly [name: string]: Json };
   readonly record: CacheRecord | null;
 }
 
 /** Returns the records that a new leader must append again before anything else, given the votes of a quorum. */
-export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, Vote>): CacheRecord[] {
+export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, ElectionVote>): CacheRecord[] {
   let { entry, last } = tailOf(kit);
   for (const [node, { body, record }] of votes) {
     if (node === kit.self) continue;

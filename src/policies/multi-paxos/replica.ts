@@ -42,7 +42,7 @@ export interface ReplicaParts {
   readonly Log: typeof Log;
 }
 
-type Reply = (body: Json, record?: CacheRecord | null) => void;
+type SendReply = (body: Json, record?: CacheRecord | null) => void;
 
 interface Campaign {
   readonly beganMs: number;
@@ -54,7 +54,7 @@ interface Campaign {
 }
 
 /** Describes an election that a leader has started by stepping down. */
-interface Handover {
+interface LeadershipTransfer {
   readonly endedTerm: number;
   /** The candidate is that leader itself, and its store has every committed record. */
   readonly isRecovered?: boolean;
@@ -125,7 +125,7 @@ export class Replica {
   // Follower
 
   /** AppendEntries (§3.5). A `recover` request follows the same rules, and its response carries this node's record of the key. */
-  private handleAppend(from: string, term: number, request: PolicyRequest, reply: Reply): void {
+  private handleAppend(from: string, term: number, request: PolicyRequest, reply: SendReply): void {
     const { kind, key, records } = request;
     const { growth, kit } = this.group;
     if (this.isStale(term)) return reply({ term: this.term });
@@ -213,7 +213,7 @@ export class Replica {
   }
 
   /** RequestVote (§3.4). There is no election restriction (§3.6.1), because the winner recovers from a quorum: see `recovery.ts`. */
-  private handleVote(candidate: string, term: number, endedTerm: Json | undefined, reply: Reply): void {
+  private handleVote(candidate: string, term: number, endedTerm: Json | undefined, reply: SendReply): void {
     const { kit, commits, pace } = this.group;
     if (this.isStale(term) || this.hasVotedForAnother(candidate, term)) return reply({ term: this.term });
     if (this.isBoundByLease(candidate, endedTerm)) return;
@@ -280,18 +280,18 @@ export class Replica {
   }
 
   /** Persists the term before requesting votes, so that a node with a broken disk deposes no leader. */
-  private becomeCandidate(term: number, handover?: Handover): void {
+  private becomeCandidate(term: number, transfer?: LeadershipTransfer): void {
     const campaign = this.beginCampaign();
     this.campaignTermMax = Math.max(this.campaignTermMax, term);
     campaign.persistTerm = () =>
-      this.group.kit.keepPromise(startOf(term), () => this.requestVotes(campaign, term, handover));
+      this.group.kit.keepPromise(startOf(term), () => this.requestVotes(campaign, term, transfer));
     campaign.persistTerm();
   }
 
-  private requestVotes(campaign: Campaign, term: number, handover: Handover | undefined): void {
+  private requestVotes(campaign: Campaign, term: number, transfer: LeadershipTransfer | undefined): void {
     const { group } = this;
     const { self, timing, random, hooks } = group.kit;
-    const { endedTerm = null, isRecovered = false } = handover ?? {};
+    const { endedTerm = null, isRecovered = false } = transfer ?? {};
     if (this.campaign !== campaign || campaign.round !== null || this.isBoundByLease(self, endedTerm)) return;
     if (term <= this.term || term <= this.votedInTerm)
       return failInvariant(

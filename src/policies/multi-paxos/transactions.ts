@@ -8,8 +8,8 @@ import { appended } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { noRoomError } from "../capacity.ts";
-import { lostSight } from "../register/lost-sight.ts";
+import { noCapacityError } from "../capacity.ts";
+import { unknownOutcomeError } from "../register/unknown-outcome.ts";
 import type { Turns } from "../register/turns.ts";
 import { type Access, DECLINED, type PolicyTransaction } from "../transaction.ts";
 import { baseOf, type Command, hasSession, isWrite, type Result } from "./commands.ts";
@@ -224,9 +224,9 @@ class Run {
   private refuse({ outcome }: Result, request: Request, isInDoubt: boolean): void {
     const { key, parts } = request.command;
     this.transaction.mayHaveHappened = isInDoubt;
-    if (!isInDoubt) return this.end(outcome === "full" ? noRoomError({ key }) : DECLINED);
+    if (!isInDoubt) return this.end(outcome === "full" ? noCapacityError({ key }) : DECLINED);
     if (parts === undefined || outcome === "full" || outcome === "unknown" || !this.transaction.isSerial)
-      return this.end(lostSight({ key }));
+      return this.end(unknownOutcomeError({ key }));
     this.left = parts.map((part) => ({ ...part, firstTerm: request.command.firstTerm ?? request.lastTerm }));
     this.submit(this.left.shift() as Command, request);
   }
@@ -235,7 +235,7 @@ class Run {
   private takePart({ outcome, record }: Result, request: Request): void {
     const { kind, key, base } = request.command;
     const isAsAssumed = kind === "read" ? base === null || base === baseOf(record) : outcome === "written";
-    if (!isAsAssumed) return this.end(lostSight({ key }));
+    if (!isAsAssumed) return this.end(unknownOutcomeError({ key }));
     const next = this.left?.shift();
     if (next === undefined) this.acknowledge();
     else this.submit(next, request);

@@ -1,12 +1,12 @@
 import { type Content, isLarger } from "../../base/records/record-bytes.ts";
 import type { Operation } from "../../replication/operation.ts";
-import { noRoomError } from "../capacity.ts";
+import { noCapacityError } from "../capacity.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 import { readAnswer } from "./messages.ts";
 
 /** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
-export function requireRoom(operation: Operation, quorumCall: QuorumCall, value: Content["value"]): void {
+export function requireCapacity(operation: Operation, quorumCall: QuorumCall, value: Content["value"]): void {
   if (operation.mayHaveHappened || value === null) return;
   const isUseless = (reply: ReplyMessage): boolean => {
     const answer = readAnswer(reply);
@@ -15,11 +15,11 @@ export function requireRoom(operation: Operation, quorumCall: QuorumCall, value:
     if (record === null) return answer.isFull;
     return answer.isShort === true && isLarger({ key: operation.key, value }, record);
   };
-  if (quorumCall.isBlockedBy(isUseless)) throw noRoomError(operation);
+  if (quorumCall.isBlockedBy(isUseless)) throw noCapacityError(operation);
 }
 
 /** Whether the replicas that just voted may be too full for a larger record. If so, the next change must prepare first. */
-export function isShortOfRoom({ gather }: Pick<Operation, "gather">): boolean {
+export function isCapacityShort({ gather }: Pick<Operation, "gather">): boolean {
   const isShort = (reply: ReplyMessage): boolean => {
     const answer = readAnswer(reply);
     return answer?.outcome === "accepts" && answer.isShort === true;

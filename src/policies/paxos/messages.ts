@@ -11,7 +11,7 @@ import { lastChange } from "../../base/record-changes.ts";
  * - `accept`: vote for the record, whose version is its ballot. If the body has a version, the record keeps that version's expiry
  *   time, which the acceptor may know more precisely.
  */
-export type AskKind = "look" | "prepare" | "accept";
+export type PaxosRequestKind = "look" | "prepare" | "accept";
 
 export type PaxosReply =
   /** The response to a `look` or a successful `prepare`. The message carries the record, if there is one. */

@@ -55,7 +55,7 @@ export function createOwnRecords(
   }
 
   /** Forgets all records if the wall clock was set back, because only the replicas know their corrected expiry times. */
-  function heedClock(): void {
+  function clearIfClockSetBack(): void {
     const { wallMs, monoMs } = clock.now();
     const leadMs = wallMs - monoMs;
     if (leadMs < wallLeadMs - STEP_BACK_MS) {
@@ -78,13 +78,13 @@ export function createOwnRecords(
 
   return {
     put(record) {
-      heedClock();
+      clearIfClockSetBack();
       const { key, value, version } = record;
       if (heldAs(key, version) !== undefined) versions.put(key, version);
       else if ((value?.length ?? 0) <= charactersMax) records.put(key, record);
     },
     take(key) {
-      heedClock();
+      clearIfClockSetBack();
       const record = decided(key);
       if (record === undefined) return null;
       const ballot = nextBallot(record.version);

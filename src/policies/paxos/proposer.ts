@@ -16,7 +16,7 @@ import { newestRecord } from "../../replication/quorum/newest-answer.ts";
 import { pause } from "../../base/timers.ts";
 import type { Json } from "../../base/messages.ts";
 import type { Ballots } from "./ballots.ts";
-import { type AskKind, readAnswer, saidIn } from "./messages.ts";
+import { type PaxosRequestKind, readAnswer, saidIn } from "./messages.ts";
 import { isFull } from "./capacity.ts";
 import { isVoteFor } from "./votes.ts";
 
@@ -69,7 +69,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
 
   async function ask(
     operation: Operation,
-    kind: AskKind,
+    kind: PaxosRequestKind,
     record: CacheRecord | null,
     body: Json,
     granted?: Granted,

@@ -18,8 +18,8 @@ import { sameChanges, touchOf } from "../../base/record-changes.ts";
 import type { Next, OwnRecords } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Proposer, MajorityAnswer } from "./proposer.ts";
-import { isShortOfRoom, requireRoom } from "./capacity.ts";
-import { lostSight } from "../register/lost-sight.ts";
+import { isCapacityShort, requireCapacity } from "./capacity.ts";
+import { unknownOutcomeError } from "../register/unknown-outcome.ts";
 import { createTurns, type Turns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { isVoteFor } from "./votes.ts";
@@ -76,7 +76,10 @@ class PaxosRegister implements Register {
     if (answer.isDecided) return answer;
     const record = await this.change(
       operation,
-      (held) => ({ next: null, result: held !== null && this.isOver(held) ? ended(held, operation) : held }),
+      (held) => ({
+        next: null,
+        result: held !== null && this.isExpiredOrEvicted(held) ? tombstoneFor(held, operation) : held,
+      }),
       async () => {
         const seen = await this.lookAndHelp(operation);
         return seen.isDecided ? { result: seen.record } : null;
@@ -108,7 +111,7 @@ class PaxosRegister implements Register {
       if (prepared === null) continue;
       const { ballot, record } = prepared;
       const made = this.parts.attemptIn(record, attempts);
-      if (made === "unknown") throw lostSight(operation);
+      if (made === "unknown") throw unknownOutcomeError(operation);
       if (made !== null) hooks.sometimes("changed-already");
       const change: Change<Result> =
         made === null ? decide(record, ballot) : { next: null, result: made.result };
@@ -118,7 +121,7 @@ class PaxosRegister implements Register {
       if (next !== null) {
         if ("quorumCall" in prepared) {
           requireFit(store, operation, next.value);
-          requireRoom(operation, prepared.quorumCall, next.value);
+          requireCapacity(operation, prepared.quorumCall, next.value);
         } else if (guess !== null && !store.hasRoomFor({ key, value: next.value })) {
           // Fall back to the prepare phase, in which replicas report their free capacity.
           guess = null;
@@ -133,11 +136,11 @@ class PaxosRegister implements Register {
       } else {
         // The client will be told that nothing changed, so an earlier attempt that a replica has kept must be superseded.
         const isOpen = made === null && attempts.length > 0;
-        const hasEnded = made === null && record !== null && this.isOver(record);
+        const hasEnded = made === null && record !== null && this.isExpiredOrEvicted(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
         // Propose the same record again, keeping its original author.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
-        if (hasEnded) same = ended(record, operation);
+        if (hasEnded) same = tombstoneFor(record, operation);
         keepsEnd = !hasEnded;
         const changes = record === null ? undefined : sameChanges(record);
         proposed = { ...same, version: ballot, ...(changes && { changes }) };
@@ -147,7 +150,7 @@ class PaxosRegister implements Register {
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
         const isFlushed = membership.isFlushed(key, operation.gather?.epoch ?? 0);
         // If the clock was set back meanwhile, the expiry time in `proposed` is too late, so do not remember it.
-        if (!isFlushed && !isShortOfRoom(operation) && ttl.setBackMs() === backMs) this.own.put(proposed);
+        if (!isFlushed && !isCapacityShort(operation) && ttl.setBackMs() === backMs) this.own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }
@@ -174,7 +177,7 @@ class PaxosRegister implements Register {
   }
 
   /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */
-  private isOver(record: CacheRecord): boolean {
+  private isExpiredOrEvicted(record: CacheRecord): boolean {
     const { store, ttl } = this.kit;
     return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
@@ -185,7 +188,7 @@ class PaxosRegister implements Register {
     const answer = await this.proposer.look(operation);
     const { isDecided, quorumCall, record } = answer;
     if (record === null) return answer;
-    if (this.isOver(record)) {
+    if (this.isExpiredOrEvicted(record)) {
       hooks.sometimes("expired-read");
       return { ...answer, isDecided: false };
     }
@@ -201,6 +204,6 @@ class PaxosRegister implements Register {
  * Returns the tombstone that replaces an expired record. Without it, a node with a slower clock or an earlier read could still
  * build on the value after another node has reported a miss.
  */
-function ended(record: CacheRecord, { startedMs, number }: Operation): CacheRecord {
+function tombstoneFor(record: CacheRecord, { startedMs, number }: Operation): CacheRecord {
   return { ...record, value: null, expireAtMs: startedMs, operation: number };
 }

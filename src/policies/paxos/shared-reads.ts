@@ -18,7 +18,7 @@ interface Reader<Answer> {
 }
 
 /** The reads of one key. */
-interface Line<Answer> {
+interface ReadQueue<Answer> {
   /** The number of requests in flight. */
   asking: number;
   waiting: Reader<Answer>[];
@@ -37,10 +37,10 @@ export function createSharedReads<Answer>(
   hooks: Pick<Hooks, "holds"> = {},
 ): (operation: Operation) => Promise<Answer> {
   const timers = inBackground(clock);
-  const lines = new Map<string, Line<Answer>>();
+  const lines = new Map<string, ReadQueue<Answer>>();
   hooks.holds?.("keys that are being read", () => lines.size);
 
-  function wait(operation: Operation, line: Line<Answer>): Promise<Answer> {
+  function wait(operation: Operation, line: ReadQueue<Answer>): Promise<Answer> {
     line.patience ??= after(timers, patienceMs, () => askForAll(operation.key, line));
     return new Promise((resolve, reject) => {
       const reader: Reader<Answer> = { operation, resolve, reject };
@@ -52,7 +52,7 @@ export function createSharedReads<Answer>(
   }
 
   /** Lets the first waiting reader send a request on behalf of all of them. */
-  function askForAll(key: string, line: Line<Answer>): void {
+  function askForAll(key: string, line: ReadQueue<Answer>): void {
     line.patience?.cancel();
     line.patience = null;
     const readers = line.waiting.filter(({ operation }) => operation !== null);
@@ -65,7 +65,7 @@ export function createSharedReads<Answer>(
 
   async function askFor(
     operation: Operation,
-    line: Line<Answer>,
+    line: ReadQueue<Answer>,
     others: readonly Reader<Answer>[],
   ): Promise<Answer> {
     let isOver = false;
@@ -98,7 +98,7 @@ export function createSharedReads<Answer>(
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);
-    const first: Line<Answer> = { asking: 0, waiting: [], patience: null };
+    const first: ReadQueue<Answer> = { asking: 0, waiting: [], patience: null };
     lines.set(operation.key, first);
     return askFor(operation, first, []);
   };

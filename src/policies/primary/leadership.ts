@@ -213,7 +213,7 @@ class KeyLeadership implements Leadership {
   private stateOf(key: string): KeyState {
     let state = this.known(key);
     if (state === undefined) {
-      if (this.keys.size >= this.clearAt) this.clearAway();
+      if (this.keys.size >= this.clearAt) this.discardIdleKeys();
       state = { heard: 0, lead: null, retired: null, takeover: null, move: this.lastMove };
       this.keys.set(key, state);
     }
@@ -221,7 +221,7 @@ class KeyLeadership implements Leadership {
   }
 
   /** Discards the state of idle keys that no longer have a record. */
-  private clearAway(): void {
+  private discardIdleKeys(): void {
     // Bypass the store, which would count each lookup as a use of the key.
     const { records } = this.kit.state.deref();
     for (const key of this.keys.keys()) {
@@ -288,21 +288,27 @@ class KeyLeadership implements Leadership {
       this.hear(key, refusedIn);
       over();
     } else if (!isLeading) state.takeover = null;
-    else if (newest === null || !this.isNews(newest)) this.begun(takeover, floor, isHandedOver, over);
+    else if (newest === null || !this.isNewerThanStored(newest))
+      this.startLeading(takeover, floor, isHandedOver, over);
     else {
       this.kit.keep(newest, (end) => {
         if (this.known(key)?.takeover !== takeover) return;
-        if (end === "kept") this.begun(takeover, floor, isHandedOver, over);
+        if (end === "kept") this.startLeading(takeover, floor, isHandedOver, over);
         else state.takeover = null;
       });
     }
   }
 
-  private isNews({ key, version }: CacheRecord): boolean {
+  private isNewerThanStored({ key, version }: CacheRecord): boolean {
     return compareMaybeVersions(version, this.kit.store.get(key)?.version ?? null) > 0;
   }
 
-  private begun({ key, epoch }: Takeover, floor: number, isHandedOver: boolean, over: () => void): void {
+  private startLeading(
+    { key, epoch }: Takeover,
+    floor: number,
+    isHandedOver: boolean,
+    over: () => void,
+  ): void {
     const state = this.stateOf(key);
     if (this.epochHeard(key) <= epoch) {
       const first = Math.max(counterAt(epoch), floor);

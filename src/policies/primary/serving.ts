@@ -22,7 +22,7 @@ import type { WriteStream } from "./stream.ts";
 /** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
 export type Serve = (from: string, request: PolicyRequest, kind: AskKind, asked: Ask) => PolicyReply | null;
 
-type Write = Exclude<AskKind, "get">;
+type WriteKind = Exclude<AskKind, "get">;
 
 type Differs = Extract<PrimaryReply, { readonly outcome: "done" | "differs" }>;
 
@@ -75,7 +75,7 @@ class Primary {
       if (known === "over") return null;
       // Redirect even if this node leads the key again, because the sender has turned to another node meanwhile.
       if (known === "refused")
-        return this.answerWith(request, { outcome: "elsewhere", leader: this.betterThan(key) ?? self });
+        return this.answerWith(request, { outcome: "elsewhere", leader: this.preferredReplica(key) ?? self });
       if (known !== "fresh") {
         hooks.sometimes("asked-twice");
         return this.answerWith(request, known.answer, known.held);
@@ -83,7 +83,7 @@ class Primary {
     }
     const ahead = this.writing.get(key);
     // A read must wait too if the value has expired while a write extends it. Otherwise the value would reappear after a miss.
-    if (ahead !== undefined && (isWrite || (ahead.needsValue && !this.isThere(store.get(key))))) {
+    if (ahead !== undefined && (isWrite || (ahead.needsValue && !this.isReadable(store.get(key))))) {
       const backMs = ttl.setBackMs();
       this.wait(ahead, () =>
         this.serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked),
@@ -92,7 +92,7 @@ class Primary {
     }
     const lead = this.leadership.leadOf(key);
     if (lead === null) {
-      const leader = this.betterThan(key);
+      const leader = this.preferredReplica(key);
       if (leader !== undefined) {
         if (isWrite) this.ledger.refuse(from, asked);
         return this.answerWith(request, { outcome: "elsewhere", leader });
@@ -130,7 +130,7 @@ class Primary {
   }
 
   /** Returns the replica to redirect to: an unsuspected one that ranks before this node, if any. */
-  private betterThan(key: string): string | undefined {
+  private preferredReplica(key: string): string | undefined {
     const { state, membership, self } = this.kit;
     const { nodes } = state.deref();
     const leaders = leadersAmong(membership.quorumsOf(key));
@@ -171,7 +171,7 @@ class Primary {
   }
 
   /** Whether a get would return this record's value. */
-  private isThere(held: CacheRecord | undefined): held is CacheRecord {
+  private isReadable(held: CacheRecord | undefined): held is CacheRecord {
     return held !== undefined && isValue(held.value) && this.kit.ttl.isServable(held, this.kit.ttl.nowMs());
   }
 
@@ -189,7 +189,7 @@ class Primary {
   private order(
     from: string,
     request: PolicyRequest,
-    kind: Write,
+    kind: WriteKind,
     asked: Ask,
     lead: Lead,
     notify: (answer: PrimaryReply, held?: CacheRecord | null) => void,
@@ -236,12 +236,12 @@ class Primary {
   /** Checks a conditional write. Returns the `differs` response if its condition fails, and null if it may proceed. */
   private differsFrom(
     held: CacheRecord | undefined,
-    kind: Write,
+    kind: WriteKind,
     { expected }: Ask,
     { touched = Infinity }: Lead,
   ): Differs | null {
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
-    const isFound = this.isThere(held);
+    const isFound = this.isReadable(held);
     if (kind === "touch") return isFound ? null : { outcome: "differs", version: null };
     // A swap compares with what a get would return. A fill compares with the record that it read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
@@ -276,7 +276,7 @@ function endingEarlier(request: PolicyRequest, byMs: number): PolicyRequest {
 }
 
 /** Returns the content to store. A touch keeps the current value, and never shortens its lifetime. */
-function contentOf(asked: CacheRecord, kind: Write, held: CacheRecord | undefined): CacheRecord {
+function contentOf(asked: CacheRecord, kind: WriteKind, held: CacheRecord | undefined): CacheRecord {
   if (kind !== "touch" || held === undefined) return asked;
   return { ...held, expireAtMs: Math.max(held.expireAtMs, asked.expireAtMs) };
 }

@@ -8,7 +8,7 @@ import { isStale, isValue } from "../../storage/store/stored-value.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import type { ChangeValue, Found, PolicySwap } from "../policy.ts";
 
-type Content = Pick<CacheRecord, "value" | "expireAtMs">;
+type ValueAndExpiry = Pick<CacheRecord, "value" | "expireAtMs">;
 
 /** The key's new content (null for no change), and the client's result if the change is applied. */
 export interface Change<Result> {
@@ -56,16 +56,16 @@ export function createChanges(ttl: TtlClock) {
   }
 
   /** Call this only when the write is applied, because the clock may have been set back since the operation began. */
-  function ending(operation: PendingOperation, value: string, ttlMs: number): Content {
+  function ending(operation: PendingOperation, value: string, ttlMs: number): ValueAndExpiry {
     return { value, expireAtMs: ttl.endMs(operation, ttlMs) };
   }
 
   function swap(
     held: CacheRecord | null,
     expected: string | null,
-    next: () => Content,
+    next: () => ValueAndExpiry,
     version: Version,
-  ): { readonly next: Content | null; readonly result: PolicySwap } {
+  ): { readonly next: ValueAndExpiry | null; readonly result: PolicySwap } {
     const there = isLive(held) ? held : null;
     const found = there === null ? null : formatVersion(lastChange(there));
     // A get reports a stale value as a miss, so a swap treats it as absent too.

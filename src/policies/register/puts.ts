@@ -14,14 +14,14 @@ import { keyText } from "../../base/key-names.ts";
  * Resolves when the write is decided.
  * @param next returns the content, and is called when the write is applied
  */
-export type Put = (operation: Operation, next: Write["next"]) => Promise<void>;
+export type Put = (operation: Operation, next: PendingPut["next"]) => Promise<void>;
 
-interface Write {
+interface PendingPut {
   readonly operation: Operation;
   readonly next: () => Pick<CacheRecord, "value" | "expireAtMs">;
 }
 
-interface Follower extends Write {
+interface Follower extends PendingPut {
   /** True once the operation has ended. Its write is then skipped, unless the batch was already closed. */
   isGone: boolean;
   readonly resolve: () => void;
@@ -29,10 +29,10 @@ interface Follower extends Write {
 }
 
 /** Writes of one key that are decided together. */
-interface Batch {
+interface PutBatch {
   followers: Follower[];
   /** The write to store, which is the last one. Null while the batch is still open. */
-  chosen: Write | null;
+  chosen: PendingPut | null;
 }
 
 export function createPuts(
@@ -40,10 +40,10 @@ export function createPuts(
   hooks: Pick<Hooks, "holds"> = {},
 ): Put {
   /** For each key, the batch that further writes may join. */
-  const open = new BriefMap<string, Batch>();
+  const open = new BriefMap<string, PutBatch>();
   hooks.holds?.("writes that others may join", () => open.size);
 
-  function follow(batch: Batch, { operation, next }: Write): Promise<void> {
+  function follow(batch: PutBatch, { operation, next }: PendingPut): Promise<void> {
     return new Promise((resolve, reject) => {
       const follower: Follower = { operation, next, isGone: false, resolve, reject };
       batch.followers.push(follower);
@@ -53,7 +53,7 @@ export function createPuts(
     });
   }
 
-  function close(key: string, batch: Batch, first: Write): Write {
+  function close(key: string, batch: PutBatch, first: PendingPut): PendingPut {
     if (batch.chosen !== null) return batch.chosen;
     open.delete(key);
     batch.chosen = first;
@@ -66,7 +66,7 @@ export function createPuts(
   }
 
   /** Handles the failure of the batch's leading operation. The other writes retry if nothing was chosen yet, and fail otherwise. */
-  function leave(key: string, batch: Batch, error: unknown): void {
+  function leave(key: string, batch: PutBatch, error: unknown): void {
     const { chosen, followers } = batch;
     if (chosen === null && open.get(key) === batch) open.delete(key);
     if (followers.length === 0) return;
@@ -76,11 +76,11 @@ export function createPuts(
       for (const { operation, next, resolve, reject } of left) put(operation, next).then(resolve, reject);
       return;
     }
-    for (const { reject } of left) reject(error instanceof CacheError ? error : lostSight(key));
+    for (const { reject } of left) reject(error instanceof CacheError ? error : unknownOutcomeError(key));
   }
 
   /** Rejects the chosen write, which does not fit and was not sent. The other writes may fit, so they retry without it. */
-  function leaveOut({ chosen, followers }: Batch, error: StoreFullError): void {
+  function leaveOut({ chosen, followers }: PutBatch, error: StoreFullError): void {
     for (const follower of followers) {
       const { operation, next, resolve, reject } = follower;
       operation.mayHaveHappened = false;
@@ -89,16 +89,16 @@ export function createPuts(
     }
   }
 
-  function put(operation: Operation, next: Write["next"]): Promise<void> {
-    const write: Write = { operation, next };
+  function put(operation: Operation, next: PendingPut["next"]): Promise<void> {
+    const write: PendingPut = { operation, next };
     const batch = open.get(operation.key);
     return batch === undefined ? lead(write) : follow(batch, write);
   }
 
-  async function lead(first: Write): Promise<void> {
+  async function lead(first: PendingPut): Promise<void> {
     const { operation } = first;
     const { key } = operation;
-    const batch: Batch = { followers: [], chosen: null };
+    const batch: PutBatch = { followers: [], chosen: null };
     open.set(key, batch);
     // A cancelled operation never resumes from its await, so release the other writes here.
     operation.context.defer(() => leave(key, batch, null));
@@ -129,7 +129,7 @@ export function createPuts(
   return put;
 }
 
-function lostSight(key: string): IndeterminateError {
+function unknownOutcomeError(key: string): IndeterminateError {
   return new IndeterminateError(
     `${keyText(key)} was to be written together with what others wrote at the same time, and that was not confirmed; it may have ` +
       "happened, so read before you rely on it",

@@ -15,19 +15,19 @@ export interface Turns {
   readonly isFree: (key: string) => boolean;
 }
 
-interface Waiting {
+interface TurnWaiter {
   /** Null once the wait has been cancelled. */
   begin: (() => void) | null;
 }
 
-interface Line {
+interface TurnQueue {
   holder: Operation;
   /** Null until an operation has to wait. */
-  waiting: Waiting[] | null;
+  waiting: TurnWaiter[] | null;
 }
 
 export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
-  const lines = new BriefMap<string, Line>();
+  const lines = new BriefMap<string, TurnQueue>();
   hooks.holds?.("keys that are being changed", () => lines.size);
 
   function pass(key: string): void {
@@ -47,8 +47,8 @@ export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
   }
 
   function wait(key: string, operation: Operation, begin: () => void): () => void {
-    const line = lines.get(key) as Line;
-    const one: Waiting = {
+    const line = lines.get(key) as TurnQueue;
+    const one: TurnWaiter = {
       begin() {
         line.holder = operation;
         begin();

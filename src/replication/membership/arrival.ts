@@ -68,7 +68,7 @@ export interface ArrivalOptions {
   readonly clear: () => void;
 }
 
-type Gifts = ReadonlyMap<string, Pulled | null>;
+type LastPulls = ReadonlyMap<string, Pulled | null>;
 
 export function createArrival(options: ArrivalOptions): Arrival {
   return new BlankNodeArrival(options);
@@ -124,8 +124,8 @@ class BlankNodeArrival implements Arrival {
     if (isAgain) this.silence.noteAsked();
     for (const node of membership.others) {
       if (incarnations.isDown(node)) continue;
-      const gift = catchUp.lastGift(node);
-      const isWhole = gift?.incarnation === incarnations.latestOf(node) && gift.missing.length === 0;
+      const pulled = catchUp.lastGift(node);
+      const isWhole = pulled?.incarnation === incarnations.latestOf(node) && pulled.missing.length === 0;
       if (!isWhole) options.pull(node, isAgain);
     }
     this.consider();
@@ -135,18 +135,18 @@ class BlankNodeArrival implements Arrival {
   private lastPullFrom(node: string): Pulled | null | undefined {
     const { incarnations, catchUp } = this.options;
     if (incarnations.isDown(node)) return null;
-    const gift = catchUp.lastGift(node);
-    return gift !== undefined && gift.incarnation < incarnations.latestOf(node) ? undefined : gift;
+    const pulled = catchUp.lastGift(node);
+    return pulled !== undefined && pulled.incarnation < incarnations.latestOf(node) ? undefined : pulled;
   }
 
   /** Returns the pull results of all other members that have responded or are down. */
-  private lastPulls(): Gifts {
-    const gifts = new Map<string, Pulled | null>();
+  private lastPulls(): LastPulls {
+    const pulls = new Map<string, Pulled | null>();
     for (const node of this.options.membership.others) {
-      const gift = this.lastPullFrom(node);
-      if (gift !== undefined) gifts.set(node, gift);
+      const pulled = this.lastPullFrom(node);
+      if (pulled !== undefined) pulls.set(node, pulled);
     }
-    return gifts;
+    return pulls;
   }
 
   private remembers(giver: string, { missing, known, hadNothing }: Pulled): boolean {
@@ -201,29 +201,29 @@ class BlankNodeArrival implements Arrival {
       if (this.silence.isOverLimit() && !isChanging) this.dropSilent(this.call);
       return;
     }
-    const gifts = this.lastPulls();
-    if (gifts.size < membership.others.length) {
+    const pulls = this.lastPulls();
+    if (pulls.size < membership.others.length) {
       // A member that responded earlier may be silent by now.
-      if (this.silence.isOverLimit() && !isChanging) this.askWhetherToBegin(gifts, false);
+      if (this.silence.isOverLimit() && !isChanging) this.askWhetherToBegin(pulls, false);
       return;
     }
-    const present = [...gifts].flatMap(([node, gift]) => (gift === null ? [] : [{ node, gift }]));
-    const isForgotten = !present.some(({ node, gift }) => this.remembers(node, gift));
+    const present = [...pulls].flatMap(([node, pulled]) => (pulled === null ? [] : [{ node, pulled }]));
+    const isForgotten = !present.some(({ node, pulled }) => this.remembers(node, pulled));
     // Without a quorum, wait. When another node starts, every node pulls again.
     const isAlone = present.length + 1 < this.options.quorum;
     if (isForgotten) this.stuckSinceMs = null;
     // During a membership change, new members still lack their records, which is no reason to delete them.
     if (isAlone || (!isForgotten && (isChanging || !this.hasLasted(present)))) return;
-    this.askWhetherToBegin(gifts, isForgotten);
+    this.askWhetherToBegin(pulls, isForgotten);
   }
 
-  private askWhetherToBegin(gifts: Gifts, isForgotten: boolean): void {
+  private askWhetherToBegin(pulls: LastPulls, isForgotten: boolean): void {
     const over = this.options.membership.others.filter((node) => this.isOver(node));
     const others = this.options.membership.others.filter((node) => !over.includes(node));
     this.callAll(others, (found) => {
       this.silence.end();
-      const changed = [...found].filter(([node, standing]) => !isSame(gifts.get(node), standing));
-      if (changed.length === 0 && over.every((node) => this.isOver(node))) this.begin(isForgotten, gifts);
+      const changed = [...found].filter(([node, standing]) => !isSame(pulls.get(node), standing));
+      if (changed.length === 0 && over.every((node) => this.isOver(node))) this.begin(isForgotten, pulls);
       else for (const [node, standing] of changed) if (standing !== null) this.options.pull(node, false);
     });
   }
@@ -239,21 +239,21 @@ class BlankNodeArrival implements Arrival {
   }
 
   /** Whether this node has been stuck for long enough to give up. Stuck nodes wait in order of their names, so that only one does. */
-  private hasLasted(present: readonly { readonly node: string; readonly gift: Pulled }[]): boolean {
+  private hasLasted(present: readonly { readonly node: string; readonly pulled: Pulled }[]): boolean {
     const { clock, self, catchUp } = this.options;
     const { monoMs } = clock.now();
     this.stuckSinceMs ??= monoMs;
-    const before = present.filter(({ node, gift }) => node < self && gift.missing.length > 0).length;
+    const before = present.filter(({ node, pulled }) => node < self && pulled.missing.length > 0).length;
     const { blank, partial } = this.options.patienceMs;
     return monoMs - this.stuckSinceMs >= (catchUp.isBlank() ? blank : partial) * (before + 1);
   }
 
-  private begin(isForgotten: boolean, gifts: Gifts): void {
+  private begin(isForgotten: boolean, pulls: LastPulls): void {
     const { catchUp, membership, incarnations, hooks } = this.options;
     const { options } = this;
     if (catchUp.isDone()) return;
-    const voters = [...gifts].flatMap(([node, gift]) =>
-      gift === null || gift.missing.includes(node) ? [] : [node],
+    const voters = [...pulls].flatMap(([node, pulled]) =>
+      pulled === null || pulled.missing.includes(node) ? [] : [node],
     );
     // Keep the records during a membership change, because this node may already have reported its handover as complete.
     if (!isForgotten) options.bury();

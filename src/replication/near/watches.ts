@@ -94,7 +94,7 @@ export function createWatches(options: WatchesOptions): Watches {
   }
 
   /** Sends an invalidation. The peer drops its copy when it receives this message or notices that it is missing. */
-  function callBack(peer: string, channel: Channel, key: string): void {
+  function invalidate(peer: string, channel: Channel, key: string): void {
     channel.watched.delete(key);
     channel.sequence++;
     const rpc = options.rpc();
@@ -119,7 +119,7 @@ export function createWatches(options: WatchesOptions): Watches {
         // Peers drop copies without telling the replica, so the oldest watch is the least likely to be in use.
         const [oldest] =
           watched.size >= Math.min(watchesMax, WATCHES_MAX / channels.size) ? watched.keys() : [];
-        if (oldest !== undefined) callBack(from, channel, oldest);
+        if (oldest !== undefined) invalidate(from, channel, oldest);
         watched.set(key, version);
       }
       const remainingMs = order === 0 && record !== undefined ? ttl.remainingMs(record) : null;
@@ -146,7 +146,7 @@ export function createWatches(options: WatchesOptions): Watches {
           channels.delete(peer);
           continue;
         }
-        callBack(peer, channel, key);
+        invalidate(peer, channel, key);
       }
     },
   };

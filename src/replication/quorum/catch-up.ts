@@ -78,14 +78,14 @@ export function createCatchUp(
 ): CatchUpWatch {
   const rules = new CatchUpRules(self, state, membership, needed);
 
-  const gifts = new globalThis.Map<string, Pulled>();
+  const lastPulls = new globalThis.Map<string, Pulled>();
   const progressed: (() => void)[] = [];
   let isFirst = false;
 
   /** Whether the peer may know of an earlier incarnation of this node. */
   function mayRemember(peer: string): boolean {
-    const gift = gifts.get(peer);
-    return gift === undefined || gift.known.some(({ node }) => node === self);
+    const pulled = lastPulls.get(peer);
+    return pulled === undefined || pulled.known.some(({ node }) => node === self);
   }
 
   function notifyProgress(): void {
@@ -119,7 +119,7 @@ export function createCatchUp(
   }
 
   // Pulls from the previous configuration covered other peers and keys, so they must be repeated.
-  membership.onMove(() => gifts.clear());
+  membership.onMove(() => lastPulls.clear());
   // A node that is the only replica of all its keys is caught up from the start.
   state.swap((current) => rules.completed(current));
 
@@ -141,14 +141,14 @@ export function createCatchUp(
       });
     },
     notePulled(peer, pulled, votes) {
-      gifts.set(peer, pulled);
+      lastPulls.set(peer, pulled);
       take(peer, pulled, votes);
       if (!isFirst && state.deref().catchUp.isDone) isFirst = !membership.others.some(mayRemember);
       notifyProgress();
     },
     isBlank: () => rules.isBlank(),
     reserves: () => (rules.isBlank() ? [self, ...membership.others] : rules.missingOf(state.deref())),
-    lastGift: (peer) => gifts.get(peer),
+    lastGift: (peer) => lastPulls.get(peer),
     begin(asFirst) {
       isFirst = asFirst;
       if (state.deref().catchUp.isDone) return;
@@ -161,7 +161,7 @@ export function createCatchUp(
     onProgress: (callback) => void progressed.push(callback),
     startOver() {
       isFirst = false;
-      gifts.clear();
+      lastPulls.clear();
       state.swap((current) => withParts(current, { catchUp: { isDone: false, pulledFrom: Map() } }));
     },
   };

@@ -38,11 +38,11 @@ export function createLateAnswers(
   { patienceMs, lateMsMax, waitingMax, fence }: LateAnswersOptions,
 ): LateAnswers {
   /** The awaited calls, oldest first. */
-  const waiting = new Set<Waiting>();
+  const waiting = new Set<AwaitedCall>();
   const isFenced = (node: string): boolean => fence?.excludes(node) === true;
   let timer: TimerHandle | null = null;
 
-  function giveUp(one: Waiting): void {
+  function giveUp(one: AwaitedCall): void {
     waiting.delete(one);
     one.giveUp();
   }
@@ -79,7 +79,7 @@ export function createLateAnswers(
       quorumCall.leave();
       const untilMs = clock.now().monoMs + lateMsMax;
       const isTooLate = (): boolean => clock.now().monoMs > untilMs;
-      const one = new Waiting(silent, listener, sinceMs, isTooLate, () => {
+      const one = new AwaitedCall(silent, listener, sinceMs, isTooLate, () => {
         rpc.forget(request);
         waiting.delete(one);
       });
@@ -98,7 +98,7 @@ export function createLateAnswers(
   };
 }
 
-class Waiting implements PendingCall {
+class AwaitedCall implements PendingCall {
   isOld = false;
   readonly sinceMs: number;
   silent: readonly string[];

@@ -17,14 +17,14 @@ import type { Json, PolicyReply, PolicyRequest, ReplyMessage } from "../../base/
 import type { BackgroundKit } from "./background.ts";
 
 /** Marks the requests of one node's incarnation, up to this number, as finished. */
-interface Over {
+interface FinishedRequests {
   readonly node: string;
   readonly incarnation: number;
   readonly request: number;
 }
 
 /** A node's report of its work in flight. Times are on that node's monotonic clock. */
-interface Standing {
+interface WorkReport {
   readonly nowMs: number;
   /** When the node's oldest work in flight began, or null if it is idle. */
   readonly sinceMs: number | null;
@@ -32,7 +32,7 @@ interface Standing {
 }
 
 /** One node's progress through the barrier. */
-interface Mark {
+interface NodeProgress {
   readonly incarnation: number;
   /** The barrier waits for the node's work that began before this time. */
   readonly untilMs: number;
@@ -67,7 +67,7 @@ export class Barrier implements PendingCall {
   readonly beganMs: number;
   private readonly kit: BackgroundKit;
   private readonly seal: string | null;
-  private readonly marks = new Map<string, Mark>();
+  private readonly marks = new Map<string, NodeProgress>();
   private readonly confirmed = new Set<string>();
   /** The target of each unanswered request, oldest first. */
   private readonly asked = new Map<number, string>();
@@ -91,9 +91,9 @@ export class Barrier implements PendingCall {
     this.askedMs = monoMs;
     this.pauseMs = Math.min(this.pauseMs === 0 ? retryMs : 2 * this.pauseMs, retryMsMax);
     this.forgetFormerIncarnations();
-    this.note(kit.self, kit.rpc.incarnation, standingOf(kit));
+    this.note(kit.self, kit.rpc.incarnation, workReportOf(kit));
     const over = this.over();
-    if (over !== null) heed(kit, over);
+    if (over !== null) ignoreFinished(kit, over);
     const body: Json = over?.map(({ node, incarnation, request }) => [node, incarnation, request]) ?? null;
     const { rpc, incarnation } = kit;
     const others = this.others();
@@ -141,8 +141,8 @@ export class Barrier implements PendingCall {
       this.confirmed.add(from);
       this.pauseMs = 0;
     }
-    const standing = readStanding(reply.body);
-    if (standing !== null) this.note(from, reply.incarnation, standing);
+    const report = readWorkReport(reply.body);
+    if (report !== null) this.note(from, reply.incarnation, report);
   }
 
   onReset(): void {
@@ -168,8 +168,8 @@ export class Barrier implements PendingCall {
   }
 
   /** Returns the finished requests of every node, or null while some node still has earlier work in flight. */
-  private over(): readonly Over[] | null {
-    const over: Over[] = [];
+  private over(): readonly FinishedRequests[] | null {
+    const over: FinishedRequests[] = [];
     for (const node of [this.kit.self, ...this.others()]) {
       const mark = this.marks.get(node);
       if (mark?.isOver !== true || mark.lastRequest === null) return null;
@@ -178,7 +178,7 @@ export class Barrier implements PendingCall {
     return over;
   }
 
-  private note(node: string, incarnation: number, { nowMs, sinceMs, lastRequest }: Standing): void {
+  private note(node: string, incarnation: number, { nowMs, sinceMs, lastRequest }: WorkReport): void {
     const before = this.marks.get(node);
     const isLater =
       before === undefined ||
@@ -206,7 +206,7 @@ export class Barrier implements PendingCall {
     }
   }
 
-  private mark(node: string, mark: Mark): void {
+  private mark(node: string, mark: NodeProgress): void {
     this.marks.set(node, mark);
     this.pauseMs = 0;
   }
@@ -215,18 +215,18 @@ export class Barrier implements PendingCall {
 /** Responds to a barrier request. Returns null while this node catches up, because it may still receive old records. */
 export function answerBarrier(kit: PolicyKit, request: PolicyRequest): PolicyReply | null {
   if (!kit.catchUp.isDone()) return null;
-  if (request.body === null) return replyTo(kit, request, { ...standingOf(kit) });
+  if (request.body === null) return replyTo(kit, request, { ...workReportOf(kit) });
   const over = readOver(request.body);
   if (over === null) return null;
-  heed(kit, over);
+  ignoreFinished(kit, over);
   return replyTo(kit, request, request.key === FENCED ? (kit.fence?.seal() ?? false) : true);
 }
 
-function heed({ rpc }: PolicyKit, over: readonly Over[]): void {
+function ignoreFinished({ rpc }: PolicyKit, over: readonly FinishedRequests[]): void {
   for (const { node, incarnation, request } of over) rpc.ignoreUpTo(node, incarnation, request);
 }
 
-function standingOf({ clock, rpc, underWay, fence, hints }: PolicyKit): Standing {
+function workReportOf({ clock, rpc, underWay, fence, hints }: PolicyKit): WorkReport {
   // Hints for a fenced node would hold up the barrier. Repair brings it those records.
   if (fence !== undefined && fence.seal() !== null) hints.keepFor((node) => !fence.excludes(node));
   const sinceMs = underWay.oldestMs();
@@ -237,16 +237,16 @@ function standingOf({ clock, rpc, underWay, fence, hints }: PolicyKit): Standing
   };
 }
 
-function readStanding(body: Json): Standing | null {
+function readWorkReport(body: Json): WorkReport | null {
   if (!isObject(body)) return null;
   const { nowMs, sinceMs, lastRequest } = body;
   const isTime = typeof nowMs === "number" && (typeof sinceMs === "number" || sinceMs === null);
   return isTime && isCount(lastRequest) ? { nowMs, sinceMs, lastRequest } : null;
 }
 
-export function readOver(body: Json): readonly Over[] | null {
+export function readOver(body: Json): readonly FinishedRequests[] | null {
   if (!Array.isArray(body)) return null;
-  const over: Over[] = [];
+  const over: FinishedRequests[] = [];
   for (const entry of body as readonly Json[]) {
     const [node, incarnation, request] = Array.isArray(entry) ? (entry as readonly Json[]) : [];
     if (typeof node !== "string" || !isCount(incarnation) || !isCount(request)) return null;

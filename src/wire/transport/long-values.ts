@@ -42,7 +42,7 @@ export interface LongValueHost {
   readonly handle: (from: string, message: Message, epoch: number) => void;
 }
 
-interface Known {
+interface KnownValue {
   readonly value: string;
   /** The value's ids. Nodes that read the same value from their logs give it different ids, and this node sends the first. */
   readonly ids: [string, ...string[]];
@@ -52,7 +52,7 @@ interface Known {
   readonly holders: Set<string>;
 }
 
-interface Held {
+interface HeldMessage {
   readonly from: string;
   readonly message: Message;
   readonly epoch: number;
@@ -80,12 +80,12 @@ export class LongValues {
   private readonly host: LongValueHost;
   private readonly options: LongValueOptions;
   /** The latest long value of each key. These are mostly the same string objects that the store holds. */
-  private readonly latest: RecentValues<Known>;
+  private readonly latest: RecentValues<KnownValue>;
   /** The values that a patch has recently replaced, keyed by `nameOf`. */
-  private readonly earlier: RecentValues<Known>;
+  private readonly earlier: RecentValues<KnownValue>;
   /** The incarnation in which each peer has shown that it understands references. Earlier releases reject them as malformed. */
   private readonly readers = new Map<string, number>();
-  private held: Held[] = [];
+  private held: HeldMessage[] = [];
   /**
    * The open requests for values, keyed by `nameOf`. A retry reuses the frame, so a link can drop it while a long response
    * arrives.
@@ -148,7 +148,7 @@ export class LongValues {
   /** Delivers the held messages whose values are all known, and requests the values that the others lack. */
   private release(): void {
     const { monoMs } = this.options.clock.now();
-    const ready: Held[] = [];
+    const ready: HeldMessage[] = [];
     const lacking = new Map<string, { readonly from: string; readonly key: string; readonly id: string }>();
     const waiting = this.held
       .slice(-HELD_MAX)
@@ -215,7 +215,7 @@ export class LongValues {
     this.host.transmit(to, this.notice(to, { ...record, value: patch === null ? value : null }, null));
   }
 
-  private know(key: string, value: string): Known {
+  private know(key: string, value: string): KnownValue {
     const last = this.latest.get(key);
     if (last !== undefined && isSameText(last.value, value)) {
       this.latest.set(key, last);
@@ -230,8 +230,8 @@ export class LongValues {
     return this.add(key, id, value, last === undefined || patch === null ? null : [last.ids[0], patch]);
   }
 
-  private add(key: string, id: string, value: string, change: Known["change"]): Known {
-    const known: Known = { value, ids: [id], change, holders: new Set() };
+  private add(key: string, id: string, value: string, change: KnownValue["change"]): KnownValue {
+    const known: KnownValue = { value, ids: [id], change, holders: new Set() };
     const last = this.latest.get(key);
     if (last !== undefined && change !== null)
       for (const each of last.ids) this.earlier.set(nameOf(key, each), last);
@@ -239,7 +239,7 @@ export class LongValues {
     return known;
   }
 
-  private find(key: string, id: string): Known | undefined {
+  private find(key: string, id: string): KnownValue | undefined {
     const last = this.latest.get(key);
     return last?.ids.includes(id) === true ? last : this.earlier.get(nameOf(key, id));
   }

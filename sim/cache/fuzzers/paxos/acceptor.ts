@@ -4,7 +4,7 @@
  */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { formatVersion, type Version } from "../../../../src/base/version.ts";
-import type { AskKind } from "../../../../src/policies/paxos/messages.ts";
+import type { PaxosRequestKind } from "../../../../src/policies/paxos/messages.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";
@@ -32,7 +32,7 @@ interface Turn {
 }
 
 const asking =
-  (kind: AskKind) =>
+  (kind: PaxosRequestKind) =>
   ({ pick, replica, words, key, ballot }: Turn): void => {
     const isRuledOut = kind !== "look" && words.rulesOut(ballot);
     const { answer } = replica.ask({ kind, key, ballot });
@@ -76,7 +76,7 @@ function handOn({ replica: { node, kit }, words }: Turn): void {
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
   replica.mayVote = true;
-  function ask(kind: AskKind, ballot: Version): Exchange["answer"] {
+  function ask(kind: PaxosRequestKind, ballot: Version): Exchange["answer"] {
     replica.sync();
     const exchange = replica.ask({ kind, key, ballot });
     replica.sync();

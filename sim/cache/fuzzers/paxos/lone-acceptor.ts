@@ -3,7 +3,11 @@ import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
 import type { Membership } from "../../../../src/replication/membership/membership.ts";
-import { type PaxosReply, type AskKind, readAnswer } from "../../../../src/policies/paxos/messages.ts";
+import {
+  type PaxosReply,
+  type PaxosRequestKind,
+  readAnswer,
+} from "../../../../src/policies/paxos/messages.ts";
 import { paxos } from "../../../../src/policies/paxos.ts";
 import { writeWriteVersion } from "../../../../src/replication/policy-bodies.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
@@ -13,7 +17,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 
 interface Question {
-  readonly kind: AskKind;
+  readonly kind: PaxosRequestKind;
   readonly key: string;
   readonly ballot: Version;
 }

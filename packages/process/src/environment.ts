@@ -4,7 +4,7 @@ import { requireFunction } from "@phyxius/clock/argument-checks";
 import { type GenerateProcessId, type ProcessId, createProcessId } from "./process-id.ts";
 import type { EmitFn, ProcessJournal, SupervisorOptions } from "./types.ts";
 
-export class Surroundings {
+export class ProcessEnvironment {
   declare readonly emit: EmitFn | undefined;
   declare readonly journal: ProcessJournal | undefined;
   declare readonly random: (() => number) | undefined;

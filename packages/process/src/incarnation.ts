@@ -7,7 +7,7 @@ import { emitQuietly } from "./events.ts";
 import { LinkedList, type Linked } from "./linked-list.ts";
 import { PendingAsks } from "./pending-asks.ts";
 import { ProcessError } from "./process-errors.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { ProcessEnvironment } from "./environment.ts";
 import type { ProcessRef, ProcessSpec, StopReason, Tools } from "./types.ts";
 import type { ProcessId } from "./process-id.ts";
 
@@ -22,7 +22,7 @@ export interface Child extends Linked<Child> {
 interface Owner<TMsg, TCtx> {
   readonly id: ProcessId;
   readonly behavior: { readonly ctx: TCtx };
-  readonly surroundings: Surroundings;
+  readonly environment: ProcessEnvironment;
   createChild<M, S, C>(
     spec: ProcessSpec<M, S, C>,
     ctx: C,
@@ -32,7 +32,7 @@ interface Owner<TMsg, TCtx> {
   dropScheduled(): void;
 }
 
-export class Life<TMsg, TState, TCtx> {
+export class Incarnation<TMsg, TState, TCtx> {
   // The fields use `declare` and assignment, which V8 runs faster than class fields. Short simulations mostly start processes.
   declare readonly tools: Tools<TMsg, TCtx>;
   /** Set when `init` has succeeded. */
@@ -52,7 +52,7 @@ export class Life<TMsg, TState, TCtx> {
     this.questions = new PendingAsks();
     this.isOver = false;
     this.hasScheduled = false;
-    this.tools = createTools(this, process.surroundings, process.behavior.ctx);
+    this.tools = createTools(this, process.environment, process.behavior.ctx);
   }
 
   spawn<M, S, C>(spec: ProcessSpec<M, S, C>, ctx: C): ProcessRef<M> {
@@ -82,13 +82,13 @@ export class Life<TMsg, TState, TCtx> {
     start: (resolve: (answer: R) => void, reject: (error: unknown) => void) => void,
     timeout: number,
   ): Promise<R> {
-    const { id, surroundings } = this.process;
+    const { id, environment } = this.process;
     requireFunction("start", start);
     requireDuration("timeout", timeout);
     if (this.isOver) throw new ProcessError(`This incarnation of ${id} has ended: it cannot call ask()`, id);
     const describeTimeout = () => `${id}: no answer to "${description}" within ${timeout}ms`;
     return this.questions.ask<R>(
-      { clock: surroundings.clock, timeoutMs: timeout, describeTimeout },
+      { clock: environment.clock, timeoutMs: timeout, describeTimeout },
       (resolve, ask) => start(resolve, (error) => ask.rejectWith(() => error)),
     );
   }
@@ -110,16 +110,16 @@ export class Life<TMsg, TState, TCtx> {
     this.questions.rejectAll(
       () => new ProcessError(`The incarnation of ${id} that called ask() ended before the reply arrived`, id),
     );
-    if (this.children.isEmpty) return this.bury(onStop, onError, done);
+    if (this.children.isEmpty) return this.callOnStop(onStop, onError, done);
     // Stop the youngest child first, since it may depend on older ones.
     const stops = this.children
       .items()
       .reverse()
       .map((child) => child.stop("shutdown"));
-    void Promise.all(stops).then(() => this.bury(onStop, onError, done));
+    void Promise.all(stops).then(() => this.callOnStop(onStop, onError, done));
   }
 
-  private bury(
+  private callOnStop(
     onStop: (state: TState) => unknown,
     onError: (error: unknown) => void,
     done: () => void,
@@ -148,7 +148,7 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
   declare private readonly timer: TimerHandle;
 
   constructor(
-    process: Pick<Owner<TMsg, unknown>, "deliver" | "surroundings">,
+    process: Pick<Owner<TMsg, unknown>, "deliver" | "environment">,
     timers: LinkedList<ScheduledMessage<TMsg>>,
     afterMs: number,
     msg: TMsg,
@@ -159,7 +159,7 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
     this.process = process;
     this.timers = timers;
     this.msg = msg;
-    this.timer = startTimer(process.surroundings.clock, afterMs, this);
+    this.timer = startTimer(process.environment.clock, afterMs, this);
     timers.add(this);
   }
 
@@ -174,30 +174,30 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
 
 /** Builds the tools as standalone functions, so that callers can destructure them. */
 function createTools<TMsg, TCtx>(
-  life: Life<TMsg, unknown, TCtx>,
-  surroundings: Surroundings,
+  incarnation: Incarnation<TMsg, unknown, TCtx>,
+  environment: ProcessEnvironment,
   ctx: TCtx,
 ): Tools<TMsg, TCtx> {
-  const { givenClock, journal, emit } = surroundings;
+  const { givenClock, journal, emit } = environment;
   const tools = {
     clock: givenClock,
     journal,
     emit: emit === undefined ? undefined : (event: unknown) => emitQuietly(emit, event),
     ctx,
-    spawn: <M, S, C>(spec: ProcessSpec<M, S, C>, childCtx: C) => life.spawn(spec, childCtx),
-    schedule: (after: number, msg: TMsg) => life.schedule(after, msg),
+    spawn: <M, S, C>(spec: ProcessSpec<M, S, C>, childCtx: C) => incarnation.spawn(spec, childCtx),
+    schedule: (after: number, msg: TMsg) => incarnation.schedule(after, msg),
     ask(
       target: string | ProcessRef<unknown>,
       start: (resolve: (answer: unknown) => void, reject: (error: unknown) => void) => unknown,
       timeout: number = ASK_TIMEOUT_MS,
     ): Promise<unknown> {
-      if (typeof target === "string") return life.askCallback(target, start, timeout);
+      if (typeof target === "string") return incarnation.askCallback(target, start, timeout);
       return target.ask((reply) => start(reply, ignore), timeout);
     },
   };
   // Create a system clock only if the process reads `clock`.
   if (givenClock === undefined)
-    Object.defineProperty(tools, "clock", { get: () => surroundings.clock, enumerable: true });
+    Object.defineProperty(tools, "clock", { get: () => environment.clock, enumerable: true });
   return tools as Tools<TMsg, TCtx>;
 }
 
