@@ -8,7 +8,7 @@ import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
-import { isNoRoom, writeProblem } from "./write-problem.ts";
+import { isDiskFull, writeProblem } from "./write-problem.ts";
 
 /** Node's process object, with `exitCode` typed as the argument parser requires. */
 export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
@@ -66,12 +66,12 @@ type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: A
  * already come with their own message.
  */
 async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<ExitCode> {
-  const requireRoom = watchForFullDisk();
+  const requireDiskSpace = watchForFullDisk();
   const code = await command().catch((error: unknown) => {
-    requireRoom();
+    requireDiskSpace();
     throw error;
   });
-  if (code === EXIT.ok || code === EXIT.violation) requireRoom();
+  if (code === EXIT.ok || code === EXIT.violation) requireDiskSpace();
   return code;
 }
 
@@ -93,7 +93,7 @@ export function toAction<Args extends readonly unknown[]>(
       } else if (error instanceof WorkerStartError || error instanceof FullDiskError) {
         printLines(stderr, [visible(`cache-sim: ${error.message}`)]);
         this.process.exitCode = EXIT.usage;
-      } else if (isNoRoom(error)) {
+      } else if (isDiskFull(error)) {
         printLines(stderr, [writeProblem(error.path ?? "a file", error)]);
         this.process.exitCode = EXIT.usage;
       } else {

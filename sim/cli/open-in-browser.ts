@@ -10,7 +10,7 @@ const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = {
 };
 
 /** An open command that has not failed after this long has found a browser. It may keep running for as long as the browser does. */
-const PATIENCE_MS = 2000;
+const LAUNCH_WAIT_MS = 2000;
 
 /** Opens a file in the default browser. Returns false if no browser could be started. */
 export async function openInBrowser(
@@ -32,7 +32,7 @@ const SCREENS = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"];
 function opens(opener: string, file: string, isSilent: boolean): Promise<boolean> {
   return new Promise((done) => {
     const child = spawn(opener, [file], { detached: true, stdio: "ignore" });
-    const timer = setTimeout(() => done(true), PATIENCE_MS);
+    const timer = setTimeout(() => done(true), LAUNCH_WAIT_MS);
     const end = (hasOpened: boolean): void => {
       clearTimeout(timer);
       done(hasOpened);

@@ -56,12 +56,12 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
         const neededMs = elapsedMs / share;
         if (neededMs > LONG_MS) say(`a run of these ${machines} takes about ${span(neededMs)} to record`);
       }
-      problem ??= roomProblem(share, machines);
+      problem ??= memoryProblem(share, machines);
       return problem !== null;
     },
     step({ timeUs }) {
       if (++stepCount % STEPS_PER_CHECK !== 0) return;
-      problem ??= roomProblem(timeUs / 1000 / plan.phases.endMs, machines);
+      problem ??= memoryProblem(timeUs / 1000 / plan.phases.endMs, machines);
       if (problem !== null) throw new AbortedError("the run was stopped");
     },
     problem: () => problem,
@@ -69,12 +69,12 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
 }
 
 /** Replays a plan while monitoring memory use. @throws AbortedError if the events do not fit in memory */
-export function replayWithinRoom(plan: Plan, options: Parameters<typeof replay>[1]): Promise<Replay> {
+export function replayWithinMemory(plan: Plan, options: Parameters<typeof replay>[1]): Promise<Replay> {
   const { isFull, step } = watchReplay(plan, () => undefined);
   return replay(plan, { ...options, isAborted: isFull, trace: { event() {}, step } });
 }
 
-function roomProblem(share: number, machines: string): string | null {
+function memoryProblem(share: number, machines: string): string | null {
   const { used_heap_size: used, heap_size_limit } = heapStatistics();
   const limit = heap_size_limit - YOUNG_BYTES;
   if (used < limit * (1 - RESERVE.share) - RESERVE.bytes) return null;

@@ -115,8 +115,8 @@ async function work(task: Task): Promise<unknown> {
 
 async function pageOf({ plan, command, isStrict }: PageTask, own: Registry): Promise<string> {
   const { htmlPage } = await import("../campaign/report/html/index.ts");
-  const { replayWithinRoom } = await import("./watch-replay.ts");
-  return htmlPage(await replayWithinRoom(plan, optionsFor(own, plan)), {
+  const { replayWithinMemory } = await import("./watch-replay.ts");
+  return htmlPage(await replayWithinMemory(plan, optionsFor(own, plan)), {
     command,
     whyExpected: reasonOf(own, plan, isStrict),
     writer: { code: packageVersion(), node: process.version },

@@ -13,7 +13,7 @@ const WORDS: Readonly<Record<string, string>> = {
   ENOENT: "the folder does not exist and cannot be made",
 };
 
-export const isNoRoom = (error: unknown): error is NodeJS.ErrnoException =>
+export const isDiskFull = (error: unknown): error is NodeJS.ErrnoException =>
   ["ENOSPC", "EDQUOT"].includes((error as NodeJS.ErrnoException | null)?.code ?? "");
 
 /** A one-line error message for a file or folder that could not be written. */

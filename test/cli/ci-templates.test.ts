@@ -4,7 +4,7 @@ import { parse, parseAllDocuments } from "yaml";
 import { z } from "zod";
 import { recordedStateOf } from "../../sim/cli/ci/recorded-state.ts";
 import { type CiServer, ciServers } from "../../sim/cli/ci/servers.ts";
-import type { Setup } from "../../sim/cli/ci/setup.ts";
+import type { ProjectSetup } from "../../sim/cli/ci/setup.ts";
 import { shellWords } from "../../sim/cli/ci/shell-words.ts";
 import { type CiCampaign, ciFiles } from "../../sim/cli/ci/templates.ts";
 import { kubernetesProblems } from "../support/kubernetes-types.ts";
@@ -31,7 +31,7 @@ const campaign: CiCampaign = {
   ],
   needsAllRegressions: true,
 };
-const setup: Setup = {
+const setup: ProjectSetup = {
   folder: "apps/my shop",
   nodeMajor: 22,
   defaultBranches: ["main"],

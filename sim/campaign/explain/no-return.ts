@@ -46,7 +46,7 @@ const POINTS = 12;
 const JUMP_MIN = 0.2;
 
 /** Maps an index in the list of choices to the failure rate when all choices from that index on are redrawn. */
-type Known = Map<number, FailureOdds>;
+type OddsByChoice = Map<number, FailureOdds>;
 
 /**
  * Finds the point of no return by binary search: first the moment, then the choice within it. Under one seed, a redrawn choice
@@ -61,7 +61,7 @@ export async function noReturn(
   redraw: Redraw,
   probing?: Probing,
 ): Promise<NoReturn> {
-  const known: Known = new Map();
+  const known: OddsByChoice = new Map();
   /** The index of the first choice at each distinct time, followed by the end of the list. */
   const moments = taken.flatMap(({ timeUs }, place) => (taken[place - 1]?.timeUs === timeUs ? [] : [place]));
   moments.push(taken.length);
@@ -131,7 +131,7 @@ function pivotOf(places: readonly number[], suspects: readonly number[]): number
 /** The two adjacent measured positions with the largest change in failure rate, or null if no change exceeds `changeMin`. */
 function largestJump(
   places: readonly number[],
-  known: Known,
+  known: OddsByChoice,
   changeMin: number,
 ): readonly [number, number] | null {
   const measured = places.filter((place) => known.has(place));
@@ -148,7 +148,7 @@ function largestJump(
   return largest;
 }
 
-function changeOf(known: Known, from: number, to: number): number {
+function changeOf(known: OddsByChoice, from: number, to: number): number {
   return Math.abs(shareOf(known.get(to)) - shareOf(known.get(from)));
 }
 

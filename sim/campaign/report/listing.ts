@@ -139,10 +139,10 @@ function parametersText(policy: string, parameters: readonly SubjectParameter[])
 function section(title: string, entries: readonly (readonly [string, string])[], page: Page): string[] {
   const { width, style } = page;
   const nameWidth = Math.min(NAME_WIDTH_MAX, Math.max(0, ...entries.map(([name]) => name.length))) + 2;
-  const room = width - INDENT.length - nameWidth;
+  const textWidth = width - INDENT.length - nameWidth;
   const lines = entries.flatMap(([name, text]) => {
     const shown = visible(name);
-    const wrapped = wrap(visible(text), room);
+    const wrapped = wrap(visible(text), textWidth);
     if (shown.length + 2 <= nameWidth) return hanging(shown.padEnd(nameWidth), wrapped, style.command);
     return [style.command(shown), ...indented(wrapped.length === 0 ? [""] : wrapped, " ".repeat(nameWidth))];
   });

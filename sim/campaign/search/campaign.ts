@@ -104,7 +104,7 @@ const BATCH_MS = 2000;
 /** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;
 /** How long a stopped campaign waits for its workers, which check for a stop about every 10 ms. */
-const STOP_PATIENCE_MS = 3000;
+const STOP_TIMEOUT_MS = 3000;
 
 /** Runs every job with every seed. @throws FullDiskError */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
@@ -371,7 +371,7 @@ function createStopper(onStop: () => void): Stopper {
       if (reason !== null) return;
       reason = why;
       onStop();
-      setTimeout(over, STOP_PATIENCE_MS).unref();
+      setTimeout(over, STOP_TIMEOUT_MS).unref();
     },
     get reason() {
       return reason;

@@ -27,7 +27,7 @@ export const findingStorySchema = z.strictObject({
     .describe("The damage, the usual fixes, and how to mark the finding as accepted."),
 });
 
-export const toldStorySchema = findingStorySchema
+export const reportedStorySchema = findingStorySchema
   .extend({ summary: z.string() })
   .describe("The diagnosis of a trial's warning, recorded during the search.");
 
@@ -51,7 +51,7 @@ export const diagnosisSchema = z.strictObject({
 });
 
 export type FindingStory = z.infer<typeof findingStorySchema>;
-export type ToldStory = z.infer<typeof toldStorySchema>;
+export type ReportedStory = z.infer<typeof reportedStorySchema>;
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
 type Example = Pick<Diagnosis, "scenario" | "policy" | "seed" | "name" | "summary">;

@@ -26,7 +26,7 @@ const IMPLIED: Readonly<Record<string, readonly string[]>> = {
 export const IDENTIFIED_BY_MESSAGE: readonly string[] = ["no-unhandled-rejection", "assertions-hold"];
 
 /** Invariants that every policy must satisfy. Invariants from a user's file are treated the same way. */
-export const OWED_BY_ALL: ReadonlySet<string> = new Set([
+export const UNIVERSAL_CHECKS: ReadonlySet<string> = new Set([
   ...IDENTIFIED_BY_MESSAGE,
   "health-follows-history",
   "near-copies",
@@ -107,7 +107,7 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
 
 /** Whether the invariant must hold regardless of what the policy guarantees. */
 function holdsForEverySubject(invariant: string): boolean {
-  return isInvariantFile(invariant) || OWED_BY_ALL.has(invariant);
+  return isInvariantFile(invariant) || UNIVERSAL_CHECKS.has(invariant);
 }
 
 function nameIn(subject: string, name: string): string {

@@ -57,7 +57,7 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   readonly isExpected: boolean;
 }
 
-export type Verdict = "clean" | "expected" | "failed";
+export type RunVerdict = "clean" | "expected" | "failed";
 
 /** Returns whether a policy may violate an invariant without failing the campaign. */
 export type IsExpected = (
@@ -256,7 +256,7 @@ function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>,
   return { seedCount, seed: seeds.length === 0 ? 0 : Math.min(...seeds) };
 }
 
-export function verdictOf(findings: readonly Finding[]): Verdict {
+export function verdictOf(findings: readonly Finding[]): RunVerdict {
   if (findings.length === 0) return "clean";
   return findings.every(({ isExpected }) => isExpected) ? "expected" : "failed";
 }
@@ -265,7 +265,7 @@ export function verdictOf(findings: readonly Finding[]): Verdict {
 export function rowVerdict(
   { tally, isComplete }: CampaignRow,
   findings: readonly Finding[],
-): Verdict | "untested" | "unconfirmed" | "unchanged" | "partial" {
+): RunVerdict | "untested" | "unconfirmed" | "unchanged" | "partial" {
   const verdict = verdictOf(findings);
   if (verdict === "failed") return verdict;
   if (untestedReasons(tally).length > 0) return "untested";

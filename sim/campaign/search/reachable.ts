@@ -12,12 +12,12 @@ export function reachableIn(
 ): string[] {
   const parameters = parseSubject(policy)?.parameters ?? {};
   const { detours = {}, probes = {}, crashpoints = {}, needs = {} } = system.hooks ?? {};
-  const isShortOfRoom = scenario.thresholds?.["shortPercent"] !== undefined;
+  const isCapacityTight = scenario.thresholds?.["shortPercent"] !== undefined;
   const isOffered = (need: string | undefined): boolean => {
     if (need === undefined) return true;
     if (need === "changes") return scenario.changes.length > 0;
-    if (need === "room") return isShortOfRoom;
-    if (need === "grace") return isShortOfRoom || scenario.timing?.["graceMs"] !== undefined;
+    if (need === "room") return isCapacityTight;
+    if (need === "grace") return isCapacityTight || scenario.timing?.["graceMs"] !== undefined;
     return need === "ttl" ? scenario.workload.ttl !== undefined : (parameters[need] ?? 0) > 0;
   };
   const named = (kind: string, names: readonly string[]): string[] =>

@@ -20,7 +20,7 @@ export interface Schedule extends Iterator<Batch, undefined> {
 }
 
 /** The scheduling parameters of one job. */
-export interface Claim {
+export interface JobDemand {
   /** The weight of the job's scenario. */
   readonly weight: number;
   /** The number of seeds per batch. Default: as many as run in about two seconds. */
@@ -50,7 +50,7 @@ export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeed
   };
 }
 
-interface Share extends Pick<Claim, "goesFirst" | "batchSize" | "needsPolicy" | "firstTurn"> {
+interface JobShare extends Pick<JobDemand, "goesFirst" | "batchSize" | "needsPolicy" | "firstTurn"> {
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
@@ -86,9 +86,9 @@ const NOVELTY_MAX = 10;
 const WASTED_RUNS_MAX = 3;
 
 /** @param isEndless whether there is no time limit, so that low-weight jobs can wait until they have earned a whole run */
-export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndless = false): Schedule {
+export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
-    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): Share => ({
+    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): JobShare => ({
       firstTurn,
       needsPolicy,
       wastedCount: 0,
@@ -112,7 +112,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   /** The mean of all first runs paces the early ones. A moving average would let high-weight jobs take over after a slow run. */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
-  function weightOf({ weight, newPerSecond }: Share): number {
+  function weightOf({ weight, newPerSecond }: JobShare): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
     // Never reduce a weight that was raised on purpose. Its author may know something that transitions do not show.
     const least = weight > 1 ? 1 : NOVELTY_MIN;
@@ -120,7 +120,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
   }
 
   /** The job's virtual clock after one more run. Scheduling by this value lets higher-weight jobs start first. */
-  function dueOf(share: Share): number {
+  function dueOf(share: JobShare): number {
     if (share.firstTurn !== undefined && share.takenCount === 0)
       return (share.firstTurn * firstRuns.totalMs) / firstRuns.count;
     // Spread out the first runs of a user's policy. A hundred low-weight jobs would otherwise all start at once, and use up a
@@ -137,7 +137,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
         const useful = waiting.filter(({ wastedCount }) => (wastedCount ?? 0) < WASTED_RUNS_MAX);
         const candidates = useful.length > 0 ? useful : waiting;
         const dues = candidates.map(dueOf);
-        const behind = candidates[dues.indexOf(Math.min(...dues))] as Share;
+        const behind = candidates[dues.indexOf(Math.min(...dues))] as JobShare;
         const share = waiting.find(isUrgent) ?? behind;
         const jobIndex = shares.indexOf(share);
         const seeds = take(share.batchSize ?? sizeOf(share), jobIndex);
@@ -154,7 +154,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
       for (const share of shares) share.openCount = 0;
     },
     add(jobIndex, { tally, busyMs }) {
-      const share = shares[jobIndex] as Share;
+      const share = shares[jobIndex] as JobShare;
       // A run whose worker died reports no time, so charge at least 1 ms.
       const ms = Math.max(1, busyMs);
       share.clock += ms / weightOf(share);
@@ -184,13 +184,13 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds, isEndl
 }
 
 /** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
-function isUrgent({ goesFirst, takenCount, msPerSeed }: Share): boolean {
+function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare): boolean {
   if (goesFirst === undefined) return false;
   return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed);
 }
 
 /** The number of seeds for a job's next batch. */
-function sizeOf({ spentMs, msPerSeed }: Share): number {
+function sizeOf({ spentMs, msPerSeed }: JobShare): number {
   const batchMs = Math.min(BATCH_MS, spentMs * BATCH_SHARE);
   return Math.min(BATCH_SEEDS_MAX, Math.max(1, Math.round(batchMs / (msPerSeed ?? MS_PER_SEED_FIRST))));
 }
@@ -212,7 +212,7 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
     (countSeeds(seeds) - takenCount) * msPerSeed <= leftMs();
   const totalMs = leftMs();
   const searches = jobs.filter(({ trials }) => trials !== undefined);
-  const claims = jobs.map((job): Claim => {
+  const claims = jobs.map((job): JobDemand => {
     const { scenario, policy, trials, weight = scenario.weight } = job;
     if (trials !== undefined) {
       const restMs = totalMs * (1 - (0.75 * (searches.indexOf(job) + 1)) / searches.length);

@@ -28,7 +28,7 @@ import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
-import type { ToldStory } from "./diagnosis.ts";
+import type { ReportedStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
 
@@ -75,7 +75,7 @@ export interface JobTally {
   readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
   /** Warnings from the built-in checks on programs. Absent if there are none. */
   readonly warnings?:
-    | readonly (ProblemKind<string> & { readonly story?: ToldStory | undefined })[]
+    | readonly (ProblemKind<string> & { readonly story?: ReportedStory | undefined })[]
     | undefined;
   /** For services: the operations and kinds of bug that were tested, in the runs that had the built-in checks. */
   readonly tested?: Tested | undefined;

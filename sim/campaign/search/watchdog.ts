@@ -35,7 +35,7 @@ export interface TooLong {
   readonly advice: string;
 }
 
-interface Watched<Work> {
+interface WatchedWork<Work> {
   readonly job: Work;
   readonly controller: AbortController;
   /** The seed that was last seen running. `spent` is the time that it has used since it was first seen. */
@@ -55,7 +55,7 @@ export function createWatchdog<Work = Job>(
   limit: number | ((job: Work) => number),
   now?: () => Times,
 ): Watchdog<Work> {
-  const watched = new Map<number, Watched<Work>>();
+  const watched = new Map<number, WatchedWork<Work>>();
   const meter = createMeter(now);
   return {
     watch(slot, job) {

@@ -14,7 +14,7 @@ import { isShippedScenario } from "../../engine/files/shipped-files.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
 /** One of the two checkouts being compared: the change or its base commit. */
-export interface Side {
+export interface ComparedCheckout {
   readonly folder: string;
   /** The script of the `cache-sim` command. Undefined if it is not installed. */
   readonly bin: string | undefined;
@@ -22,15 +22,18 @@ export interface Side {
 
 const BIN = "bin/cache-sim.js";
 /** Extra time that a command gets beyond its time budget, for startup and shutdown. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MARGIN_MS = 15_000;
 
-export const ownSide = (folder: string): Side => ({ folder, bin: fileURLToPath(packageFile(BIN)) });
+export const ownSide = (folder: string): ComparedCheckout => ({
+  folder,
+  bin: fileURLToPath(packageFile(BIN)),
+});
 
 /**
  * Finds the base checkout's own cache-sim. The package contains the cache, so using this checkout's copy would make the bugs of a
  * package upgrade appear in the base too.
  */
-export function baseSide(cwd: string, base: string): Side {
+export function baseSide(cwd: string, base: string): ComparedCheckout {
   const root = repositoryRoot(cwd);
   const folder = resolve(cwd, base, relative(root, cwd));
   // A base inside this repository must not find this repository's node_modules.
@@ -58,7 +61,7 @@ function installedIn(folders: readonly string[]): string | undefined {
  *
  * @returns the new files and folders, which the caller must remove
  */
-export function lendMachineFile(file: string, cwd: string, { folder }: Side): string[] {
+export function copyMachineFileToBase(file: string, cwd: string, { folder }: ComparedCheckout): string[] {
   const source = resolve(cwd, file);
   const named = [...readFileSync(source, "utf8").matchAll(/["'](\.\.?\/[^"'\n]+)["']/g)].map(
     ([, path = ""]) => resolve(dirname(source), path),
@@ -100,13 +103,13 @@ export function scenarioWord(
 
 /** Runs cache-sim in the given checkout, and returns its standard error. */
 export function commandIn(
-  { folder, bin }: Side,
+  { folder, bin }: ComparedCheckout,
   words: readonly string[],
   budgetMs: number,
 ): Promise<string> {
   if (bin === undefined) return Promise.resolve("cache-sim is not installed there");
   if (!existsSync(folder)) return Promise.resolve(`${folder} does not exist`);
-  const options = { cwd: folder, timeout: Math.ceil(budgetMs + PATIENCE_MS), maxBuffer: Infinity };
+  const options = { cwd: folder, timeout: Math.ceil(budgetMs + TIMEOUT_MARGIN_MS), maxBuffer: Infinity };
   return new Promise((done) =>
     execFile(process.execPath, [bin, ...words], options, (_error, _stdout, text) => done(text)),
   );
@@ -118,7 +121,7 @@ export function commandIn(
  * @returns the report, or a message that says why there is none
  */
 export async function campaignIn(
-  side: Side,
+  side: ComparedCheckout,
   words: readonly string[],
   budgetMs: number,
 ): Promise<CampaignDocument | string> {

@@ -16,7 +16,7 @@ import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts
 import { hostPath } from "../../services/nodejs/host/paths.ts";
 
 /** Folder paths are relative to the repository root, and "" is the root itself. */
-export interface Setup {
+export interface ProjectSetup {
   /** The project folder. */
   readonly folder: string;
   readonly nodeMajor: number;
@@ -54,7 +54,11 @@ const manifestSchema = z.object({
 });
 
 /** @param files the system and policy files under test, which must be loadable */
-export async function setupOf(cwd: string, files: readonly string[], nodeMajor: number): Promise<Setup> {
+export async function setupOf(
+  cwd: string,
+  files: readonly string[],
+  nodeMajor: number,
+): Promise<ProjectSetup> {
   const root = repositoryRoot(cwd);
   const paths = files.map((file) => resolve(cwd, file));
   const needs: Needs[] = [];
@@ -130,7 +134,7 @@ async function needsOf(file: string): Promise<Needs> {
   };
 }
 
-export type SystemPackages = Pick<Setup, "debianPackages" | "condaPackages">;
+export type SystemPackages = Pick<ProjectSetup, "debianPackages" | "condaPackages">;
 
 export function systemPackages(software: readonly Software[]): SystemPackages {
   const others = software.filter((each) => !("apt-get" in each.packages));

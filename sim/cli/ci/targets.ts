@@ -39,7 +39,7 @@ export interface Targets {
 }
 
 /** A system with some or all of its variants, or a policy. */
-export type Tested = Pick<JobFlags, "system" | "variant" | "policy">;
+export type CiSubject = Pick<JobFlags, "system" | "variant" | "policy">;
 
 /** Loads the jobs that `cache-sim run` would run with these arguments. @throws UsageError if `run` would reject them */
 export type LoadJobs = (flags: JobFlags, words: readonly string[]) => Promise<readonly FileJob[]>;
@@ -72,7 +72,7 @@ const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
  * @param yamls files that may be scenarios
  */
 export async function targetsOf(
-  tested: readonly Tested[],
+  tested: readonly CiSubject[],
   yamls: readonly string[],
   cwd: string,
   load: LoadJobs,

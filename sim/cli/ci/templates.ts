@@ -5,7 +5,7 @@ import { packageFile } from "../../engine/files/package-files.ts";
 import type { RecordedState } from "./recorded-state.ts";
 import { FETCH_MICROMAMBA, versionCommands } from "./recorded-versions.ts";
 import type { CiServer } from "./servers.ts";
-import type { Setup, SystemPackages } from "./setup.ts";
+import type { ProjectSetup, SystemPackages } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 
@@ -37,7 +37,7 @@ const NO_AUTOSTART = [
 export function ciFiles(
   server: CiServer,
   { targets, needsAllRegressions }: CiCampaign,
-  setup: Setup,
+  setup: ProjectSetup,
   templates: URL = packageFile("templates/"),
 ): CiFile[] {
   const REGRESSIONS = needsAllRegressions ? "--regressions all " : "";
@@ -116,7 +116,7 @@ function caseBranch({ name, args, seeds, hasServices, hasOnlyTrials }: CiTarget)
 
 const cd = (path: string): string => shellWords(["cd", `./${path}`]);
 
-function installCommands({ steps }: Setup): string[] {
+function installCommands({ steps }: ProjectSetup): string[] {
   return steps.map(({ folder, command }) => (folder === "" ? command : `(${cd(folder)} && ${command})`));
 }
 
@@ -140,14 +140,14 @@ function recordValues({ variables, preparation, commands }: RecordedState): Valu
 }
 
 /** The commands that recreate recorded state on GitLab, where a job is a single script. */
-function recordCommands({ folder, state }: Setup): string[] {
+function recordCommands({ folder, state }: ProjectSetup): string[] {
   if (state === undefined) return [];
   const commands = [...state.preparation, ...state.commands];
   return folder === "" ? commands : ["(", cd(folder), ...commands, ")"];
 }
 
 /** Template values for a job that starts in the root of a fresh checkout. */
-function checkoutValues({ folder, nodeMajor }: Setup): Values {
+function checkoutValues({ folder, nodeMajor }: ProjectSetup): Values {
   return {
     NODE: String(nodeMajor),
     CD: folder === "" ? "" : cd(folder),

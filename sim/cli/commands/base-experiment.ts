@@ -9,7 +9,7 @@ import { type JudgedFailure, judgeFailures } from "../../campaign/search/documen
 import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
 import { jobName } from "../../campaign/search/document/paired-rows.ts";
 import { nextRoundSize, unsettledFailures } from "../../campaign/search/document/rounds.ts";
-import { emptyExperiment, type Experiment } from "../../campaign/search/document/samples.ts";
+import { noExtraRuns, type ExtraRuns } from "../../campaign/search/document/samples.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
@@ -18,10 +18,10 @@ import {
   campaignIn,
   commandIn,
   jobFlags,
-  lendMachineFile,
+  copyMachineFileToBase,
   ownSide,
   scenarioWord,
-  type Side,
+  type ComparedCheckout,
 } from "../ci/base-checkout.ts";
 import { baseScenario } from "../ci/base-scenario.ts";
 import { sharedPackageProblem } from "../ci/shared-packages.ts";
@@ -45,8 +45,8 @@ const COMMAND_MS_MIN = 1000;
 
 interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
-  readonly experiment: Experiment;
-  readonly base: Side;
+  readonly experiment: ExtraRuns;
+  readonly base: ComparedCheckout;
   /** The scenario argument that the base commit runs for each report row. Rows that it cannot run have no entry. */
   readonly baseWords: Map<DocumentRow, string>;
   leftMs(): number;
@@ -55,7 +55,7 @@ interface Session extends Omit<ExperimentOptions, "base"> {
 export async function runExperiment(
   document: CampaignDocument,
   options: ExperimentOptions,
-): Promise<Experiment> {
+): Promise<ExtraRuns> {
   const { cwd, baseline, budgetMs } = options;
   if (!existsSync(resolve(cwd, options.base)))
     throw new UsageError(`--base ${options.base}: no such folder; expected a checkout`);
@@ -63,7 +63,7 @@ export async function runExperiment(
   const found = baseSide(cwd, options.base);
   const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
     .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
-    .flatMap((file) => lendMachineFile(file, cwd, found));
+    .flatMap((file) => copyMachineFileToBase(file, cwd, found));
   // The change that adds the first machine file usually adds cache-sim too.
   const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
   const session: Session = {
@@ -71,7 +71,7 @@ export async function runExperiment(
     document,
     base,
     baseWords: new Map(),
-    experiment: emptyExperiment(),
+    experiment: noExtraRuns(),
     leftMs: () => endMs - performance.now(),
   };
   try {
@@ -223,7 +223,7 @@ function msPerSeed({ rows: all, timings }: CampaignDocument, rows: readonly Docu
 /** Runs a batch in one checkout, and returns the rows that ran. Records an obstacle for each row that the command rejects. */
 async function runBatch(
   session: Session,
-  side: Side,
+  side: ComparedCheckout,
   batch: Batch,
   seeds: SeedRange,
   budgetMs: number,

@@ -14,7 +14,7 @@ import { knownNames } from "../known.ts";
 import type { CalibrateFlags } from "../routes/calibrate.ts";
 import { scenarioFile } from "../scenario-files.ts";
 import { asUsageError, loadedOrThrow, UsageError } from "../usage-error.ts";
-import { isNoRoom } from "../write-problem.ts";
+import { isDiskFull } from "../write-problem.ts";
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
   if (flags.cpu !== undefined) {
@@ -52,7 +52,7 @@ async function measured(folder: string | undefined): Promise<number[]> {
   try {
     return await measureDisk(folder);
   } catch (error) {
-    if (folder === undefined) throw isNoRoom(error) ? new FullDiskError(tmpdir()) : error;
+    if (folder === undefined) throw isDiskFull(error) ? new FullDiskError(tmpdir()) : error;
     throw new UsageError(`--folder ${folder}: ${(error as Error).message}`);
   }
 }

@@ -42,7 +42,7 @@ export function checkSources(
     if (word === "-")
       return [{ file: "standard input", expected: null, bytes: 0, open: () => unpack(stdin) }];
     if (!isFolder(word)) {
-      refusePart(word);
+      rejectPartialFile(word);
       return [fileSource(word, null)];
     }
     const table = join(word, VERDICT_TABLE);
@@ -59,7 +59,7 @@ export function checkSources(
       EXTENSIONS.includes(extensionOf(file)),
     );
     const files = histories.length > 0 ? histories : all.filter((file) => extensionOf(file) === PERHAPS);
-    for (const file of files) refusePart(join(word, file));
+    for (const file of files) rejectPartialFile(join(word, file));
     if (files.length > 0) return files.map((file) => fileSource(join(word, file), null));
     throw new UsageError(
       `${word}: no history in this folder: expected ${VERDICT_TABLE}, or files called ${[...EXTENSIONS, PERHAPS].join(", ")}`,
@@ -149,7 +149,7 @@ async function* oneAfterTheOther(files: readonly string[]): AsyncGenerator<Uint8
  *
  * @throws UsageError
  */
-function refusePart(file: string): void {
+function rejectPartialFile(file: string): void {
   const client = dirname(resolve(file));
   if (!REPORT.test(join(basename(client), basename(file)))) return;
   const report = dirname(client);

@@ -26,7 +26,7 @@ import { buildAt } from "../user-releases.ts";
 import { optionsFor, planOf, type Registry } from "../../engine/registry/registry.ts";
 import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
-import { replayWithinRoom } from "../watch-replay.ts";
+import { replayWithinMemory } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
@@ -149,7 +149,7 @@ async function comparedEvents(
   const both = await bothPlans(registry, plan, builds);
   const traces: NamedTrace[] = [];
   for (const [index, own] of both.plans.entries()) {
-    const replayed = await replayWithinRoom(own, optionsFor(both.registry, own)).catch(() => null);
+    const replayed = await replayWithinMemory(own, optionsFor(both.registry, own)).catch(() => null);
     if (replayed === null)
       return ["no events to compare: one of the runs cannot end, or is too large to record"];
     const { events, traceHash } = replayed;

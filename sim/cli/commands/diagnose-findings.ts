@@ -35,7 +35,7 @@ const WARNINGS_MIN = 3;
  */
 const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MARGIN_MS = 60_000;
 
 type DiagnosisFlags = Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudget" | "strict">;
 
@@ -182,7 +182,7 @@ class Diagnoser {
   /** Runs a task in a worker. If it fails or times out while shrinking, it is retried without shrinking. */
   private async perform(task: DiagnoseTask, runMs: number, leftMs = Infinity): Promise<Diagnosed | null> {
     const { pool, signal } = this.options;
-    const limitMs = Math.min(leftMs, this.budgetLeftMs(), task.shrinkMs + PATIENCE_MS + 30 * runMs);
+    const limitMs = Math.min(leftMs, this.budgetLeftMs(), task.shrinkMs + TIMEOUT_MARGIN_MS + 30 * runMs);
     if (limitMs <= 0) return null;
     const limit = AbortSignal.timeout(Math.ceil(limitMs));
     const result = await pool.perform(task, AbortSignal.any([signal, limit])).catch(() => null);

@@ -12,7 +12,7 @@ import { shrink } from "../../engine/shrink/shrink.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 import { excerptAt } from "../../services/calls/source-secrets.ts";
-import { replayWithinRoom } from "../watch-replay.ts";
+import { replayWithinMemory } from "../watch-replay.ts";
 
 export interface DiagnoseTask {
   readonly kind: "diagnose";
@@ -45,7 +45,7 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const shrinking = shrinkMs > 0 ? await shrink(task.plan, options) : null;
   const { plan, violation: meant } = shrinking?.kind === "shrunk" ? shrinking : { ...task, violation: task };
   const replayed = openedOn(
-    await replayWithinRoom(plan, { ...optionsFor(registry, plan), warns: true }),
+    await replayWithinMemory(plan, { ...optionsFor(registry, plan), warns: true }),
     name,
     meant.summary,
   );

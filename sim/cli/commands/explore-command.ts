@@ -45,7 +45,7 @@ async function exploreStudies(
     .map((file) => ({ file, study: readStudy(file) }))) {
     studies.push({ file, study: await withRecordings(withFlags(study, flags), file, recordings) });
   }
-  if (flags.out !== undefined) refuseSameNames(studies);
+  if (flags.out !== undefined) requireUniqueNames(studies);
   printLines(stderr, recordings.remarks());
   const scenarios = studies.flatMap(({ study }) => [...scenariosOf(study).values()]);
   printLines(stderr, [...new Set(studies.flatMap(({ study }) => remarksOn(study)))].map(visible));
@@ -116,7 +116,7 @@ function remarksOn(study: Study): string[] {
 }
 
 /** Rejects two studies with the same name, because their reports would overwrite each other. */
-function refuseSameNames(studies: readonly { readonly file: string; readonly study: Study }[]): void {
+function requireUniqueNames(studies: readonly { readonly file: string; readonly study: Study }[]): void {
   const fileByName = new Map<string, string>();
   const problems = studies.flatMap(({ file, study: { name } }) => {
     const first = fileByName.get(name);

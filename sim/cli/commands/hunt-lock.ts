@@ -24,7 +24,7 @@ const STALE_MS = 300_000;
 
 /** Throws a UsageError if another hunt holds the lock. */
 export function lockHunt(file: string): HuntLock {
-  refuseHeld(file);
+  throwIfLocked(file);
   const draft = `${file}.${process.pid}`;
   try {
     rmSync(file, { force: true });
@@ -32,7 +32,7 @@ export function lockHunt(file: string): HuntLock {
     writeFileSync(draft, `${process.pid} ${hostname()}\n`);
     claim(draft, file);
   } catch (error) {
-    refuseHeld(file);
+    throwIfLocked(file);
     throw new UsageError(writeProblem(file, error));
   } finally {
     rmSync(draft, { force: true });
@@ -62,7 +62,7 @@ function claim(draft: string, file: string): void {
   }
 }
 
-function refuseHeld(file: string): void {
+function throwIfLocked(file: string): void {
   if (!isHeld(file)) return;
   const [pid, host] = readFileSync(file, "utf8").trim().split(" ");
   throw new UsageError(

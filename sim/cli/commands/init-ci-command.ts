@@ -12,7 +12,7 @@ import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import { recordedStateOf } from "../ci/recorded-state.ts";
 import type { CiServer } from "../ci/servers.ts";
 import { hasCacheSim, setupOf } from "../ci/setup.ts";
-import { type LoadJobs, type Target, targetsOf, type Tested, testsCache } from "../ci/targets.ts";
+import { type LoadJobs, type Target, targetsOf, type CiSubject, testsCache } from "../ci/targets.ts";
 import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -140,7 +140,7 @@ function withoutStderr(context: CliContext): CliContext {
   return { ...context, process: Object.create(context.process, { stderr }) as CliProcess };
 }
 
-function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: string): Tested[] {
+function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: string): CiSubject[] {
   if (variant.length > 0 && system.length !== 1) {
     throw new UsageError(`--variant ${variant[0]}: only a system has variants: give one --system FILE`);
   }
@@ -150,7 +150,7 @@ function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: s
   ];
 }
 
-function testedIn({ systems, policies }: ProjectFiles): Tested[] {
+function testedIn({ systems, policies }: ProjectFiles): CiSubject[] {
   return [...systems.map((system) => ({ system })), ...policies.map((file) => ({ policy: [file] }))];
 }
 

@@ -63,12 +63,12 @@ export function createPreparer(
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
     budget.begin(STEPS[task.step]);
     const pool = workers as unknown as WorkerPool<PrepareTask, Prepared>;
-    const requireRoom = watchForFullDisk();
+    const requireDiskSpace = watchForFullDisk();
     const timeUp = budget.signal();
     const signals = [signal, timeUp].filter((each) => each !== undefined);
     const work = pool.perform(task, AbortSignal.any(signals)).catch(() => undefined);
     const prepared = await showWhile(status, `Preparing: ${STEPS[task.step]}`, work);
-    requireRoom();
+    requireDiskSpace();
     if (prepared === undefined && timeUp?.aborted === true) throw new UsageError(budget.usedUpLines());
     if (prepared && prepared.isCut !== true && prepared.isTemporary !== true) budget.noteKept();
     for (const id of prepared?.entries ?? []) trustedEntries.add(id);

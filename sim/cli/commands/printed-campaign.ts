@@ -29,10 +29,10 @@ export interface CampaignParts {
   /** Returns the lines to print when a finished row has a failure. */
   readonly failureOf: (row: CampaignRow) => readonly string[];
   /** Saves the results so far, in case the process is killed. */
-  readonly keep: (soFar: Omit<Ran, "exitCode">) => void;
+  readonly keep: (soFar: Omit<FinishedCampaign, "exitCode">) => void;
 }
 
-export interface Ran {
+export interface FinishedCampaign {
   readonly report: CampaignReport;
   readonly exitCode: ExitCode | null;
   /** The regressions with an unexpected result. */
@@ -51,7 +51,7 @@ export async function printedCampaign(
   context: CliContext,
   flags: RunFlags,
   parts: CampaignParts,
-): Promise<Ran> {
+): Promise<FinishedCampaign> {
   const { process, takeOver } = context;
   const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices } = parts;
   const { seeds, corpus } = flags;

@@ -20,7 +20,7 @@ export function requireReal(flags: {
  *
  * @param given the command's flags, which are undefined or false when not set
  */
-export function refuseWithReal<Flags extends object>(
+export function rejectFlagsWithReal<Flags extends object>(
   given: Flags,
   names: readonly (keyof Flags & string)[],
 ): void {

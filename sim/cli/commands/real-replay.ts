@@ -8,7 +8,7 @@ import type { ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { openInBrowser } from "../open-in-browser.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
-import { realWords, refuseWithReal } from "./real-flags.ts";
+import { realWords, rejectFlagsWithReal } from "./real-flags.ts";
 import { realPageName, runReal } from "./real-runs.ts";
 import { writeOutputs } from "./replay-files.ts";
 import { filesOf } from "./replay-flags.ts";
@@ -22,8 +22,8 @@ export async function replayReal(
   flags: ReplayFlags,
   words: readonly string[],
 ): Promise<ExitCode> {
-  refuseWithReal(flags, [...VIEWS, "diff", "twice", "trace", "runLimit"]);
-  refuseWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
+  rejectFlagsWithReal(flags, [...VIEWS, "diff", "twice", "trace", "runLimit"]);
+  rejectFlagsWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
   const { process } = context;
   const { source, other } = filesOf(words, flags);
   const found = await loadReplayable(source, flags, process);

@@ -18,7 +18,7 @@ import { UsageError } from "../usage-error.ts";
 import { namedVariants, registryFor, systemSubjects } from "../user-subjects.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
-import { realWords, refuseWithReal } from "./real-flags.ts";
+import { realWords, rejectFlagsWithReal } from "./real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
 import { oneSeedRemark } from "../parse/parse-seeds.ts";
 import { withFixedPhases } from "../../engine/contract/plan.ts";
@@ -32,7 +32,7 @@ export async function runRealScenarios(
   { first, last }: SeedRange = SEEDS_USUAL,
   words: readonly string[],
 ): Promise<ExitCode> {
-  refuseWithReal(flags, [
+  rejectFlagsWithReal(flags, [
     "release",
     "workers",
     "shrink",

@@ -20,7 +20,7 @@ import { WorkloadError } from "../../services/workloads/generated-workload.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { containerAdvice } from "../record/container-advice.ts";
-import { recordSession, type Recorded } from "../record/record-session.ts";
+import { recordSession, type RecordedSession } from "../record/record-session.ts";
 import { onSignals } from "../record/watch-command.ts";
 import type { RecordFlags } from "../routes/record.ts";
 import { createStatusLine } from "../status-line.ts";
@@ -48,7 +48,7 @@ function knownFile(root: string, ofTests?: boolean): string | undefined {
   return files[0];
 }
 
-function lastRecording(root: string, file: string | undefined): Recorded {
+function lastRecording(root: string, file: string | undefined): RecordedSession {
   const recording = file === undefined ? undefined : readRecording(root, file);
   if (file === undefined || recording === undefined)
     throw new UsageError(
@@ -69,7 +69,7 @@ const pathOf = ({ process }: CliContext, root: string, file: string): string =>
 async function writeTests(
   context: CliContext,
   root: string,
-  { file, recording }: Recorded,
+  { file, recording }: RecordedSession,
   entry: string | undefined,
 ): Promise<ExitCode> {
   const path = pathOf(context, root, file);
@@ -109,7 +109,7 @@ async function writeTests(
 async function writeAndReplay(
   context: CliContext,
   root: string,
-  { file, recording, sent }: Recorded,
+  { file, recording, sent }: RecordedSession,
 ): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
   const print = (lines: readonly string[]): void =>

@@ -53,7 +53,7 @@ import { openedOn } from "../../engine/trace/opened-on.ts";
 import { requireInvariant } from "../require-invariant.ts";
 
 /** The interface to a supervising thread, which terminates this thread if a run hangs. */
-export interface Watchdog {
+export interface ReplaySupervisor {
   begin(heading: readonly string[]): void;
   /** Restarts the time limit, which applies to each run separately. */
   nextRun(): void;
@@ -70,7 +70,7 @@ export async function replayPlan(
   context: CliContext,
   given: ReplayFlags,
   words: readonly string[],
-  watchdog?: Watchdog,
+  watchdog?: ReplaySupervisor,
 ): Promise<ExitCode> {
   const debugging =
     isInspected(given) && !given.real
@@ -185,7 +185,7 @@ function isReproduced(
 }
 
 /** The run options that send heartbeats to the watchdog, and stop a run on Ctrl-C or when memory runs out. */
-function supervisionHooks(watch: ReplayWatch, signal: AbortSignal, watchdog: Watchdog | undefined) {
+function supervisionHooks(watch: ReplayWatch, signal: AbortSignal, watchdog: ReplaySupervisor | undefined) {
   return {
     isAborted: (nowUs: number): boolean => {
       watchdog?.heartbeat();

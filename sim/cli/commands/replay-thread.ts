@@ -4,7 +4,7 @@ import { inspect } from "node:util";
 import { parentPort, workerData } from "node:worker_threads";
 import { outputText } from "../../engine/files/output.ts";
 import { type CliProcess, toAction } from "../context.ts";
-import { replayPlan, type Watchdog } from "./replay-plan.ts";
+import { replayPlan, type ReplaySupervisor } from "./replay-plan.ts";
 import type { ReplayMessage, ReplaySetup, StreamName } from "./replay-watchdog.ts";
 
 const { flags, words, terminals, counts } = workerData as ReplaySetup;
@@ -26,7 +26,7 @@ function increment(count: Int32Array): void {
   count[0] = (count[0] as number) + 1;
 }
 
-const watchdog: Watchdog = {
+const watchdog: ReplaySupervisor = {
   begin: (heading) => post({ kind: "running", heading: heading.map(outputText) }),
   nextRun() {
     increment(counts.runs);

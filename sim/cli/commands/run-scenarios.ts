@@ -22,7 +22,7 @@ import { UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign, type PreparedCampaign, requireFolder } from "./prepare-campaign.ts";
-import { printedCampaign, type Ran } from "./printed-campaign.ts";
+import { printedCampaign, type FinishedCampaign } from "./printed-campaign.ts";
 import type { RunFlags } from "../routes/run.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
@@ -58,9 +58,9 @@ export async function runScenarios(
   printSeeds(context, flags, jobs, slice);
   const regressions = await regressionsFor(jobs, flags, words, process.cwd());
 
-  const documentOfCampaign = (ran: Omit<Ran, "exitCode">): CampaignDocument =>
+  const documentOfCampaign = (ran: Omit<FinishedCampaign, "exitCode">): CampaignDocument =>
     campaignDocument(ran, prepared, flags, regressions.length);
-  const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<Ran, "exitCode">) => {
+  const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<FinishedCampaign, "exitCode">) => {
     const document = documentOfCampaign(ran);
     // Checkpoints link to no HTML pages, because those are only written at the end.
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
@@ -160,7 +160,7 @@ function jobsOfShard(
 }
 
 function campaignDocument(
-  { report, wrong, corpus }: Omit<Ran, "exitCode">,
+  { report, wrong, corpus }: Omit<FinishedCampaign, "exitCode">,
   { jobs, registry }: PreparedCampaign,
   flags: RunFlags,
   regressionCount: number,
@@ -190,7 +190,7 @@ function failureLines(
 }
 
 /** Notes about skipped scenarios, unsearched requests and weakened regression plans. */
-function untestedNotes({ jobs, skipped }: PreparedCampaign, { remarks = [] }: Ran): string[] {
+function untestedNotes({ jobs, skipped }: PreparedCampaign, { remarks = [] }: FinishedCampaign): string[] {
   return [...skipped, ...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...remarks];
 }
 

@@ -67,7 +67,7 @@ export function findingPlans(
 }
 
 /** The context for saving files. A write error is printed rather than thrown, so the report is still completed. */
-interface Saving {
+interface SaveContext {
   readonly stderr: NodeJS.WriteStream;
   readonly store: PlanStore;
   readonly plans: FindingPlans;
@@ -203,7 +203,7 @@ function* plansOf(
 
 /** Writes the plan of each finding's seed. @param advice appended to the error message if a write fails */
 export function keepPlans(
-  { stderr, store, plans }: Saving,
+  { stderr, store, plans }: SaveContext,
   findings: readonly Finding[],
   advice?: string,
 ): { count: number; isComplete: boolean } {
@@ -222,7 +222,7 @@ export function keepPlans(
 
 /** Replays each plan, and writes its HTML page next to it. Returns null if a page could not be written. */
 async function keepPages(
-  { stderr, store, plans }: Saving,
+  { stderr, store, plans }: SaveContext,
   findings: readonly Finding[],
   isStrict: boolean,
   budgetMs = Infinity,
@@ -258,7 +258,7 @@ const CANDIDATES_MAX = 1000;
 
 /** Shrinks and saves the plans of findings. Returns the lines to print about them. */
 async function keepShrunk(
-  { store, plans }: Saving,
+  { store, plans }: SaveContext,
   findings: readonly Finding[],
   signal: AbortSignal,
 ): Promise<string[]> {

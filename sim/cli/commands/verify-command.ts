@@ -185,7 +185,7 @@ async function perform(
   }
 }
 
-interface Writing {
+interface VerifyOutputs {
   readonly reports: string;
   readonly regressionFile: string | null;
   /** Collects an error message for each file that cannot be written. */
@@ -196,7 +196,7 @@ interface Writing {
 async function written(
   { id, file, plan: saved }: Saved,
   { verification, story }: Verified,
-  { reports, regressionFile, problems }: Writing,
+  { reports, regressionFile, problems }: VerifyOutputs,
 ): Promise<VerifiedFinding> {
   const { verdict, tried, notes } = verification;
   const finding = {

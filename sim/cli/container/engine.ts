@@ -76,14 +76,14 @@ export function mountOf(type: "bind" | "volume", source: string, target: string)
     .join(",");
 }
 
-export interface Call {
+export interface EngineCall {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** A "step" is a setup command. It gets no input, and its output goes to stderr because stdout may be JSON. */
   readonly mode: "step" | "streams" | "terminal";
 }
 
-export interface Ended {
+export interface EngineExit {
   readonly code: number;
   /** The exit code that corresponds to a signal that this process received while the engine ran, if any. */
   readonly interruptCode: number | undefined;
@@ -93,8 +93,8 @@ export interface Ended {
 export async function callEngine(
   process: CliProcess,
   { program }: Engine,
-  { args, env, mode }: Call,
-): Promise<Ended> {
+  { args, env, mode }: EngineCall,
+): Promise<EngineExit> {
   const isWindows = process.platform === "win32";
   const child = spawn(program, args, {
     env: { ...process.env, ...env },

@@ -27,7 +27,7 @@ export const HOME = "/home/cache-sim";
 /** The file that stores the hash of the inputs from which `node_modules` was installed. */
 const STAMP = "node_modules/.cache-sim";
 
-export interface Wishes {
+export interface ContainerOptions {
   readonly cwd: string;
   /** The machine files to support. If empty, all machine files in the project are used. */
   readonly systems: readonly string[];
@@ -44,7 +44,7 @@ export interface Wishes {
   readonly inside: (path: string) => string;
 }
 
-export interface Environment {
+export interface ContainerSetup {
   readonly dockerfile: string;
   /** The host's `node_modules` folders, which are hidden by volumes inside the container. */
   readonly covered: readonly string[];
@@ -55,7 +55,7 @@ export interface Environment {
 }
 
 /** @throws UsageError if the project does not depend on cache-sim, or its machine files cannot run in the container */
-export function environmentOf(wishes: Wishes): Environment {
+export function environmentOf(wishes: ContainerOptions): ContainerSetup {
   const { cwd, systems, inside } = wishes;
   if (!hasCacheSim(cwd))
     throw new UsageError("the container runs the project's own cache-sim: npm install --save-dev cache-sim");
@@ -112,7 +112,7 @@ const LOCKS = Object.values(LOCK_FILES).flat();
 const hasOwnLock = (folder: string): boolean => LOCKS.some((name) => existsSync(join(folder, name)));
 
 function imageSteps(
-  { servers, isX64, nodeVersion, uid = 0 }: Wishes,
+  { servers, isX64, nodeVersion, uid = 0 }: ContainerOptions,
   used: ReadonlySet<BackendName>,
   projects: readonly Project[],
 ): string[] {

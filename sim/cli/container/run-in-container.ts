@@ -11,7 +11,7 @@ import { repositoryRoot } from "../ci/checkout.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
-import { callEngine, type Ended, type Engine, findEngine, mountOf } from "./engine.ts";
+import { callEngine, type EngineExit, type Engine, findEngine, mountOf } from "./engine.ts";
 import { environmentOf, HOME } from "./environment.ts";
 import { hostPaths } from "./host-paths.ts";
 
@@ -131,7 +131,7 @@ async function buildImage(
   engine: Engine,
   image: string,
   dockerfile: string,
-): Promise<Ended> {
+): Promise<EngineExit> {
   const { status } = spawnSync(engine.program, ["image", "inspect", image], {
     env: process.env,
     stdio: "ignore",

@@ -6,7 +6,7 @@ import { fork } from "node:child_process";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { JestResponse, Question } from "../library/jest-process.ts";
+import type { JestResponse, JestRequest } from "../library/jest-process.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "../../campaign/testing/test-options.ts";
 import { failureAtCallerOf } from "../../campaign/testing/test-place.ts";
@@ -48,7 +48,7 @@ export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOp
   test(name, check, timeoutMs);
 }
 
-function ask(question: Question, timeoutMs: number): Promise<JestResponse> {
+function ask(question: JestRequest, timeoutMs: number): Promise<JestResponse> {
   return new Promise((resolve, reject) => {
     const child = fork(join(dirname(fileURLToPath(import.meta.url)), "jest-process.js"), {
       env: process.env,

@@ -16,8 +16,8 @@ export interface CacheSettings {
 /** The cache's own server. If the machine is called `redis`, Redis clients reach it at `redis://redis`. */
 export function cache(settings: CacheSettings = {}): NamedMachine {
   const { count = 1, password, policy, journal = false, ...others } = settings;
-  const [stranger] = Object.keys(others);
-  if (stranger !== undefined) throw new RangeError(`cache() has no setting "${stranger}"`);
+  const [unknownKey] = Object.keys(others);
+  if (unknownKey !== undefined) throw new RangeError(`cache() has no setting "${unknownKey}"`);
   if (policy !== undefined) requirePolicy(policy);
   return {
     port: 6379,

@@ -4,7 +4,7 @@ import { keptFolder } from "../../campaign/search/plan-store.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { registry } from "./registry.ts";
 
-export interface Question {
+export interface JestRequest {
   readonly testFile: string;
   readonly name: string;
   readonly scenario: ScenarioGiven;
@@ -17,7 +17,7 @@ export interface JestResponse {
 
 const exit = process.exit.bind(process);
 process.once("disconnect", () => exit(1));
-process.once("message", ({ testFile, name, scenario, options }: Question) => {
+process.once("message", ({ testFile, name, scenario, options }: JestRequest) => {
   void checkScenario(registry, keptFolder(testFile, name), scenario, options)
     .catch(String)
     .then((failure) => process.send?.({ failure } satisfies JestResponse, () => exit(0)));

@@ -29,10 +29,10 @@ import type { RecordFlags } from "../routes/record.ts";
 import { UsageError } from "../usage-error.ts";
 import { createUser, storeText } from "./consent.ts";
 import { startCommand } from "./user-command.ts";
-import { watchCommand, type Watched } from "./watch-command.ts";
+import { watchCommand, type WatchedCommand } from "./watch-command.ts";
 import { testRecordingOf, withEntry } from "../../services/record/tests/test-recording.ts";
 
-export interface Recorded {
+export interface RecordedSession {
   /** The machine file's path, relative to the project root. */
   readonly file: string;
   readonly recording: Recording;
@@ -62,7 +62,7 @@ const OTHER_PORT_MS = 10_000;
 async function senderOf(
   { fileFor }: Task,
   project: Project,
-): Promise<(watched: Watched) => Promise<Variables>> {
+): Promise<(watched: WatchedCommand) => Promise<Variables>> {
   const { root, shell } = project;
   const file = fileFor(false);
   const {
@@ -159,7 +159,7 @@ function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): str
 }
 
 /** Saves a recording of tests, replacing any earlier one. Its machine file is separate from that of the running service. */
-function keepTests(session: Session, { root, fileFor, entry }: Task, now: Recording): Recorded {
+function keepTests(session: Session, { root, fileFor, entry }: Task, now: Recording): RecordedSession {
   const file = fileFor(true) ?? newFileOf(root, now).replace(".sim.", "-tests.sim.");
   if (isRecorded(root, file) && !isOfTests(root, file))
     throw new UsageError(
@@ -173,7 +173,7 @@ function keepTests(session: Session, { root, fileFor, entry }: Task, now: Record
   return { file, recording };
 }
 
-export async function recordSession({ process }: CliContext, task: Task): Promise<Recorded> {
+export async function recordSession({ process }: CliContext, task: Task): Promise<RecordedSession> {
   const { root, command: words, flags } = task;
   const { stdin, stderr, env: shell } = process;
   const isTerminal = stdin.isTTY && stderr.isTTY && (shell["CI"] ?? "") === "";

@@ -10,7 +10,7 @@ const POLL_MS = 25;
 /** How long to wait for the command's processes to exit after each signal. */
 const STOP_MS = 10_000;
 
-export interface Watched {
+export interface WatchedCommand {
   readonly session: Session;
   readonly command: UserCommand;
   /** Aborted when the recording should stop, such as on Ctrl-C. */
@@ -54,7 +54,7 @@ export function onSignals(process: CliProcess, listener: (signal: NodeJS.Signals
  * @throws UsageError if the command cannot be started, or, once it has ended, if the recorder failed
  */
 export async function watchCommand(
-  { session, command, stop, isSending }: Watched,
+  { session, command, stop, isSending }: WatchedCommand,
   hasGotSignal: () => boolean,
   onEnd: (code: number) => void,
 ): Promise<void> {

@@ -12,7 +12,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import type { RunOptions } from "../../engine/run/run-options.ts";
 import type { Control } from "../../engine/threads/control.ts";
-import { ownStoryOf, type ToldStory } from "../../campaign/search/diagnosis.ts";
+import { ownStoryOf, type ReportedStory } from "../../campaign/search/diagnosis.ts";
 import { type BatchResult, type BatchTask, hasFailed } from "../../campaign/search/batch-task.ts";
 import { expectedViolations } from "../../campaign/search/findings.ts";
 import {
@@ -66,7 +66,7 @@ function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
 function storyIn(
   outcome: Outcome | undefined,
   isMeant: (warning: Violation) => boolean,
-): { story?: ToldStory } {
+): { story?: ReportedStory } {
   const found = outcome && warningsOf(outcome.record).find(isMeant);
   return found === undefined ? {} : { story: { ...ownStoryOf(found), summary: found.summary } };
 }

@@ -6,7 +6,7 @@ import { withHunt } from "../../../sim/campaign/search/document/merge-documents.
 import { compareWith, judgeFailures } from "../../../sim/campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { nextRoundSize, unsettledFailures } from "../../../sim/campaign/search/document/rounds.ts";
-import { emptyExperiment } from "../../../sim/campaign/search/document/samples.ts";
+import { noExtraRuns } from "../../../sim/campaign/search/document/samples.ts";
 import { extentOf, mergeExtents } from "../../../sim/campaign/search/failure-extent.ts";
 import { emptyTally, type JobTally, type ProblemKind } from "../../../sim/campaign/search/tally.ts";
 import type { Violation } from "../../../sim/engine/contract/invariant.ts";
@@ -63,9 +63,7 @@ const report = (...rows: DocumentRow[]): CampaignDocument => ({
 
 const verdicts = (now: DocumentRow[], before: DocumentRow[]): string =>
   [
-    ...new Set(
-      judgeFailures(report(...now), report(...before), emptyExperiment()).map(({ verdict }) => verdict),
-    ),
+    ...new Set(judgeFailures(report(...now), report(...before), noExtraRuns()).map(({ verdict }) => verdict)),
   ].join();
 
 const stale = { shape: ["a stale value"] };
@@ -106,7 +104,7 @@ test("the same rise is new if it only adds failing seeds, and known if other see
 });
 
 test("an experiment that ends during a likely rise does not pass", () => {
-  const experiment = { ...emptyExperiment(), repeated: [row(30, [lost(5)])] };
+  const experiment = { ...noExtraRuns(), repeated: [row(30, [lost(5)])] };
   expect(judgeFailures(report(row(37, [lost(15)])), null, experiment)).toMatchObject([
     { verdict: "worse", needsRuns: true },
   ]);
@@ -114,7 +112,7 @@ test("an experiment that ends during a likely rise does not pass", () => {
 
 test("a few runs that the change has altered are not enough, even if fewer of them fail", () => {
   const altered = report(row(16, [lost(2)], "outage", { eventCount: 1 }));
-  expect(judgeFailures(altered, report(row(16, [lost(3)])), emptyExperiment())).toMatchObject([
+  expect(judgeFailures(altered, report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
     { needsRuns: true },
   ]);
 });
@@ -147,7 +145,7 @@ test.each([
 test("a known failure gets no more seeds once another one is clearly new", () => {
   const unsettled = (count: number): string[] => {
     const now = report(row(20, [lost(7)]), row(20, [lost(count, { name: "no-races" })], "quiet"));
-    const judged = judgeFailures(now, report(row(20, [lost(4)]), row(20, [], "quiet")), emptyExperiment());
+    const judged = judgeFailures(now, report(row(20, [lost(4)]), row(20, [], "quiet")), noExtraRuns());
     return unsettledFailures(judged)
       .map(({ failure }) => failure.scenario)
       .sort();
@@ -156,14 +154,14 @@ test("a known failure gets no more seeds once another one is clearly new", () =>
 });
 
 test("a replayed seed shows that the base has a failure, but does not excuse its rate", () => {
-  const experiment = { ...emptyExperiment(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
+  const experiment = { ...noExtraRuns(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
   const judged = [1, 30].flatMap((count) => judgeFailures(report(row(200, [lost(count)])), null, experiment));
   expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);
 });
 
 test("more seeds are requested only while the result is unclear", () => {
   const judged = [4, 7, 20].flatMap((count) =>
-    judgeFailures(report(row(20, [lost(count)])), report(row(20, [lost(4)])), emptyExperiment()),
+    judgeFailures(report(row(20, [lost(count)])), report(row(20, [lost(4)])), noExtraRuns()),
   );
   expect(judged.map(({ needsRuns }) => needsRuns)).toEqual([false, true, false]);
 });
@@ -246,7 +244,7 @@ test.each([
   [500, "known"],
 ])("a baseline's failure at seed %i is %s after the base passes seeds 1 to 20", (seed, verdict) => {
   const failing = report(row(20, [lost(1, { seed })]));
-  expect(judgeFailures(failing, failing, { ...emptyExperiment(), repeated: [row(20, [])] })).toMatchObject([
+  expect(judgeFailures(failing, failing, { ...noExtraRuns(), repeated: [row(20, [])] })).toMatchObject([
     { verdict },
   ]);
 });

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { knownInvariants as invariants } from "../../../sim/cache/invariants/index.ts";
-import { OWED_BY_ALL } from "../../../sim/campaign/search/finding-causes.ts";
+import { UNIVERSAL_CHECKS } from "../../../sim/campaign/search/finding-causes.ts";
 import { assertionsHold } from "../../../sim/engine/check/invariants/assertions-hold.ts";
 
 test("a campaign knows which invariants no policy may break", () => {
   const unconditional = [...invariants, assertionsHold].filter(
     ({ isUnconditional }) => isUnconditional === true,
   );
-  expect(new Set(unconditional.map(({ name }) => name))).toEqual(OWED_BY_ALL);
+  expect(new Set(unconditional.map(({ name }) => name))).toEqual(UNIVERSAL_CHECKS);
 });

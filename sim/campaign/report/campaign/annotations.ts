@@ -24,8 +24,8 @@ function annotation(level: string, { place, title, text, command, isKnown }: Pla
   const heading = cut(isKnown ? `Known: ${title}` : title, TITLE_MAX);
   const properties = `file=${property(place.path)},line=${place.line},title=${property(heading)}`;
   // Truncate the text rather than the replay command, which must stay complete.
-  const room = MESSAGE_MAX - command.length - 1;
-  return `::${level} ${properties}::${data(room < 1 ? command : `${cut(text, room)}\n${command}`)}`;
+  const textLengthMax = MESSAGE_MAX - command.length - 1;
+  return `::${level} ${properties}::${data(textLengthMax < 1 ? command : `${cut(text, textLengthMax)}\n${command}`)}`;
 }
 
 function data(text: string): string {

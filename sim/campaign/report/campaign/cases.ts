@@ -144,23 +144,23 @@ export function caseText({ problems, file }: Case): string {
 }
 
 /** A finding's explanation. If the plan was shrunk, the steps are those of the shrunk plan. */
-export type Story = FindingStory & Partial<Pick<Diagnosis, "shrunk" | "summary">>;
+export type CaseStory = FindingStory & Partial<Pick<Diagnosis, "shrunk" | "summary">>;
 
 /** A finding's explanation: its diagnosis, or else the steps that a trial recorded in the violation itself. */
-export function storyOf({ violation, diagnosis }: Finding): Story | null {
+export function storyOf({ violation, diagnosis }: Finding): CaseStory | null {
   if (diagnosis !== undefined) return diagnosis;
   return violation !== null && (violation.steps ?? violation.source) ? ownStoryOf(violation) : null;
 }
 
 /** The line that introduces the steps of a shrunk plan, or no lines if the plan was not shrunk. */
-export function shrunkText({ shrunk, summary }: Story): string[] {
+export function shrunkText({ shrunk, summary }: CaseStory): string[] {
   if (!shrunk) return [];
   const size = `${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`;
   return [`Shrunk to ${size}: ${summary}`];
 }
 
 /** Formats an explanation's steps, cause and source line as plain text. */
-export function storyText(story: Story | null): string[] {
+export function storyText(story: CaseStory | null): string[] {
   if (story === null) return [];
   const steps = story.steps.map((step) => `  ${step}`);
   return [...shrunkText(story), ...steps, ...causeSentences(story), ...story.notes].map(visible);

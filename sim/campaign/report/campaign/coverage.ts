@@ -111,11 +111,11 @@ function table(coverage: readonly SubjectCoverage[], shown: readonly string[], p
   ]);
   const titles = [subjectTitle(coverage.map(({ policy }) => policy)), ...shown, "new in the last tenth"];
   const aligns = titles.map((_, column) => (column === 0 ? "left" : "right"));
-  const room = page.width - INDENT.length;
-  const fits = alignedLines([titles, ...rows], aligns).every((line) => line.length <= room);
+  const usableWidth = page.width - INDENT.length;
+  const fits = alignedLines([titles, ...rows], aligns).every((line) => line.length <= usableWidth);
   if (fits) return indented(titledLines(titles, rows, page, aligns), INDENT);
   return rows.flatMap(([subject = "", ...texts]) => {
     const parts = texts.flatMap((text, index) => (text === "-" ? [] : [`${titles[index + 1]} ${text}`]));
-    return indented(wrap(`${subject}: ${parts.join(", ")}`, room), INDENT);
+    return indented(wrap(`${subject}: ${parts.join(", ")}`, usableWidth), INDENT);
   });
 }

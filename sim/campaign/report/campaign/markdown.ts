@@ -5,7 +5,7 @@ import type { FindingGroup } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
 import { count, counted, span } from "../text/units.ts";
 import { cut, visible } from "../text/visible.ts";
-import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type Story, storyOf } from "./cases.ts";
+import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";
 import { changeSections, testNote } from "./comparison.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
@@ -42,7 +42,7 @@ interface ItemDetails {
   readonly seeds?: string;
   readonly others?: string | null;
   readonly notes?: readonly string[];
-  readonly story?: Story | null;
+  readonly story?: CaseStory | null;
 }
 
 /** @param divisor the factor by which to reduce the limits on list length, row count and text length */
@@ -64,7 +64,7 @@ function summaryOf(
       : [`### ${heading}`, "", ...all.slice(0, listedMax).flatMap(itemOf), ...andMore(all.length, listedMax)];
   const paragraphs = (texts: readonly string[]): string[] =>
     texts.flatMap((text) => [`  ${cell(cut(text, textMax))}`, ""]);
-  const storyLines = (story: Story): string[] => {
+  const storyLines = (story: CaseStory): string[] => {
     const steps = cut(story.steps.map(visible).join("\n"), textMax);
     return [
       ...paragraphs(shrunkText(story)),

@@ -5,7 +5,7 @@ import { namelessText } from "../../../engine/shrink/signature.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
-import { findingCommand, scenarioFileOf, storyOf, storyText, type Story } from "./cases.ts";
+import { findingCommand, scenarioFileOf, storyOf, storyText, type CaseStory } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
@@ -18,7 +18,7 @@ export interface Checkout {
   lineLength(path: string, line: number): number;
 }
 
-export interface Place {
+export interface FindingLocation {
   /** The file's path relative to the repository root. */
   readonly path: string;
   readonly line: number;
@@ -35,9 +35,9 @@ export interface PlacedFinding {
   readonly title: string;
   /** The full message, starting with the summary. */
   readonly text: string;
-  readonly story: Story | null;
+  readonly story: CaseStory | null;
   readonly command: string;
-  readonly place: Place;
+  readonly place: FindingLocation;
 }
 
 /** Returns the findings that fail the build, then the known failures, then the warnings. */
@@ -53,7 +53,7 @@ export function placedFindings(
    * Picks a finding's location. In order of preference: the explanation's source line if it is certain, a line named in the
    * summary (as for a failed assertion), the explanation's likely line, or line 1 of the first file in the repository.
    */
-  function placeOf(summary: string, story: Story | null, files: readonly string[]): Place {
+  function placeOf(summary: string, story: CaseStory | null, files: readonly string[]): FindingLocation {
     const { file: source, line = 1 } = story?.source ?? {};
     const path = source === undefined ? null : checkout.pathOf(source);
     const ofStory = path === null ? null : { path, line };
@@ -125,7 +125,7 @@ const LINE_OF_SCRIPT = /(?<=\.[cm]?[jt]sx?):([1-9]\d*)/g;
 const PATH_LENGTH_MAX = 250;
 
 /** Finds the first `FILE:LINE` that names a repository file. Paths may contain spaces, so every possible start is tried. */
-export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): Place | null {
+export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): FindingLocation | null {
   for (const { index, 1: line } of text.matchAll(LINE_OF_SCRIPT)) {
     const before = text.slice(Math.max(0, index - PATH_LENGTH_MAX), index);
     for (const start of before.matchAll(/(?<=^|[\s(])\S/g)) {

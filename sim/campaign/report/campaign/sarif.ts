@@ -8,7 +8,7 @@ import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { cut } from "../text/visible.ts";
 import {
   type Checkout,
-  type Place,
+  type FindingLocation,
   type PlacedFinding,
   placedFindings,
   placeNamedIn,
@@ -53,7 +53,7 @@ export function sarifText(
   const findings = placedFindings(document, comparison, checkout).slice(0, RESULTS_MAX);
   const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
 
-  function locationOf({ path, line }: Place): object {
+  function locationOf({ path, line }: FindingLocation): object {
     const endColumn = checkout.lineLength(path, line) + 1;
     return {
       physicalLocation: {
@@ -120,7 +120,10 @@ function message(text: string): object {
 const CONTINUED = /^ {10}/;
 
 /** Locates each step at the source line that it mentions. A step that mentions none keeps the previous step's location. */
-function stepsOf({ story, place }: PlacedFinding, checkout: Checkout): { text: string; place: Place }[] {
+function stepsOf(
+  { story, place }: PlacedFinding,
+  checkout: Checkout,
+): { text: string; place: FindingLocation }[] {
   const texts: string[] = [];
   for (const line of story?.steps ?? []) {
     const text = line.trim().replaceAll(/ {2,}/g, " ");

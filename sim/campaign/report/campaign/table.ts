@@ -60,7 +60,7 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   const hasFigures = shapes.includes(columns);
   const isOneLine = columns.includes(VIOLATIONS);
   const margin = isOneLine ? " ".repeat(tableWidth(columns.slice(0, -1)) + 2) : INDENT;
-  const room = page.width - margin.length;
+  const usableWidth = page.width - margin.length;
   const titles = columns.map(({ title }) => ({ text: title }));
   return {
     header: () => [page.style.strong(tableLine(titles, columns))],
@@ -73,8 +73,8 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
       ];
       const named = hasFigures ? [] : figures.map(({ text }, index) => `${text} ${FIGURES[index]?.title}`);
       const below = [
-        ...wrapList(named, room).map(page.style.faint),
-        ...findingLines(isShort ? inShort(findings) : seedsByName(findings), room, page),
+        ...wrapList(named, usableWidth).map(page.style.faint),
+        ...findingLines(isShort ? inShort(findings) : seedsByName(findings), usableWidth, page),
       ];
       const line = isOneLine
         ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()

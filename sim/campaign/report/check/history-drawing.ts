@@ -30,12 +30,12 @@ export function drawHistory({ operations }: Drawing): string {
     const end = returnAt === null ? width - STEP / 2 : xOf(returnAt) + STEP * 0.7;
     const y = TOP + lanes.findIndex((lane) => lane.includes(process)) * LANE_HEIGHT;
     const kind = isWrong ? "wrong" : result;
-    const room = Math.floor((end - x - 10) / CHARACTER);
+    const textLengthMax = Math.floor((end - x - 10) / CHARACTER);
     const text = `${place === null ? "" : `${place}. `}${visible(what)}`;
     return (
       `<g class="op ${kind}"><title>${escapeHtml(`line ${line}, ${visible(process)}: ${visible(what)} (${result})`)}</title>` +
       `<rect x="${x}" y="${y}" width="${(end - x).toFixed(1)}" height="${BAR_HEIGHT}" rx="5"/>` +
-      `<text x="${x + 5}" y="${y + 15}">${escapeHtml(cut(text, Math.max(1, room)))}</text></g>`
+      `<text x="${x + 5}" y="${y + 15}">${escapeHtml(cut(text, Math.max(1, textLengthMax)))}</text></g>`
     );
   });
   const names = lanes.map(

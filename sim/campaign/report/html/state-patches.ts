@@ -17,8 +17,8 @@ export function statePatches(
   const most = Math.max(1, ...machines.map((machine) => states.changes(machine).length));
   for (let every = 1; ; every *= 2) {
     // Once only the first and last states remain, keep them whatever their size.
-    const room = every >= most ? Number.POSITIVE_INFINITY : charactersMax;
-    const changes = patchesWithin(machines, states, every, room);
+    const charactersLeft = every >= most ? Number.POSITIVE_INFINITY : charactersMax;
+    const changes = patchesWithin(machines, states, every, charactersLeft);
     if (changes !== null) return { every, changes };
   }
 }
@@ -29,7 +29,7 @@ function patchesWithin(
   every: number,
   charactersMax: number,
 ): PageStates["changes"] | null {
-  let room = charactersMax;
+  let charactersLeft = charactersMax;
   const all: [number, Patch | null][][] = [];
   for (const machine of machines) {
     const patches: [number, Patch | null][] = [];
@@ -41,8 +41,8 @@ function patchesWithin(
       if (place % every !== 0 && place !== changes.length - 1 && !isUpOrDown) continue;
       const next = snapshot?.describe();
       const patch = next === undefined ? null : patchFrom(state, next);
-      room -= JSON.stringify(patch).length;
-      if (room < 0) return null;
+      charactersLeft -= JSON.stringify(patch).length;
+      if (charactersLeft < 0) return null;
       patches.push([event - lastEvent, patch]);
       lastEvent = event;
       state = next;

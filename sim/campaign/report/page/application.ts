@@ -1,7 +1,7 @@
 import { focusOf } from "./axis.ts";
 import { type CallsView, createCallsView } from "./calls/calls-view.ts";
 import type { PageStory } from "./calls/payload.ts";
-import type { Select, Target } from "./calls/rows.ts";
+import type { Select, SelectionTarget } from "./calls/rows.ts";
 import { showDetail } from "./detail.ts";
 import { byId, copyAndSay, element, onClick } from "./dom.ts";
 import { showExplanation } from "./explanation-view.ts";
@@ -126,7 +126,7 @@ class RunPage {
     this.timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1, event);
   };
 
-  private selectTarget(target: Target): void {
+  private selectTarget(target: SelectionTarget): void {
     const call = this.model.payload.programs?.calls[target.call ?? -1];
     if (call === undefined) return this.select(target.event);
     this.setSelection({ ...this.selection, event: call.sentAt.event, call: call.id, chain: [] });
@@ -260,7 +260,7 @@ function bindFilters({ payload }: RunModel, current: () => Filter, set: (filter:
 function bindSearch(model: RunModel, mask: () => Uint8Array, filter: () => Filter, select: Select): void {
   const input = byId("search", HTMLInputElement);
   const found = byId("found", HTMLElement);
-  let matches: Target[] = [];
+  let matches: SelectionTarget[] = [];
   let place = -1;
   let searched: Uint8Array | null = null;
   const look = (): void => {

@@ -2,7 +2,7 @@ import { callDetail, debugCommand } from "./calls/call-detail.ts";
 import { actionButton, byId, element, fill, milliseconds, quiet } from "./dom.ts";
 import { dataText, type RunModel } from "./run-model.ts";
 import type { Selection } from "./selection.ts";
-import type { Change, StateHistory } from "./states.ts";
+import type { StateChange, StateHistory } from "./states.ts";
 
 const CHAIN_SHOWN_MAX = 40;
 const CHANGES_SHOWN_MAX = 60;
@@ -104,7 +104,7 @@ function stateParts(model: RunModel, states: StateHistory, machine: number, even
   ];
 }
 
-function changeList(changes: readonly Change[] | null): Node {
+function changeList(changes: readonly StateChange[] | null): Node {
   if (changes === null) return quiet("Its first state.");
   if (changes.length === 0) return quiet("Nothing.");
   const items = changes

@@ -1,5 +1,5 @@
 import { CHARACTER, dot, shortened } from "./draw-label.ts";
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 import type { Arrow } from "./arrow.ts";
 import { isCallShown } from "./selection.ts";
 import { MACHINE_ROW } from "./layout.ts";
@@ -12,7 +12,7 @@ const LINES_PER_PATH = 64;
 const LINES_MAX = 1500;
 
 /** Draws messages as lines from sender to receiver. A lost message stops partway, at a cross. */
-export function drawArrows(context: Context, scene: Scene): number {
+export function drawArrows(context: CanvasContext, scene: Scene): number {
   const { view, colours } = scene;
   const { delivered, lost } = seenArrows(scene);
   const shown = thinned(delivered, scene, 1.5);
@@ -47,7 +47,7 @@ const LABELS_MAX = 60;
 const LABEL_HEIGHT = 12;
 
 /** Writes each message's kind on its arrow, wherever that covers no other label. */
-export function drawArrowLabels(context: Context, scene: Scene): void {
+export function drawArrowLabels(context: CanvasContext, scene: Scene): void {
   const { model, view, layout, colours, focus } = scene;
   const { delivered, lost } = seenArrows(scene);
   const seen = [...delivered, ...lost].filter(({ call }) => call === undefined);
@@ -93,7 +93,7 @@ export function drawArrowLabels(context: Context, scene: Scene): void {
 }
 
 /** Draws a few arrows without thinning them. Lost ones get their own colour, and the others use the context's current colour. */
-export function drawPlainArrows(context: Context, scene: Scene, arrows: readonly Arrow[]): void {
+export function drawPlainArrows(context: CanvasContext, scene: Scene, arrows: readonly Arrow[]): void {
   const lost = arrows.filter(({ fate }) => fate === "lost");
   const others = arrows.filter(({ fate }) => fate !== "lost");
   drawLines(context, scene, others);
@@ -101,7 +101,7 @@ export function drawPlainArrows(context: Context, scene: Scene, arrows: readonly
   drawLost(context, scene, lost);
 }
 
-function drawLines(context: Context, { view, layout }: Scene, arrows: readonly Arrow[]): void {
+function drawLines(context: CanvasContext, { view, layout }: Scene, arrows: readonly Arrow[]): void {
   strokeEach(context, arrows, (arrow) => {
     context.moveTo(xOf(view, arrow.startUs), layout.machineY(arrow.from));
     context.lineTo(xOf(view, arrow.endUs), layout.machineY(arrow.to));
@@ -146,7 +146,7 @@ function thinned(arrows: readonly Arrow[], { view, layout }: Scene, pixels: numb
   }
 }
 
-function strokeEach(context: Context, arrows: readonly Arrow[], line: (arrow: Arrow) => void): void {
+function strokeEach(context: CanvasContext, arrows: readonly Arrow[], line: (arrow: Arrow) => void): void {
   for (let first = 0; first < arrows.length; first += LINES_PER_PATH) {
     context.beginPath();
     for (const arrow of arrows.slice(first, first + LINES_PER_PATH)) line(arrow);
@@ -154,7 +154,7 @@ function strokeEach(context: Context, arrows: readonly Arrow[], line: (arrow: Ar
   }
 }
 
-function drawHeads(context: Context, { layout, view }: Scene, arrows: readonly Arrow[]): void {
+function drawHeads(context: CanvasContext, { layout, view }: Scene, arrows: readonly Arrow[]): void {
   context.beginPath();
   for (const { from, to, startUs, endUs, fate } of arrows) {
     if (fate !== "delivered") continue;
@@ -166,7 +166,7 @@ function drawHeads(context: Context, { layout, view }: Scene, arrows: readonly A
 /** The fraction of the way to its receiver at which a lost message's line ends. */
 const LOST_SHARE = 0.55;
 
-function drawLost(context: Context, { layout, view, colours }: Scene, lost: readonly Arrow[]): void {
+function drawLost(context: CanvasContext, { layout, view, colours }: Scene, lost: readonly Arrow[]): void {
   context.strokeStyle = colours.lost;
   strokeEach(context, lost, ({ from, to, startUs, endUs }) => {
     const [x1, y1] = [xOf(view, startUs), layout.machineY(from)];
@@ -182,7 +182,7 @@ function drawLost(context: Context, { layout, view, colours }: Scene, lost: read
   });
 }
 
-function head(context: Context, x1: number, y1: number, x2: number, y2: number): void {
+function head(context: CanvasContext, x1: number, y1: number, x2: number, y2: number): void {
   const length = Math.hypot(x2 - x1, y2 - y1);
   if (length < 10) return;
   const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];
@@ -193,7 +193,7 @@ function head(context: Context, x1: number, y1: number, x2: number, y2: number):
 }
 
 /** Draws the selected event, and its chain of causes as one line. */
-export function drawChain(context: Context, { model, layout, view, colours, selection }: Scene): void {
+export function drawChain(context: CanvasContext, { model, layout, view, colours, selection }: Scene): void {
   const { chain, event } = selection;
   if (event < 0 || selection.call !== null) return;
   const place = (at: number): [number, number] => {

@@ -1,4 +1,4 @@
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 import { CHARACTER, label } from "./draw-label.ts";
 import { FAULT_ROW, MACHINE_ROW } from "./layout.ts";
 import { xOf } from "./view.ts";
@@ -12,7 +12,7 @@ function seen({ view }: Scene, startUs: number, endUs: number): readonly [x: num
 }
 
 /** Draws bands behind each machine's lane for the periods in which it was not a member, had a fault, or was down. */
-export function drawBands(context: Context, scene: Scene): number {
+export function drawBands(context: CanvasContext, scene: Scene): number {
   const { layout, model, colours } = scene;
   let shapes = 0;
   const band = (machine: number, startUs: number, endUs: number): void => {
@@ -40,7 +40,7 @@ const WORD_ROWS = 2;
 const WORD_ROW = 12;
 
 /** Labels each machine's bands. A fault that hits most machines is labelled only at the top of the diagram. */
-export function drawBandWords(context: Context, scene: Scene): void {
+export function drawBandWords(context: CanvasContext, scene: Scene): void {
   const { layout, model, colours } = scene;
   const { absences, faults } = model.payload;
   const words = [
@@ -68,7 +68,7 @@ export function drawBandWords(context: Context, scene: Scene): void {
 
 /** Draws text on a translucent background, so that it stays readable over lines. */
 function wordsOnGround(
-  context: Context,
+  context: CanvasContext,
   { colours }: Scene,
   text: string,
   x: number,
@@ -84,7 +84,7 @@ function wordsOnGround(
 }
 
 /** Draws faults and membership changes as labelled bars at the top. A label may extend past its bar, up to the next one. */
-export function drawFaults(context: Context, scene: Scene): number {
+export function drawFaults(context: CanvasContext, scene: Scene): number {
   const { layout, model, view, colours } = scene;
   const { changes } = model.payload;
   let shapes = 0;
@@ -120,7 +120,7 @@ export function drawFaults(context: Context, scene: Scene): number {
 }
 
 /** Draws instantaneous events, such as disk errors, as diamonds on a machine's lane, with labels where they fit. */
-export function drawMarks(context: Context, scene: Scene): number {
+export function drawMarks(context: CanvasContext, scene: Scene): number {
   const { model, layout, view, colours, mask, top, bottom } = scene;
   const lastX = new Float64Array(layout.machineCount).fill(Number.POSITIVE_INFINITY);
   let shapes = 0;
@@ -135,9 +135,9 @@ export function drawMarks(context: Context, scene: Scene): number {
     const y = layout.machineY(machine);
     if (y < top || y > bottom) continue;
     const x = xOf(view, us);
-    const room = Math.min(view.right, lastX[machine] ?? 0) - x;
+    const bandWidth = Math.min(view.right, lastX[machine] ?? 0) - x;
     // Draw only one of the marks that fall on the same pixels.
-    if (room < 2) continue;
+    if (bandWidth < 2) continue;
     lastX[machine] = x;
     context.fillStyle = markColour(model.kind(event), scene);
     context.beginPath();
@@ -146,7 +146,7 @@ export function drawMarks(context: Context, scene: Scene): number {
     context.lineTo(x, y + 6);
     context.lineTo(x - 6, y);
     context.fill();
-    const fits = Math.floor((room - 14) / CHARACTER);
+    const fits = Math.floor((bandWidth - 14) / CHARACTER);
     const text = model.text(event);
     const said = text.length <= fits ? text : `${text.slice(0, fits - 1)}…`;
     if (fits > 6) wordsOnGround(context, scene, said, x + 4, y + MACHINE_ROW / 2 - 9, colours.ink);

@@ -1,4 +1,4 @@
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 import { label } from "./draw-label.ts";
 import { CLIENT_ROW } from "./layout.ts";
 import type { PageOperation } from "./payload.ts";
@@ -7,7 +7,7 @@ import { xOf } from "./view.ts";
 const BAR = 13;
 
 /** Draws operations as bars: filled if they succeeded, outlined if they failed, and dashed if their result is indeterminate. */
-export function drawOperations(context: Context, scene: Scene): number {
+export function drawOperations(context: CanvasContext, scene: Scene): number {
   const { model, layout, view, colours, selection, mask, isFiltered, top, bottom } = scene;
   let shapes = 0;
   const barAt = new Float64Array(model.payload.clients.length).fill(-10);
@@ -39,7 +39,7 @@ export function drawOperations(context: Context, scene: Scene): number {
 }
 
 function drawBar(
-  context: Context,
+  context: CanvasContext,
   { view, colours }: Scene,
   operation: PageOperation,
   from: number,
@@ -70,7 +70,7 @@ function drawBar(
 
 /** Draws a dotted line from an operation down to the machine that received it. */
 function drawThread(
-  context: Context,
+  context: CanvasContext,
   { model, layout, colours }: Scene,
   operation: PageOperation,
   x: number,

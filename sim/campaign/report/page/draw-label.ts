@@ -7,9 +7,9 @@ export function label(
   text: string,
   x: number,
   y: number,
-  room: number,
+  widthMax: number,
 ): void {
-  const fits = Math.floor(room / CHARACTER);
+  const fits = Math.floor(widthMax / CHARACTER);
   if (fits < 4) return;
   context.fillText(text.length <= fits ? text : `${text.slice(0, fits - 1)}…`, x, y + 0.5);
 }

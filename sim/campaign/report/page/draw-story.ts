@@ -1,12 +1,12 @@
 import { dot } from "./draw-label.ts";
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 import { momentText, rulerStepUs, xOf } from "./view.ts";
 
 /**
  * Draws the curve above the ruler: the probability of failure if all choices from that time on are redrawn. Between two measured
  * moments it shows the later one's value, because choices are only made at those moments.
  */
-export function drawOdds(context: Context, { model, layout, view, colours, top }: Scene): void {
+export function drawOdds(context: CanvasContext, { model, layout, view, colours, top }: Scene): void {
   const { oddsHeight } = layout;
   const { explanation, endUs } = model.payload;
   if (oddsHeight === 0 || explanation === null) return;
@@ -59,7 +59,7 @@ export function drawOdds(context: Context, { model, layout, view, colours, top }
 
 /** Draws a vertical line through the whole diagram at the point of no return. */
 export function drawNoReturn(
-  context: Context,
+  context: CanvasContext,
   { model, axis, layout, view, colours, top, bottom }: Scene,
 ): void {
   const atUs = model.payload.explanation?.noReturn?.atUs;
@@ -84,7 +84,10 @@ export function drawNoReturn(
 }
 
 /** Draws the explanation's step numbers at their events. Where numbers would overlap, only the first is drawn. */
-export function drawStory(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
+export function drawStory(
+  context: CanvasContext,
+  { model, layout, view, colours, top, bottom }: Scene,
+): void {
   const taken: (readonly [number, number])[] = [];
   context.textAlign = "center";
   for (const [place, { event }] of model.steps.entries()) {

@@ -1,5 +1,5 @@
 import { drawCalls } from "./calls/draw-calls.ts";
-import type { Target } from "./calls/rows.ts";
+import type { SelectionTarget } from "./calls/rows.ts";
 import { drawArrowLabels, drawArrows, drawChain } from "./draw-arrows.ts";
 import { drawBands, drawBandWords, drawFaults, drawMarks } from "./draw-bands.ts";
 import { drawOperations } from "./draw-bars.ts";
@@ -9,7 +9,7 @@ import { MACHINE_ROW, NAME_CHARACTER, NAME_LINE, RULER } from "./layout.ts";
 import { countUpTo } from "./run-model.ts";
 import { isCallShown } from "./selection.ts";
 import { momentText, rulerStepUs, usAt, xOf } from "./view.ts";
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 
 export const FONT = '12px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace';
 
@@ -19,7 +19,7 @@ export const FONT = '12px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu
  *
  * @returns the number of shapes drawn
  */
-export function drawScene(context: Context, scene: Scene): number {
+export function drawScene(context: CanvasContext, scene: Scene): number {
   const { layout, view, colours } = scene;
   const width = view.right + 8;
   context.clearRect(0, scene.top, width, scene.bottom - scene.top);
@@ -49,7 +49,7 @@ export function drawScene(context: Context, scene: Scene): number {
   return shapes;
 }
 
-function drawGround(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
+function drawGround(context: CanvasContext, { model, layout, view, colours, top, bottom }: Scene): void {
   const { payload } = model;
   context.fillStyle = colours.heal;
   const heal = Math.max(view.left, xOf(view, payload.healUs));
@@ -80,7 +80,7 @@ function ticksOf({ view, model, axis }: Scene): (readonly [position: number, tex
   return ticks;
 }
 
-function drawRuler(context: Context, scene: Scene): void {
+function drawRuler(context: CanvasContext, scene: Scene): void {
   const { view, layout, colours, top: above, bottom } = scene;
   const top = above + layout.oddsHeight;
   const ticks = ticksOf(scene);
@@ -110,18 +110,18 @@ function drawRuler(context: Context, scene: Scene): void {
   context.globalAlpha = 1;
 }
 
-function drawNames(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
+function drawNames(context: CanvasContext, { model, layout, view, colours, top, bottom }: Scene): void {
   const { machines, clients } = model.payload;
   context.fillStyle = colours.panel;
   context.fillRect(0, top, view.left - 2, bottom - top);
   context.textAlign = "right";
-  const room = view.left - 14;
+  const nameWidth = view.left - 14;
   const name = (text: string, y: number, colour: string, character = CHARACTER, linesMax = 1): void => {
     if (y < top - MACHINE_ROW || y > bottom + MACHINE_ROW) return;
     context.fillStyle = colour;
-    const lines = linesOf(text, Math.floor(room / character), linesMax);
+    const lines = linesOf(text, Math.floor(nameWidth / character), linesMax);
     for (const [line, part] of lines.entries()) {
-      context.fillText(part, view.left - 10, y + (line - (lines.length - 1) / 2) * NAME_LINE, room);
+      context.fillText(part, view.left - 10, y + (line - (lines.length - 1) / 2) * NAME_LINE, nameWidth);
     }
   };
   if (layout.faults.length > 0) name("faults", layout.rulerHeight + 10, colours["fault-ink"]);
@@ -136,7 +136,10 @@ function drawNames(context: Context, { model, layout, view, colours, top, bottom
 }
 
 /** Draws events as dots on their lanes, with at most one per pixel. */
-function drawEvents(context: Context, { model, layout, view, colours, mask, top, bottom }: Scene): number {
+function drawEvents(
+  context: CanvasContext,
+  { model, layout, view, colours, mask, top, bottom }: Scene,
+): number {
   const first = countUpTo(model.timeUs, view.fromUs - 1);
   const last = countUpTo(model.timeUs, view.toUs);
   const laneCount = model.payload.machines.length;
@@ -168,9 +171,9 @@ export function targetNear(
   { model, layout, view, mask, filter }: Scene,
   x: number,
   y: number,
-): Target | null {
+): SelectionTarget | null {
   const reach = 9;
-  let best: Target | null = null;
+  let best: SelectionTarget | null = null;
   let bestDistance = reach;
   const first = countUpTo(model.timeUs, usAt(view, x - reach) - 1);
   const last = countUpTo(model.timeUs, usAt(view, x + reach));

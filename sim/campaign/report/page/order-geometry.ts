@@ -52,8 +52,8 @@ function narrow(width: number): OrderGeometry {
     barHeight: 10,
     numberRight: wordsLeft - 10,
     words: (text) => {
-      const room = Math.floor((width - wordsLeft - 8) / CHARACTER);
-      return { text: shortened(text, room), x: wordsLeft, anchor: "start" };
+      const textLengthMax = Math.floor((width - wordsLeft - 8) / CHARACTER);
+      return { text: shortened(text, textLengthMax), x: wordsLeft, anchor: "start" };
     },
   };
 }

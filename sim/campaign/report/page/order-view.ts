@@ -23,24 +23,24 @@ export function createOrderView(
   }
   choice.replaceChildren(...keys.map(({ key }) => element("option", { value: key }, key)));
   choice.addEventListener("change", () => draw(choice.value));
-  const room = byId("order", HTMLElement);
+  const container = byId("order", HTMLElement);
   let drawnWidth = 0;
   const [first] = keys;
   if (first !== undefined) draw(first.key);
   addEventListener("resize", () => {
-    if (room.clientWidth !== drawnWidth) draw(choice.value);
+    if (container.clientWidth !== drawnWidth) draw(choice.value);
   });
 
   function draw(key: string): void {
     const history = keys.find((candidate) => candidate.key === key);
     if (history === undefined) return;
     choice.value = key;
-    drawnWidth = room.clientWidth;
+    drawnWidth = container.clientWidth;
     const proof = new Set(
       violations.filter((violation) => violation.key === key).flatMap((violation) => violation.operations),
     );
     fill(
-      room,
+      container,
       element("p", { id: "order-verdict" }, verdictText(history, operations)),
       history.hasExemptOperations === true &&
         quiet("The order leaves out misses that an eviction could explain."),

@@ -1,11 +1,11 @@
-import type { Context, Scene } from "./scene.ts";
+import type { CanvasContext, Scene } from "./scene.ts";
 import type { RunModel } from "./run-model.ts";
 
 const HEIGHT = 44;
 
 /** Draws the whole run as one strip: event density, faults, violations, and the part that the diagram currently shows. */
 export function drawOverview(
-  context: Context,
+  context: CanvasContext,
   { model, view, colours }: Scene,
   width: number,
   bins: Float64Array,

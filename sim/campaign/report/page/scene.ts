@@ -24,4 +24,4 @@ export interface Scene {
   readonly bottom: number;
 }
 
-export type Context = CanvasRenderingContext2D;
+export type CanvasContext = CanvasRenderingContext2D;

@@ -1,6 +1,6 @@
 import type { PageStory } from "./calls/payload.ts";
 import { frameText } from "./calls/call-detail.ts";
-import { nameOfTarget, type Target } from "./calls/rows.ts";
+import { nameOfTarget, type SelectionTarget } from "./calls/rows.ts";
 import type { RunModel } from "./run-model.ts";
 
 /** The user's current selection. */
@@ -26,7 +26,11 @@ export function chainTo({ cause }: RunModel, event: number): number[] {
 }
 
 /** The explanation's next or previous step, relative to the selection. A call with several steps is visited only once. */
-export function nextStep(steps: readonly Target[], now: Target, by: 1 | -1): Target | undefined {
+export function nextStep(
+  steps: readonly SelectionTarget[],
+  now: SelectionTarget,
+  by: 1 | -1,
+): SelectionTarget | undefined {
   const names = [...new Set(steps.map(nameOfTarget))];
   const at = names.indexOf(nameOfTarget(now));
   if (at >= 0) return steps.find((step) => nameOfTarget(step) === names[at + by]);
@@ -67,7 +71,7 @@ export function isCallShown(model: RunModel, { machine, key, kind }: Filter, id:
   );
 }
 
-export function searchCalls(model: RunModel, filter: Filter, words: string): Target[] {
+export function searchCalls(model: RunModel, filter: Filter, words: string): SelectionTarget[] {
   if (/^#\d+$/.test(words)) return [];
   return (model.payload.programs?.calls ?? [])
     .filter(({ text, request, answer, source }) =>

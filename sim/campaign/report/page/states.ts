@@ -12,10 +12,10 @@ export interface StateAt {
   /** The event that produced this state. */
   readonly event: number;
   /** The differences from the previous state, or null if there was no previous state. */
-  readonly changes: readonly Change[] | null;
+  readonly changes: readonly StateChange[] | null;
 }
 
-export interface Change {
+export interface StateChange {
   readonly path: readonly string[];
   readonly before: unknown;
   readonly after: unknown;

@@ -30,12 +30,12 @@ export function drawFront(data: StudyData): void {
       row.condition === condition && valueOf(row, chosen.across) !== null && valueOf(row, chosen.up) !== null,
   );
   const front = rows.filter((row) => !isBeaten(data, rows, row, chosen));
-  const room = byId("front", HTMLDivElement);
-  const width = Math.max(WIDTH_MIN, Math.min(WIDTH_MAX, room.clientWidth));
+  const container = byId("front", HTMLDivElement);
+  const width = Math.max(WIDTH_MIN, Math.min(WIDTH_MAX, container.clientWidth));
   const longest = Math.max(...rows.map(({ policy }) => policy.length));
   const isNumbered = longest * LETTER_WIDTH + 20 > width * NAMES_SHARE_MAX;
   const names = rows.map(({ policy }, place) => (isNumbered ? String(place + 1) : policy));
-  room.replaceChildren(
+  container.replaceChildren(
     ...(rows.length === 0 ? [] : [picture(data, { rows, names, front, width }, chosen)]),
     ...(isNumbered ? [element("ol", {}, ...rows.map(({ policy }) => element("li", {}, policy)))] : []),
   );

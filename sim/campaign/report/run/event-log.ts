@@ -42,8 +42,8 @@ export function renderEvents(
     const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${index}`.padStart(indexWidth)}  `;
     const who = machine === null ? "" : `${"  ".repeat(lanes.get(machine) ?? 0)}${visible(machine)} `;
     const what = shortIncarnations(eventText({ kind, data }, asked.get(ownerOf(event))), incarnations);
-    const room = Math.max(textLengthMin, width - place.length - who.length);
-    return style.faint(place) + emphasis(kind, style)(who + cut(what, room));
+    const textWidth = Math.max(textLengthMin, width - place.length - who.length);
+    return style.faint(place) + emphasis(kind, style)(who + cut(what, textWidth));
   });
 }
 
@@ -130,17 +130,17 @@ export function mostRelevant(
   eventsMax: number,
   decisive?: ReadonlySet<number>,
 ): TraceEvent[] {
-  let room = eventsMax;
+  let eventsLeft = eventsMax;
   const kept = new Set<TraceEvent>();
   for (const rank of [0, 1, 2, 3]) {
     const members = events.filter(
       ({ kind, index }) => (decisive?.has(index) === true ? 0 : rankOf(kind)) === rank,
     );
-    const head = members.length <= room ? members.length : Math.ceil(room / 2);
-    const tail = members.length <= room ? 0 : Math.floor(room / 2);
+    const head = members.length <= eventsLeft ? members.length : Math.ceil(eventsLeft / 2);
+    const tail = members.length <= eventsLeft ? 0 : Math.floor(eventsLeft / 2);
     for (const event of members.slice(0, head)) kept.add(event);
     for (const event of members.slice(members.length - tail)) kept.add(event);
-    room -= head + tail;
+    eventsLeft -= head + tail;
   }
   return events.filter((event) => kept.has(event));
 }

@@ -29,7 +29,7 @@ import { planOperationCount } from "../../../engine/plan/arrivals.ts";
 
 const MACHINES_SHOWN_MAX = 9;
 
-type Ran = Pick<RunRecord, "plan" | "progress">;
+type PlanAndProgress = Pick<RunRecord, "plan" | "progress">;
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
 
 /**
@@ -37,7 +37,7 @@ type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
  *
  * @param ran a run of the plan, which shows when the phases actually ended and which fault stayed active
  */
-export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
+export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): string[] {
   const { clients, network, protocol = CALLS } = plan;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
@@ -106,7 +106,7 @@ function deadlinePhrases({ operations, deadlineMs }: Plan): string[] {
   ];
 }
 
-function phasesText({ phases, progress }: Plan, ran: Ran | undefined): string[] {
+function phasesText({ phases, progress }: Plan, ran: PlanAndProgress | undefined): string[] {
   const faults = `faults until ${exactSpan(phases.healMs)},`;
   if (progress !== undefined && ran === undefined) {
     const { keepMs, limitMs } = progress;

@@ -22,9 +22,9 @@ export interface Stepper {
 }
 
 /** The event to go to, or the reason why there is none. */
-type Target = number | string;
+type StepTarget = number | string;
 
-type Move = (walk: Walk, from: number, what: string) => Target;
+type Move = (walk: Walk, from: number, what: string) => StepTarget;
 
 /** The key bindings, each with its help text and its move. A key is a character, or a name such as "left". */
 const KEYS: readonly (readonly [keys: readonly string[], what: string, move?: Move])[] = [
@@ -118,7 +118,7 @@ function aboutKey(step: 1 | -1): Move {
     walk.keys[from] === null ? "this event is about no key" : move(walk, from, what);
 }
 
-function causeOf({ replay }: Walk, from: number): Target {
+function causeOf({ replay }: Walk, from: number): StepTarget {
   const cause = replay.events[from]?.cause ?? -1;
   return cause < 0 ? "nothing caused this event" : cause;
 }

@@ -10,10 +10,10 @@ export function outline(value: unknown, { width, style }: Page, indent = ""): st
   if (entries.length === 0) return [`${indent}${Array.isArray(value) ? "[]" : "{}"}`];
   return entries.flatMap(([name, part]) => {
     const title = `${indent}${style.faint(visible(name))}`;
-    const room = width - indent.length - visible(name).length - 1;
+    const valueWidth = width - indent.length - visible(name).length - 1;
     const short = oneLine(part);
-    if (short.length <= room) return [`${title} ${visible(short)}`];
-    if (typeof part !== "object" || part === null) return [`${title} ${scalar(part, room)}`];
+    if (short.length <= valueWidth) return [`${title} ${visible(short)}`];
+    if (typeof part !== "object" || part === null) return [`${title} ${scalar(part, valueWidth)}`];
     return [title, ...outline(part, { width, style }, indent + INDENT)];
   });
 }
@@ -27,11 +27,11 @@ export function changeLines(changes: readonly JsonChange[], { width, style }: Pa
     if (line.length + indent.length <= width) {
       return [`${indent}${style.faint(place)}  ${style.bad(was ?? "")} -> ${style.good(is ?? "")}`];
     }
-    const room = width - indent.length - INDENT.length - 2;
+    const valueWidth = width - indent.length - INDENT.length - 2;
     return [
       indent + style.faint(visibleAtMost(place, width - indent.length)),
-      `${indent}${INDENT}${style.bad(`- ${visibleAtMost(oneLine(before), room)}`)}`,
-      `${indent}${INDENT}${style.good(`+ ${visibleAtMost(oneLine(after), room)}`)}`,
+      `${indent}${INDENT}${style.bad(`- ${visibleAtMost(oneLine(before), valueWidth)}`)}`,
+      `${indent}${INDENT}${style.good(`+ ${visibleAtMost(oneLine(after), valueWidth)}`)}`,
     ];
   });
 }

@@ -2,7 +2,7 @@ import { checkSummary } from "../../trials/built-in-checks.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { placesOf } from "../failure-places.ts";
 import { isTrialCheck } from "../../trials/trials.ts";
-import { OWED_BY_ALL, trialCauseOf } from "../finding-causes.ts";
+import { UNIVERSAL_CHECKS, trialCauseOf } from "../finding-causes.ts";
 import {
   damageIdentities,
   type FindingGroup,
@@ -13,10 +13,10 @@ import {
 import type { Finding } from "../findings.ts";
 import { type CampaignDocument, documentFindings } from "./document.ts";
 import { type DroppedCheck, droppedChecks, guaranteesOf } from "./dropped-checks.ts";
-import { judgeFailure, type Judgement } from "./judge-failure.ts";
+import { judgeFailure, type FailureJudgement } from "./judge-failure.ts";
 import { jobName } from "./paired-rows.ts";
 import { hasFewerMonitors, wasChecked } from "./row-checks.ts";
-import { emptyExperiment, type Experiment, type JobSamples, samplesOf } from "./samples.ts";
+import { noExtraRuns, type ExtraRuns, type JobSamples, samplesOf } from "./samples.ts";
 import { type Shift, shiftsIn } from "./shifted.ts";
 import { type Silenced, silencedIn } from "./silenced.ts";
 
@@ -45,7 +45,7 @@ export interface BaselineComparison {
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
-  experiment?: Experiment,
+  experiment?: ExtraRuns,
 ): BaselineComparison {
   if (baseline === null && experiment === undefined)
     return {
@@ -57,7 +57,7 @@ export function compareWith(
       shifts: [],
       isCompared: false,
     };
-  const judged = judgeFailures(document, baseline, experiment ?? emptyExperiment());
+  const judged = judgeFailures(document, baseline, experiment ?? noExtraRuns());
   const failures = (isKnown: boolean): Finding[] =>
     judged
       .filter(({ verdict }) => (verdict === "known") === isKnown)
@@ -88,14 +88,14 @@ export function compareWith(
   };
 }
 
-export interface JudgedFailure extends Judgement {
+export interface JudgedFailure extends FailureJudgement {
   readonly failure: Finding;
 }
 
 export function judgeFailures(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
-  experiment: Experiment,
+  experiment: ExtraRuns,
 ): JudgedFailure[] {
   const samples = samplesOf(document, baseline, experiment);
   const samplesFor = (job: Pick<Finding, "scenario" | "policy">): JobSamples =>
@@ -166,7 +166,7 @@ function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string
   const { name, policy, violation } = finding;
   const isOfServices = rows.some((row) => row.policy === policy && row.tally.tested !== undefined);
   const isIncidental =
-    isOfServices && violation !== null && checkSummary(name) === undefined && !OWED_BY_ALL.has(name);
+    isOfServices && violation !== null && checkSummary(name) === undefined && !UNIVERSAL_CHECKS.has(name);
   return damageIdentities(isIncidental ? { ...finding, shape: null } : finding);
 }
 

@@ -5,7 +5,7 @@ import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
 import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../trials/trials.ts";
-import { codeSchema, toldStorySchema, diagnosisSchema } from "../diagnosis.ts";
+import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
 
@@ -274,7 +274,7 @@ const tally = z.strictObject({
     .optional()
     .describe("What each guarantee was checked on. Services have tested instead."),
   warnings: z
-    .array(problem(text).extend({ story: toldStorySchema.optional() }))
+    .array(problem(text).extend({ story: reportedStorySchema.optional() }))
     .optional()
     .describe("What the built-in checks of programs warn of."),
   faults: z

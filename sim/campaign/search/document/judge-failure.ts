@@ -10,9 +10,9 @@ import type { Finding } from "../findings.ts";
 import { SEVERITIES, severityOf } from "../severity.ts";
 import { countErrors } from "../tally.ts";
 import { fisherTest, mcNemarTest, oddsRatio, type Rate } from "./exact-tests.ts";
-import type { JobSamples, Sample, SamplePair } from "./samples.ts";
+import type { JobSamples, JobSample, SamplePair } from "./samples.ts";
 
-export interface Judgement {
+export interface FailureJudgement {
   /** `absent`: the base has not failed in this place. `worse`: it has, but less often or less severely. */
   readonly verdict: "known" | "absent" | "worse";
   /** The evidence for the verdict, as a phrase for the report. */
@@ -43,7 +43,7 @@ const RUNS_MIN = 10;
 /** A change that affects the runs gets `RUNS_USUAL` of them, and one that suggests a rise gets up to `RUNS_MAX`. */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
 
-export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): Judgement {
+export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): FailureJudgement {
   if (samples.before.tally.seedCount === 0) return final("absent", "the base has no run of this scenario");
   if (trialCountsOf(samples.now.tally) !== undefined) return judgeTrial(failure, samples);
   return (
@@ -51,7 +51,7 @@ export function judgeFailure(failure: Finding, samples: JobSamples, context: Jud
   );
 }
 
-const final = (verdict: Judgement["verdict"], reason: string): Judgement => ({
+const final = (verdict: FailureJudgement["verdict"], reason: string): FailureJudgement => ({
   verdict,
   reason,
   needsRuns: false,
@@ -67,7 +67,7 @@ function judgeRates(
   failure: Finding,
   samples: JobSamples,
   { scenarios, hasFingerprint }: JudgeContext,
-): Judgement {
+): FailureJudgement {
   const { overall, own, matched, tests } = rateTests(failure, samples, scenarios);
   const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
   const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
@@ -119,7 +119,7 @@ interface RateTests {
 }
 
 function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly JobSamples[]): RateTests {
-  const alike = ({ failures }: Sample): Finding[] => failures.filter((other) => isAlike(failure, other));
+  const alike = ({ failures }: JobSample): Finding[] => failures.filter((other) => isAlike(failure, other));
   const test = (
     what: string,
     countOf: (each: Finding) => number,
@@ -175,7 +175,7 @@ function isAlike(failure: Finding, other: Finding): boolean {
 }
 
 /** The runs that could have shown the failure. */
-function runsOf({ kind }: Finding, { tally }: Sample): number {
+function runsOf({ kind }: Finding, { tally }: JobSample): number {
   if (kind === "nondeterminism") return tally.rerunCount;
   return tally.seedCount - (kind === "violation" ? countErrors(tally) : 0);
 }
@@ -221,7 +221,7 @@ function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly Sampl
 }
 
 /** Compares how far each side is from a bound's limit, because both may miss the bound in every run. */
-function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
+function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | null {
   const [now, before] = [samples.now, samples.before].map(({ tally }) => {
     const gate = tally.gates.find(({ bound }) => bound === name);
     if (gate === undefined || gate.worst === null) return undefined;
@@ -244,7 +244,7 @@ function widerMiss({ name }: Finding, samples: SamplePair): Judgement | null {
 }
 
 /** Trials enumerate their cases without randomness, so they are compared route by route, without statistics. */
-function judgeTrial(failure: Finding, samples: JobSamples): Judgement {
+function judgeTrial(failure: Finding, samples: JobSamples): FailureJudgement {
   const { baseFailures } = samples;
   const places = placesOf(baseFailures);
   if (!isInPlaces(places, failure, [])) return final("absent", "the base's search did not find this cause");

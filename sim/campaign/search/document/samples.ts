@@ -8,7 +8,7 @@ import { type CampaignDocument, type DocumentRow, expectationIn } from "./docume
 import { jobName } from "./paired-rows.ts";
 
 /** The runs that `merge --base` adds to those of the reports. */
-export interface Experiment {
+export interface ExtraRuns {
   /** The base commit's runs with the campaign's seeds. */
   readonly repeated: DocumentRow[];
   /** The base commit's runs with the seeds that fail after the change. This sample is biased, so no rate includes it. */
@@ -19,21 +19,21 @@ export interface Experiment {
   readonly obstacles: Map<string, string>;
 }
 
-export const emptyExperiment = (): Experiment => ({
+export const noExtraRuns = (): ExtraRuns => ({
   repeated: [],
   replayed: [],
   added: { now: [], before: [] },
   obstacles: new Map(),
 });
 
-export interface Sample {
+export interface JobSample {
   readonly tally: JobTally;
   readonly failures: readonly Finding[];
 }
 
 export interface SamplePair {
-  readonly now: Sample;
-  readonly before: Sample;
+  readonly now: JobSample;
+  readonly before: JobSample;
 }
 
 export interface JobSamples extends SamplePair {
@@ -51,7 +51,7 @@ export interface JobSamples extends SamplePair {
 export function samplesOf(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
-  experiment: Experiment,
+  experiment: ExtraRuns,
 ): Map<string, JobSamples> {
   const { isStrict, seeds } = document.campaign;
   const byJob = (rows: readonly DocumentRow[]): ((row: DocumentRow) => DocumentRow[]) => {
@@ -119,7 +119,7 @@ export function samplesOf(
   );
 }
 
-function sampleOf(rows: readonly DocumentRow[], isStrict: boolean): Sample {
+function sampleOf(rows: readonly DocumentRow[], isStrict: boolean): JobSample {
   const [first] = rows;
   if (first === undefined) return { tally: emptyTally, failures: [] };
   const tally = rows.map((row) => row.tally).reduce(mergeTallies);

@@ -64,16 +64,16 @@ function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: 
   });
 }
 
-interface Sample {
+interface SampleMoments {
   readonly runs: number;
   readonly mean: number;
   /** The sum of the squared distances from the mean. */
   readonly spread: number;
 }
 
-const NONE = ({ tally }: DocumentRow): Sample => ({ runs: tally.seedCount, mean: 0, spread: 0 });
+const NONE = ({ tally }: DocumentRow): SampleMoments => ({ runs: tally.seedCount, mean: 0, spread: 0 });
 
-function amountsOf({ tally: { amounts, seedCount: runs } }: DocumentRow): ReadonlyMap<string, Sample> {
+function amountsOf({ tally: { amounts, seedCount: runs } }: DocumentRow): ReadonlyMap<string, SampleMoments> {
   return new Map(
     amounts.map(([name, sum, squares]) => [
       name,
@@ -94,7 +94,7 @@ interface Difference {
   readonly weight: number;
 }
 
-function differenceOf(scenario: string, now: Sample, before: Sample): Difference {
+function differenceOf(scenario: string, now: SampleMoments, before: SampleMoments): Difference {
   const freedom = now.runs + before.runs - 1;
   // Add one bucket of spread, because a few identical runs do not prove that there is no variance.
   const spread = (now.spread + before.spread + 1) / freedom;

@@ -1,5 +1,5 @@
 /** Builds the plots that are also written as SVG files. A plot has lines if its x axis is numeric or a measure, and bars otherwise. */
-import type { Chart, Point } from "../../../campaign/report/html/charts/draw-chart.ts";
+import type { Chart, ChartPoint } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { endlessText, measured } from "./figures.ts";
@@ -51,7 +51,7 @@ function plotOf(series: Series, y: string, x: string | undefined): Plot {
   const middleOf = (place: number): number => (place + 0.5) / points.length;
   const barRoom = hasBars ? FILLED / points.length / policies.length : 0;
 
-  function pointOf(policy: string, point: string, left: number): Point | null {
+  function pointOf(policy: string, point: string, left: number): ChartPoint | null {
     const estimate = at(y, policy, point);
     const other = x === undefined ? 0 : (at(x, policy, point)?.value ?? null);
     if (estimate === undefined || other === null) return null;

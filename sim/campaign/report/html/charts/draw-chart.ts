@@ -2,7 +2,7 @@
 import { escapeHtml } from "../document.ts";
 
 /** A data point. `low` and `high` bound the confidence interval of y. `text` is shown on hover, and `label` above the point. */
-export type Point = readonly [
+export type ChartPoint = readonly [
   x: number,
   y: number,
   mark?: { low: number; high: number; text: string; label?: string },
@@ -15,7 +15,7 @@ export interface Chart {
   readonly xLabel: string;
   readonly yLabel: string;
   /** The data series. A null point leaves a gap in the line. */
-  readonly lines: readonly { readonly name: string; readonly points: readonly (Point | null)[] }[];
+  readonly lines: readonly { readonly name: string; readonly points: readonly (ChartPoint | null)[] }[];
   /** Draws bars of this width in place of lines. */
   readonly barWidth?: number;
   /** The shading strength of each equal-width band along the x axis, which shows when faults were active. */
@@ -148,7 +148,7 @@ function drawing({
 <text x="8" y="16">${escapeHtml(yLabel)}</text><text class="x" x="${x(0.5)}" y="${HEIGHT - 6}">${escapeHtml(xLabel)}</text>`;
 }
 
-function drawMark([across, up, mark]: Point, look: string, barWidth: number | undefined): string {
+function drawMark([across, up, mark]: ChartPoint, look: string, barWidth: number | undefined): string {
   if (mark === undefined) return "";
   const shape =
     barWidth === undefined

@@ -2,14 +2,14 @@ import { byId, element } from "../dom.ts";
 import type { RunModel } from "../run-model.ts";
 import { callDetail, debugCommand } from "./call-detail.ts";
 import type { PagePrograms, PageStory } from "./payload.ts";
-import { nameOfTarget, type Select, type Target } from "./rows.ts";
+import { nameOfTarget, type Select, type SelectionTarget } from "./rows.ts";
 import { storyView } from "./story-view.ts";
 import { createWaterfall } from "./waterfall.ts";
 
 /** The page section for runs of Node.js programs: a violation's explanation, a waterfall of calls, and the selected call's source. */
 export interface CallsView {
   showStory(story: PageStory | null): void;
-  show(target: Target): void;
+  show(target: SelectionTarget): void;
 }
 
 export function createCallsView(model: RunModel, { calls }: PagePrograms, select: Select): CallsView {

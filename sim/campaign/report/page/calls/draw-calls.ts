@@ -1,4 +1,4 @@
-import type { Context, Scene } from "../scene.ts";
+import type { CanvasContext, Scene } from "../scene.ts";
 import { drawPlainArrows } from "../draw-arrows.ts";
 import { CHARACTER, dot, label } from "../draw-label.ts";
 import { xOf } from "../view.ts";
@@ -7,7 +7,7 @@ import { callArrows } from "./call-arrows.ts";
 const RADIUS = 9;
 
 /** Highlights the explanation's calls and the selected call, and numbers the steps. */
-export function drawCalls(context: Context, scene: Scene): void {
+export function drawCalls(context: CanvasContext, scene: Scene): void {
   const { model, layout, view, colours, selection } = scene;
   const { machines, programs } = model.payload;
   const steps = selection.story?.steps ?? [];

@@ -2,18 +2,18 @@ import { actionButton, element } from "../dom.ts";
 import type { PageCall } from "./payload.ts";
 
 /** Something that can be selected: a call, or an event if `call` is null. */
-export interface Target {
+export interface SelectionTarget {
   readonly call: number | null;
   readonly event: number;
 }
 
-export type Select = (target: Target) => void;
+export type Select = (target: SelectionTarget) => void;
 
-export const nameOfTarget = ({ call, event }: Target): string =>
+export const nameOfTarget = ({ call, event }: SelectionTarget): string =>
   call === null ? `event ${event}` : `call ${call}`;
 
 /** A row that selects its target. All rows of the selected target are marked. */
-export function rowButton(target: Target, select: Select, ...cells: readonly Node[]): HTMLElement {
+export function rowButton(target: SelectionTarget, select: Select, ...cells: readonly Node[]): HTMLElement {
   return actionButton(() => select(target), { class: "line", "data-target": nameOfTarget(target) }, ...cells);
 }
 

@@ -3,13 +3,13 @@ import { actionButton, byId, element, fill, milliseconds, quiet } from "../dom.t
 import type { RunModel } from "../run-model.ts";
 import { frameText } from "./call-detail.ts";
 import type { PageCall } from "./payload.ts";
-import { cell, nameOfTarget, outcomeCells, rowButton, type Select, type Target } from "./rows.ts";
+import { cell, nameOfTarget, outcomeCells, rowButton, type Select, type SelectionTarget } from "./rows.ts";
 
 /** The number of rows shown at a time, because background work may make thousands of calls. */
 const ROWS_MAX = 30;
 const DEPTH_MAX = 6;
 
-interface Row extends Target {
+interface Row extends SelectionTarget {
   readonly timeUs: number;
   /** The idle polls that follow this one, and are collapsed into its row. */
   readonly folded?: readonly Row[];
@@ -30,7 +30,7 @@ export function createWaterfall(
   model: RunModel,
   calls: readonly PageCall[],
   select: Select,
-): { reveal(target: Target): void } {
+): { reveal(target: SelectionTarget): void } {
   const choice = byId("waterfall-group", HTMLSelectElement);
   const housekeeping = byId("housekeeping", HTMLInputElement);
   const polls = byId("idle-polls", HTMLInputElement);
