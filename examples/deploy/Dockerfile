@@ -7,7 +7,7 @@ FROM node:24-slim
 COPY cache-sim-*.tgz /tmp/
 RUN npm install --global /tmp/cache-sim-*.tgz \
   && npm cache clean --force \
-  && install --directory --owner=node --group=node /var/lib/phyxius-cache
+  && install --directory --owner=node --group=node /var/lib/phyxius-cache /var/backups/phyxius-cache
 
 # The user `node`, as a number: Kubernetes cannot tell from a name that it is not root.
 USER 1000:1000

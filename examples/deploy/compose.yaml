@@ -9,6 +9,12 @@
 #
 #   docker compose build
 #   for node in cache-1 cache-2 cache-3; do docker compose up --detach --wait --no-deps $node || break; done
+#
+# Backups have their own volume, because a restore erases the volumes of the nodes. `docker compose down --volumes` erases it
+# too, so copy each backup to another place:
+#
+#   docker compose exec cache-1 phyxius-cache backup /var/backups/phyxius-cache/cache.snapshot
+#   docker compose cp cache-1:/var/backups/phyxius-cache/cache.snapshot .
 
 x-node: &node
   image: phyxius-cache:1
@@ -53,21 +59,22 @@ services:
     # The node's name in the cluster: it must stay the same, as the volume does.
     hostname: cache-1
     ports: ["127.0.0.1:6379:6379"]
-    volumes: ["cache-1:/var/lib/phyxius-cache"]
+    volumes: ["cache-1:/var/lib/phyxius-cache", "backups:/var/backups/phyxius-cache"]
 
   cache-2:
     <<: *node
     hostname: cache-2
     ports: ["127.0.0.1:6380:6379"]
-    volumes: ["cache-2:/var/lib/phyxius-cache"]
+    volumes: ["cache-2:/var/lib/phyxius-cache", "backups:/var/backups/phyxius-cache"]
 
   cache-3:
     <<: *node
     hostname: cache-3
     ports: ["127.0.0.1:6381:6379"]
-    volumes: ["cache-3:/var/lib/phyxius-cache"]
+    volumes: ["cache-3:/var/lib/phyxius-cache", "backups:/var/backups/phyxius-cache"]
 
 volumes:
+  backups:
   cache-1:
   cache-2:
   cache-3:

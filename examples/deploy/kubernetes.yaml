@@ -6,7 +6,7 @@
 # Clients find it at redis://:PASSWORD@phyxius-cache:6379. For more nodes: kubectl scale statefulset/phyxius-cache --replicas 5
 # With more than three nodes, transactions are no longer atomic across keys.
 # Kubernetes keeps the volumes of removed pods. When you delete the cluster, delete all its PersistentVolumeClaims too:
-# a later cluster rejects a pod that starts on one of them.
+# a later cluster rejects a pod that starts on one of them. For backups, see kubernetes-backup.yaml.
 
 apiVersion: v1
 kind: Secret

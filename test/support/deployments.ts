@@ -62,8 +62,8 @@ interface Manifest {
   readonly spec: any;
 }
 
-export function readManifests(): Manifest[] {
-  return parseAllDocuments(read("kubernetes.yaml")).map((document) => document.toJS() as Manifest);
+export function readManifests(file = "kubernetes.yaml"): Manifest[] {
+  return parseAllDocuments(read(file)).map((document) => document.toJS() as Manifest);
 }
 
 export function kubernetesDeployment(): Deployment {

@@ -41,7 +41,7 @@ describe("the files to copy are valid", () => {
   });
 
   test("for Kubernetes, by its types, which know every field", async () => {
-    const manifests = readManifests();
+    const manifests = [...readManifests(), ...readManifests("kubernetes-backup.yaml")];
     expect(await kubernetesProblems(manifests)).toEqual([]);
     const text = JSON.stringify(manifests);
     expect(await kubernetesProblems(JSON.parse(text.replace('"serviceName"', '"servicename"')))).toEqual([

@@ -27,7 +27,8 @@ test.each(["multi-paxos", "abd"])(
     let writes = 0;
     const write = () =>
       cluster.await(cluster.node("n2").set(`key${writes % KEYS}`, valueOf(writes++), 3_600_000));
-    while (writes < KEYS || file("log").length < 2 * LIVE_BYTES) await write();
+    for (let count = 0; count < KEYS; count++) await write();
+    while (file("log").length < 2 * LIVE_BYTES) await write();
     cluster.crash("n1");
     file("log").write(LIVE_BYTES, Uint8Array.of(0, 1, 2), 0);
     const damagedBytes = file("log").length;
