@@ -1,14 +1,19 @@
 import { DATA_LOSSES, type System } from "../engine/contract/system.ts";
 import { dataLossOf } from "../engine/plan/draw/draw-plan-data-loss.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
-import { type LeftOut, leftOutOf } from "../engine/registry/adapted-scenario.ts";
+import { type OmittedScenarioParts, leftOutOf } from "../engine/registry/adapted-scenario.ts";
 import type { Job } from "../engine/registry/job.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
 /** A remark lists at most this many names. */
 const NAMES_MAX = 4;
-const PARTS = ["invariants", "operations", "faults", "settings"] as const satisfies (keyof LeftOut)[];
+const PARTS = [
+  "invariants",
+  "operations",
+  "faults",
+  "settings",
+] as const satisfies (keyof OmittedScenarioParts)[];
 
 /** Reports the parts of the scenarios that are skipped for a user's system, in at most two lines per system. */
 export function adaptationRemarks(

@@ -12,7 +12,7 @@
 import { type Message, type Policy, type PolicyKit, type PolicyNode, WireError } from "../../../src/index.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import { isReply } from "../../../src/base/messages.ts";
-import type { Exchange, Memory } from "../../engine/contract/memory.ts";
+import type { MessageRole, Memory } from "../../engine/contract/memory.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { tracedFrames } from "./cache-frames.ts";
@@ -38,7 +38,7 @@ interface Traffic {
   readonly frame: Uint8Array | null;
 }
 
-export function exchangeOf(frame: Uint8Array): Exchange | null {
+export function exchangeOf(frame: Uint8Array): MessageRole | null {
   const message = messageIn(frame);
   if (message === null) return null;
   const { type, request } = message;

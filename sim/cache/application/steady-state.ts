@@ -77,9 +77,9 @@ function drawValue(
  */
 function drawRemainingMs({ readsPerMs, writesPerMs }: KeyRates, ttlMs: number, draw: Draw): number {
   if (writesPerMs === 0 && ttlMs === Infinity) return Infinity;
-  const meanLifeMs = writesPerMs === 0 ? ttlMs : (1 - Math.exp(-writesPerMs * ttlMs)) / writesPerMs;
-  const phaseMs = draw.uniform("phase") * (meanLifeMs + 1 / readsPerMs);
-  if (phaseMs >= meanLifeMs) return -Infinity;
+  const meanLifetimeMs = writesPerMs === 0 ? ttlMs : (1 - Math.exp(-writesPerMs * ttlMs)) / writesPerMs;
+  const phaseMs = draw.uniform("phase") * (meanLifetimeMs + 1 / readsPerMs);
+  if (phaseMs >= meanLifetimeMs) return -Infinity;
   const ageMs = writesPerMs === 0 ? phaseMs : -Math.log(1 - writesPerMs * phaseMs) / writesPerMs;
   return ttlMs - ageMs;
 }

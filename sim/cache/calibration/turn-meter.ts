@@ -10,7 +10,7 @@ import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { COMPUTER } from "../../../src/storage/wal/file-system.ts";
 import { SIZES } from "../../../src/base/sizes.ts";
 import { WIRE_FORMATS, type WireFormat } from "../../../src/wire/codec.ts";
-import { type Sample, type Sums, sumsOf } from "../../experiments/real/calibrate/least-squares.ts";
+import { type TimedWork, type Sums, sumsOf } from "../../experiments/real/calibrate/least-squares.ts";
 import { workOf } from "../adapter/message-work.ts";
 import { MESSAGE, RECORD } from "./work-names.ts";
 
@@ -162,7 +162,7 @@ export class TurnMeter {
     this.idleMs = idleTime;
   }
 
-  private *samples(): Generator<Sample> {
+  private *samples(): Generator<TimedWork> {
     let amounts = new Map<number, number>();
     for (let at = 0, events = 1; at < this.length; at += 2, events++) {
       const [place, amount] = [this.log[at] as number, this.log[at + 1] as number];

@@ -1,6 +1,6 @@
 import { WORKLOAD_KINDS } from "../../engine/plan/workload-kinds.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import type { Asked, Round, Turn } from "../../engine/contract/workload.ts";
+import type { OperationChoice, Round, Turn } from "../../engine/contract/workload.ts";
 import { CHANGE_OPERATIONS, API_NAMES, API_WEIGHTS, type ApiName, SEVERAL_OPERATIONS } from "./api-names.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { FUZZER_NAMES } from "./fuzzer-names.ts";
@@ -12,7 +12,7 @@ type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" 
 const IF_ABSENT_SHARE = 0.5;
 
 /** Draws an operation on the cache and its input. Each value is written once in a run. */
-export function drawOperation(turn: Turn): Asked {
+export function drawOperation(turn: Turn): OperationChoice {
   const { draw, client, number } = turn;
   // The scenario's schema has checked these fields.
   const { mix, ttl, valueLength, loads, waitForOthersMs } = turn.words as Words;

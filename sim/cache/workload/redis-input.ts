@@ -1,6 +1,6 @@
 /** Operations that send several commands of Redis at once, over several keys of their own. */
 import { z } from "zod";
-import type { Asked, Turn } from "../../engine/contract/workload.ts";
+import type { OperationChoice, Turn } from "../../engine/contract/workload.ts";
 import type { ResultKind } from "../../engine/contract/history.ts";
 
 const value = z.string().regex(/^\S{1,100}$/, "expected up to 100 characters without a space");
@@ -54,7 +54,7 @@ export const elementOf = (input: TransactionInput, step: number): string => `${i
 export function drawRedisOperation(
   f: "pipeline" | "transaction",
   { draw, client, number, scope }: Turn,
-): Asked {
+): OperationChoice {
   const unique = `${client}:${number}`.replaceAll(/\s/g, "_");
   if (f === "transaction" && scope !== undefined) {
     const lists = scope === "writes-one" ? [draw.pick("list", LISTS)] : LISTS;

@@ -3,7 +3,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { Experiment, ExperimentRunner } from "../explain/experiment.ts";
 import type { ExplainOptions, FailureExplanation } from "../explain/explain.ts";
 import { shrink, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
-import type { TrialLimits, TrialResult } from "../../engine/shrink/trial.ts";
+import type { CandidateLimits, CandidateResult } from "../../engine/shrink/trial.ts";
 import { isDeath } from "../../engine/threads/worker-threads.ts";
 import {
   hasOwnCode,
@@ -58,8 +58,8 @@ async function watched<Result>(
 async function runIn(
   thread: TrialThread,
   experiment: Experiment,
-  { isAborted, limitMs }: TrialLimits,
-): Promise<TrialResult> {
+  { isAborted, limitMs }: CandidateLimits,
+): Promise<CandidateResult> {
   const stop = new AbortController();
   const looking = setInterval(() => {
     if (isAborted()) stop.abort();
@@ -69,7 +69,7 @@ async function runIn(
     // Load the code first, so that loading does not count towards the time limit.
     await thread.perform({ kind: "load", plan: experiment.candidate }, stop.signal);
     limit = setTimeout(() => stop.abort(), limitMs);
-    return (await thread.perform({ kind: "trial", experiment }, stop.signal)) as TrialResult;
+    return (await thread.perform({ kind: "trial", experiment }, stop.signal)) as CandidateResult;
   } catch (error) {
     if (isAborted()) throw new AbortedError("the run was stopped");
     if (stop.signal.aborted || isDeath(error)) return { kind: "unfinished" };

@@ -19,7 +19,7 @@ import { UsageError } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
 import { requireWritableFolder, tryWrite, writeProblem } from "../write-problem.ts";
 import { readCalibration } from "../../engine/files/read-calibration.ts";
-import { saysNoRoom } from "../../engine/files/full-disk.ts";
+import { saysDiskIsFull } from "../../engine/files/full-disk.ts";
 
 const REPLICAS = 3;
 
@@ -56,7 +56,7 @@ export async function calibrateCpuCosts(
     return EXIT.ok;
   } catch (error) {
     status.clear();
-    if (saysNoRoom(String(error)))
+    if (saysDiskIsFull(String(error)))
       throw new UsageError(
         `the disk of ${folder} is full: make room, or give another --folder; ${file} was not written`,
       );

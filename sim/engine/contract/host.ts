@@ -22,7 +22,7 @@ export interface Extras {
 }
 
 /** An operation that has been sent. */
-export interface Sent {
+export interface SentOperation {
   /** The response and its time, or null while the operation is in progress. */
   ended: { readonly answer: OperationAnswer; readonly atUs: number } | null;
 }

@@ -14,7 +14,7 @@ export interface Memory {
 }
 
 /** A message's role in a request-response exchange between two machines. A `read` changes no state, and gets an immediate response. */
-export interface Exchange {
+export interface MessageRole {
   readonly role: "read" | "request" | "answer";
   /** The number that the requesting machine has given to its request. */
   readonly request: number;

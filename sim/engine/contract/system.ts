@@ -6,7 +6,7 @@ import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
 import type { CallSink } from "./call.ts";
 import type { Extras, Host } from "./host.ts";
 import type { Invariant, Recovery, RoundTrips, RunRecord, Violation } from "./invariant.ts";
-import type { BootOptions, Exchange } from "./memory.ts";
+import type { BootOptions, MessageRole } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { Workload } from "./workload.ts";
@@ -48,7 +48,7 @@ interface Messaging {
   /** The work that a message causes, for calibrated CPU costs. Default: the kind from `kindOf`, without records. */
   workOf?(frame: Uint8Array): MessageWork;
   /** Reads a frame as a request or response, for systems whose nodes have `recall`. Null if it cannot be read. */
-  exchangeOf?(frame: Uint8Array): Exchange | null;
+  exchangeOf?(frame: Uint8Array): MessageRole | null;
   /** Describes the system's events. Without it, explanations show their data. */
   readonly tell?: DescribeEvent;
   /**

@@ -67,7 +67,7 @@ export interface Round {
 }
 
 /** The name and input of an operation. */
-export type Asked = Pick<PlanOperation, "f" | "input">;
+export type OperationChoice = Pick<PlanOperation, "f" | "input">;
 
 /** Defines the operations that the clients of a system send. */
 export interface Workload {
@@ -85,7 +85,7 @@ export interface Workload {
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */
-  draw(turn: Turn): Asked;
+  draw(turn: Turn): OperationChoice;
   /** True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list. */
   readonly drawsLazily?: boolean;
   /**
@@ -94,11 +94,11 @@ export interface Workload {
    *
    * @param id the name of the attempt, unique in the run
    */
-  progress?(plan: Plan, id: string, draw: Draw): readonly Asked[];
+  progress?(plan: Plan, id: string, draw: Draw): readonly OperationChoice[];
   /** How to probe for lost writes. Without this, only the last write of each key can be checked. */
   readonly durabilityProbe?: {
     /** Converts an operation to an unconditional write of the same value without a TTL. Returns null if it stores no value. */
-    write(operation: PlanOperation): Asked | null;
+    write(operation: PlanOperation): OperationChoice | null;
     /** The thresholds that limit capacity. Probes need more keys than the workload, so they run without these. */
     readonly capacityLimits: readonly string[];
   };

@@ -45,9 +45,9 @@ export function watchForFullDisk(): () => void {
 }
 
 /** The libuv and libc messages for ENOSPC and EDQUOT. An error from another thread or process keeps only its text, not its code. */
-const NO_ROOM = /no space left on device|disk quota exceeded/i;
+const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded/i;
 
-export const saysNoRoom = (text: string): boolean => NO_ROOM.test(text);
+export const saysDiskIsFull = (text: string): boolean => DISK_FULL_MESSAGE.test(text);
 
 /**
  * Runs work that writes to a temporary folder, directly or through other programs. @throws FullDiskError if it fails on a full
@@ -58,7 +58,7 @@ export function inTemporaryFolder<T>(folder: string, work: () => T): T {
     return work();
   } catch (error) {
     if (error instanceof FullDiskError) throw error;
-    throw saysNoRoom(String(error)) || isFull(folder) ? noteFullDisk(folder) : error;
+    throw saysDiskIsFull(String(error)) || isFull(folder) ? noteFullDisk(folder) : error;
   }
 }
 

@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { decodeStream, TextError } from "@phyxius/text";
 import { whyUnreadable } from "../plan/load/load-file.ts";
-import type { Recorded } from "../plan/recorded/row-collector.ts";
+import type { ReadRecording } from "../plan/recorded/row-collector.ts";
 import { RecordingError } from "../plan/recorded/recording.ts";
 import { createRowReader } from "../plan/recorded/row-reader.ts";
 import type { ScenarioTrace } from "../plan/scenario/scenario-trace.ts";
@@ -17,7 +17,7 @@ const LENGTH_MAX = 1_000_000_000;
  * @param file the name for messages
  * @throws RecordingError if the file cannot be read, lacks a column, or has too many unusable rows
  */
-export async function readRecording(file: string, spec: ScenarioTrace): Promise<Recorded> {
+export async function readRecording(file: string, spec: ScenarioTrace): Promise<ReadRecording> {
   const reader = createRowReader(file, spec);
   let length = 0;
   try {

@@ -2,7 +2,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import { WORKLOAD_KINDS } from "../plan/workload-kinds.ts";
 import { readRecording } from "./read-recording.ts";
-import type { Recorded } from "../plan/recorded/row-collector.ts";
+import type { ReadRecording } from "../plan/recorded/row-collector.ts";
 import { RecordingError } from "../plan/recorded/recording.ts";
 import { memoized } from "../kernel/collections.ts";
 import { renderProblem, type Loaded } from "../plan/load/load-problem.ts";
@@ -25,7 +25,7 @@ export interface RecordingReader {
 }
 
 export function createRecordingReader(): RecordingReader {
-  const read = new Map<string, Promise<Recorded>>();
+  const read = new Map<string, Promise<ReadRecording>>();
   const remarks: string[] = [];
   const calibrations = new Map<string, Loaded<Calibration>>();
 

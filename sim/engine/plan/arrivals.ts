@@ -6,9 +6,9 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import { samplingFactorOf } from "./sampling-factor.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 
-export type Arrivals = Pick<Traffic, "rate" | "fromMs" | "untilMs" | "clients" | "operations">;
+export type ArrivalProcess = Pick<Traffic, "rate" | "fromMs" | "untilMs" | "clients" | "operations">;
 
-export function arrivalsOf({ workload, phases }: Scenario, rate: Rate): Arrivals {
+export function arrivalsOf({ workload, phases }: Scenario, rate: Rate): ArrivalProcess {
   const { clients, operations, beginsMs = 0, warmUpMs = 0 } = workload;
   const untilMs = phases.safetyMs + phases.settleMs / 2;
   return { rate, fromMs: beginsMs - warmUpMs, untilMs, clients, operations };
@@ -24,7 +24,7 @@ interface Period {
   readonly count: number;
 }
 
-function periodsOf({ rate, fromMs, untilMs }: Arrivals): Period[] {
+function periodsOf({ rate, fromMs, untilMs }: ArrivalProcess): Period[] {
   const periods: Period[] = [];
   let last = { atMs: 0, perSecond: rate.perSecond };
   function lineTo(atMs: number, target: number): void {
@@ -58,7 +58,7 @@ function timeMsOf({ fromMs, perSecond, slope }: Period, count: number): number {
  * Returns a function that yields the due times of the client with a given index. Each client has an equal share of the rate.
  * Independent Poisson processes add up to a Poisson process, so each machine and the whole cluster see one too.
  */
-export function dueTimesOf(arrivals: Arrivals): (place: number, draw: Draw) => Generator<number> {
+export function dueTimesOf(arrivals: ArrivalProcess): (place: number, draw: Draw) => Generator<number> {
   const { rate, clients, operations, untilMs } = arrivals;
   const periods = periodsOf(arrivals);
   return function* (place, draw) {
@@ -79,7 +79,7 @@ export function dueTimesOf(arrivals: Arrivals): (place: number, draw: Draw) => G
 }
 
 /** The expected number of arrivals. */
-export function arrivalCount(arrivals: Arrivals): number {
+export function arrivalCount(arrivals: ArrivalProcess): number {
   const count = periodsOf(arrivals).reduce((sum, period) => sum + period.count, 0);
   return Math.min(Math.round(count), arrivals.clients * arrivals.operations);
 }

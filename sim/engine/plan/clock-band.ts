@@ -24,14 +24,14 @@ interface Change {
 /**
  * The width of the band of clock errors, in milliseconds with three decimals. It is 0 if every clock is always right. O(n log n).
  *
- * @param newTimeMs a permanent backward step larger than this does not count as an error: see `newTimeMsOf`
+ * @param excusedStepMs a permanent backward step larger than this does not count as an error: see `excusedStepMsOf`
  */
-export function clockBandMs(faults: readonly Fault[], newTimeMs = Number.POSITIVE_INFINITY): number {
+export function clockBandMs(faults: readonly Fault[], excusedStepMs = Number.POSITIVE_INFINITY): number {
   const changes = new Map<string, Change[]>();
   let isDrifting = false;
   for (const fault of faults) {
     const clockFault = kindOfFault(fault).clockFault?.(fault);
-    if (clockFault === undefined || isNewTime(clockFault, newTimeMs)) continue;
+    if (clockFault === undefined || isExcusedStep(clockFault, excusedStepMs)) continue;
     isDrifting ||= clockFault.ppm !== undefined;
     for (const change of changesBy(fault, clockFault)) pushTo(changes, clockFault.machine, change);
   }
@@ -56,8 +56,8 @@ export function clockBandMs(faults: readonly Fault[], newTimeMs = Number.POSITIV
   return wholeMicros(bandMs + (isDrifting ? 2 * ROUNDING_MS : 0));
 }
 
-function isNewTime({ aheadUs = 0, staysWrong }: ClockFault, newTimeMs: number): boolean {
-  return staysWrong && -aheadUs / 1000 > newTimeMs;
+function isExcusedStep({ aheadUs = 0, staysWrong }: ClockFault, excusedStepMs: number): boolean {
+  return staysWrong && -aheadUs / 1000 > excusedStepMs;
 }
 
 function changesBy(
@@ -79,7 +79,7 @@ const NOTICED_MS = 20;
  * The size above which a permanent backward step of the wall clock does not count as skew. This applies only to a single machine:
  * no other clock disagrees, and it can detect the step with its monotonic clock, so values must still expire on time.
  */
-export function newTimeMsOf(
+export function excusedStepMsOf(
   { machines, spares = [] }: Pick<Plan["cluster"], "machines" | "spares">,
   clockSkewMs: number,
 ): number {
@@ -121,7 +121,7 @@ export function clocksBeyondSkew({
     if (ppm <= clockDriftPpm) return null;
     return `clocks drift more than the plan says (by ${ppm} ppm, clockDriftPpm ${clockDriftPpm})`;
   }
-  const bandMs = clockBandMs(faults, newTimeMsOf(cluster, clockSkewMs));
+  const bandMs = clockBandMs(faults, excusedStepMsOf(cluster, clockSkewMs));
   if (bandMs <= clockSkewMs) return null;
   return `clocks are further apart than the plan says (a band of ${bandMs} ms, clockSkewMs ${clockSkewMs})`;
 }

@@ -100,14 +100,14 @@ export function adaptedInvariants(
 }
 
 /** The parts of a scenario that are omitted for a system, named as in the scenario file. */
-export interface LeftOut {
+export interface OmittedScenarioParts {
   readonly invariants: readonly string[];
   readonly operations: readonly string[];
   readonly faults: readonly string[];
   readonly settings: readonly string[];
 }
 
-export function leftOutOf(scenario: Scenario, system: System): LeftOut {
+export function leftOutOf(scenario: Scenario, system: System): OmittedScenarioParts {
   if (!isAdapted(scenario, system)) return { invariants: [], operations: [], faults: [], settings: [] };
   const { cluster, workload, timing, thresholds, changes, faults, invariants = [] } = scenario;
   const available = invariantNames(system);

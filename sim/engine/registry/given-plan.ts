@@ -19,7 +19,7 @@ import { findSubject, namesOf } from "./registry.ts";
  * @throws RangeError with a line for each problem
  */
 export function planGiven(given: AnyPlan | Loaded<AnyPlan>, schema = planSchema): Plan {
-  const plan = asPresent(isLoaded(given) ? valueOf(given) : given);
+  const plan = inCurrentFormat(isLoaded(given) ? valueOf(given) : given);
   if (typeof plan !== "object" || plan === null) {
     const expected = "expected a plan, as drawPlan(scenario) and readPlan(file) give it";
     throw new RangeError(`${expected}, got ${shown(plan)}`);
@@ -44,7 +44,7 @@ export function requireKnownNames(plan: Plan, system: System): void {
 }
 
 /** Upgrades operations in the version 1 plan format, which older programs may still pass. */
-function asPresent(plan: AnyPlan): Plan {
+function inCurrentFormat(plan: AnyPlan): Plan {
   const operations: unknown = plan?.operations;
   const isReadable =
     Array.isArray(operations) && operations.every((each) => typeof each === "object" && each !== null);

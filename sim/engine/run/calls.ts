@@ -32,9 +32,9 @@ export interface Servers {
   failed(machine: string, error: unknown): void;
 }
 
-export type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
+export type RecordedOperation = { -readonly [K in keyof Operation]: Operation[K] };
 
-export type OnEnd = (answer: OperationAnswer, recorded: Recorded) => void;
+export type OnEnd = (answer: OperationAnswer, recorded: RecordedOperation) => void;
 
 interface OpenOperation {
   readonly planned: PlanOperation;
@@ -48,7 +48,7 @@ interface OpenOperation {
   /** When the machine began to work on the operation, if that was later than the call. */
   takenUs: number | undefined;
   /** The entry in the history. Null until the client has received a response or given up. */
-  recorded: Recorded | null;
+  recorded: RecordedOperation | null;
 }
 
 export class Calls {
@@ -61,7 +61,7 @@ export class Calls {
   readonly tieRanks = { calls: new Map<string, number>(), returns: new Map<string, number>() };
   private readonly servers: Servers;
   private readonly side: ClientSide;
-  private readonly finished: Recorded[] = [];
+  private readonly finished: RecordedOperation[] = [];
   /** The time of the latest response, and how many responses came at that time. */
   private readonly latest = { atUs: -1, count: 0 };
   /** The operation in progress for each client index. A client has at most one. */
@@ -233,10 +233,10 @@ export class Calls {
     returnUs: number,
     answer: OperationAnswer,
     { takenUs, request, session: client = planned.client }: Partial<OpenOperation>,
-  ): Recorded {
+  ): RecordedOperation {
     const { id, f, key, input = null } = planned;
     const view = this.side.recorded(planned, answer, request ?? null);
-    const recorded = Object.assign({ id, client, machine, f, key, input }, view) as Recorded;
+    const recorded = Object.assign({ id, client, machine, f, key, input }, view) as RecordedOperation;
     recorded.callUs = callUs;
     recorded.returnUs = returnUs;
     recorded.deadlineUs = callUs + this.grantedUs(planned);

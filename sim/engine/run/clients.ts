@@ -3,7 +3,7 @@ import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import { REFUSED } from "../contract/history.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { Application, OperationAnswer, Workload } from "../contract/workload.ts";
-import type { Sent } from "../contract/host.ts";
+import type { SentOperation } from "../contract/host.ts";
 import { drawTraffic } from "../plan/draw/draw-traffic.ts";
 import { type Anchors, createAnchors } from "./anchors.ts";
 import { Calls, type Servers } from "./calls.ts";
@@ -121,9 +121,9 @@ export class Clients extends Calls {
   }
 
   /** Calls an unscheduled operation now, even if its client has another one in progress. */
-  readonly send = (planned: PlanOperation, machine: string): Sent => {
+  readonly send = (planned: PlanOperation, machine: string): SentOperation => {
     const { kernel } = this;
-    const sent: Sent = { ended: null };
+    const sent: SentOperation = { ended: null };
     const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
     this.scheduleAt(kernel.nowUs, planned, () => this.dispatch(null, planned, done, machine));
     return sent;

@@ -5,7 +5,7 @@ import { memoized } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import { type Calls, CLIENT_PATIENCE_MS, type OnEnd, type Recorded } from "./calls.ts";
+import { type Calls, CLIENT_PATIENCE_MS, type OnEnd, type RecordedOperation } from "./calls.ts";
 import type { WindowMeter } from "./window-meter.ts";
 import type { MeasuredCall, OperationAnswer } from "../contract/workload.ts";
 
@@ -53,7 +53,7 @@ export function createMeasuredCalls(
     const givesUpUs = dueUs + calls.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
     const machine = nearestTo(home);
     const own = draw.at(planned.id);
-    function respond(answer: OperationAnswer, recorded: Recorded): void {
+    function respond(answer: OperationAnswer, recorded: RecordedOperation): void {
       const backUs = machine === null ? 0 : latencyUs(machine, home, own.uniform("response"));
       const receivedUs = Math.min(kernel.nowUs + backUs, givesUpUs);
       recorded.remote = { home, dueUs, receivedUs };
@@ -70,7 +70,7 @@ export function createMeasuredCalls(
     const dueUs = kernel.nowUs;
     const pool = memoized(sessions, client, () => ({ idle: [client], added: 0 }));
     const session = pool.idle.pop() ?? `${client}+${++pool.added}`;
-    function end(answer: OperationAnswer, recorded: Recorded): void {
+    function end(answer: OperationAnswer, recorded: RecordedOperation): void {
       if (answer.loaded !== undefined) recorded.isLoaded = true;
       pool.idle.push(session);
       meter.ended(dueUs);

@@ -31,15 +31,15 @@ export function createOperator(
    *
    * @param lateUs the delay relative to the plan, because the previous change waited for a step
    */
-  function goOn(lateUs = 0): void {
+  function beginNextChange(lateUs = 0): void {
     const planned = changes[begun++];
     if (planned === undefined) return;
     const atUs = Math.min(Math.round(planned.atMs * 1000) + lateUs, Math.max(healUs, kernel.nowUs));
     const begin = (waitedUs: number): void => {
       makeChange(operated, planned, atUs + waitedUs, () => {
-        if (++completed === begun) goOn();
+        if (++completed === begun) beginNextChange();
       });
-      if (changes[begun]?.meanwhile === true) goOn(lateUs + waitedUs);
+      if (changes[begun]?.meanwhile === true) beginNextChange(lateUs + waitedUs);
     };
     if (planned.when === undefined) begin(0);
     else waitForStep(planned, planned.when, atUs, () => begin(kernel.nowUs - atUs));
@@ -70,7 +70,7 @@ export function createOperator(
     });
   }
 
-  return { start: () => goOn(), isDone: () => completed === changes.length };
+  return { start: () => beginNextChange(), isDone: () => completed === changes.length };
 }
 
 export interface Operator {

@@ -76,9 +76,9 @@ export function createProgressClients(
     const made = planNow();
     const isOutside = (owner: string): boolean => outsiders.includes(owner);
     const isServed = (key: string): boolean => !primariesOf(key, made).some(isOutside);
-    const isTelling = (key: string): boolean =>
+    const missesReplica = (key: string): boolean =>
       isServed(key) && (system.owners(key, made) ?? []).some(isOutside);
-    return names.find(isTelling) ?? names.find(isServed) ?? (names[0] as string);
+    return names.find(missesReplica) ?? names.find(isServed) ?? (names[0] as string);
   }
 
   return {

@@ -36,7 +36,7 @@ export async function runQuorumPhase(
   const { serve, hasServed, isNeeded } = createProgressClients(simulation, planNow, limitUs);
 
   /** Waits until all members have recovered and joined. Until then, the cluster has no spare machine to lose to the kept fault. */
-  async function isWhole(): Promise<boolean> {
+  async function waitForAllMembers(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
       const cluster = clusterOf(plan);
       const hasOutages = plan.faults.some((each) => outagesOf(kindOfFault(each), each, cluster).length > 0);
@@ -69,7 +69,7 @@ export async function runQuorumPhase(
   }
 
   const mayKeep = plan.changes !== undefined || faultToKeep() !== null;
-  const kept = mayKeep && (await isWhole()) ? faultToKeep() : null;
+  const kept = mayKeep && (await waitForAllMembers()) ? faultToKeep() : null;
   if (kept === null) {
     const quorum = membersNow();
     if (!hasServed()) await serve(quorum, []);

@@ -10,7 +10,7 @@ import { type Registry, namesOf, systemOf } from "../registry/registry.ts";
 import { planText } from "../plan/plan-text.ts";
 import { isFair } from "./fair.ts";
 import { partCount } from "./plan-size.ts";
-import { limitMsAfter, matching, type TrialResult, type TrialRunner } from "./trial.ts";
+import { limitMsAfter, matching, type CandidateResult, type CandidateRunner } from "./trial.ts";
 
 /** Counts the outcomes of the candidate plans that shrinking has tried. */
 export interface AttemptCounts {
@@ -49,7 +49,7 @@ export interface AttemptOptions {
   readonly registry: Registry;
   readonly fingerprint: Fingerprint;
   readonly candidatesMax: number;
-  readonly runner: TrialRunner;
+  readonly runner: CandidateRunner;
   /** How much real time two runs of the failing plan took. */
   readonly firstRunsMs: number;
   /** Called before each run and periodically during it. Returning a reason ends shrinking. */
@@ -193,7 +193,7 @@ export class Attempts {
     return false;
   }
 
-  private async run(candidate: Plan): Promise<TrialResult> {
+  private async run(candidate: Plan): Promise<CandidateResult> {
     const { runner, fingerprint, firstRunsMs, isOver } = this.options;
     const limits = { isAborted: () => isOver() !== null, limitMs: limitMsAfter(firstRunsMs) };
     try {

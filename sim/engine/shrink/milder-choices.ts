@@ -34,9 +34,9 @@ export async function milderChoices(attempts: Attempts, registry: Registry): Pro
   }
 }
 
-export type Choice = readonly [identity: string, quantile: number];
+export type ExplicitChoice = readonly [identity: string, quantile: number];
 
-export function withChoices(given: Plan, kept: readonly Choice[]): Plan {
+export function withChoices(given: Plan, kept: readonly ExplicitChoice[]): Plan {
   const { choices: _, otherChoices: __, ...plan } = given;
   const choices = kept.length === 0 ? {} : { choices: Object.fromEntries(kept) };
   return { ...plan, ...choices, otherChoices: "mildest" };
@@ -55,7 +55,7 @@ export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): 
 }
 
 /** Runs the plan and returns every random choice whose outcome was not the mildest possible. */
-export async function choicesOf(plan: Plan, registry: Registry): Promise<Choice[]> {
+export async function choicesOf(plan: Plan, registry: Registry): Promise<ExplicitChoice[]> {
   const taken = new Map<string, number>();
   await run(plan, {
     ...optionsFor(registry, plan),

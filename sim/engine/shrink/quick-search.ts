@@ -10,7 +10,7 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Attempts } from "./attempts.ts";
 import { cut, momentsOf, withTimes } from "./earlier-times.ts";
 import { endEarly, endedAt } from "./end-early.ts";
-import { type Choice, choicesOf, withChoices } from "./milder-choices.ts";
+import { type ExplicitChoice, choicesOf, withChoices } from "./milder-choices.ts";
 import { keepLikely } from "./minimize.ts";
 import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { removeFaults, withFaults } from "./remove-faults.ts";
@@ -80,22 +80,22 @@ function distanceMs({ operations }: Violation, startMs: number, endMs: number): 
 
 async function keepNearOperations(attempts: Attempts): Promise<void> {
   const { plan, violation } = attempts;
-  const proof = violation.operations;
+  const counterexample = violation.operations;
   const machineOf = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
   const isOfKey = ({ key }: PlanOperation): boolean =>
-    proof.length === 0 || proof.some((each) => each.key === key);
+    counterexample.length === 0 || counterexample.some((each) => each.key === key);
   // Always keep the last operation on the key, because many invariants check what it reads.
   const last = plan.operations.findLast(isOfKey);
   const isSure = (operation: PlanOperation): boolean =>
-    operation === last || proof.some(({ id }) => id === operation.id);
+    operation === last || counterexample.some(({ id }) => id === operation.id);
   const ranked = rankedBy(
     plan.operations.filter((each) => !isSure(each)),
     (operation) => {
       const { atMs, client, f } = operation;
       const likenesses = [
         isOfKey(operation),
-        proof.some((each) => machineOf.get(each.client) === machineOf.get(client)),
-        proof.some((each) => each.f === f),
+        counterexample.some((each) => machineOf.get(each.client) === machineOf.get(client)),
+        counterexample.some((each) => each.f === f),
       ];
       return distanceMs(violation, atMs, atMs) * UNLIKELY ** likenesses.filter((isLike) => !isLike).length;
     },
@@ -120,8 +120,12 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
 
 /** The operations that precede those of the counterexample. Often they only serve to open connections. */
 function warmUpsOf({ plan, violation }: Attempts): PlanOperation[] {
-  const proof = plan.operations.filter(({ id }) => violation.operations.some((each) => each.id === id));
-  return plan.operations.filter(({ atMs }) => proof.length > 0 && proof.every((each) => atMs < each.atMs));
+  const counterexample = plan.operations.filter(({ id }) =>
+    violation.operations.some((each) => each.id === id),
+  );
+  return plan.operations.filter(
+    ({ atMs }) => counterexample.length > 0 && counterexample.every((each) => atMs < each.atMs),
+  );
 }
 
 const GATHERED_MAX = 8;
@@ -172,10 +176,13 @@ async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise
   if (await attempts.attempt(withChoices(plan, []))) return;
   const choices =
     plan.otherChoices === "mildest" ? Object.entries(plan.choices ?? {}) : await choicesOf(plan, registry);
-  const isOfProof = (identity: string): boolean =>
+  const isOfCounterexample = (identity: string): boolean =>
     violation.operations.some(({ id }) => identity.includes(` ${id} `));
-  const ranked = rankedBy(choices, ([identity, quantile]) => (isOfProof(identity) ? 0 : 1) - quantile);
-  const keep = (kept: ReadonlySet<Choice>): Promise<boolean> =>
+  const ranked = rankedBy(
+    choices,
+    ([identity, quantile]) => (isOfCounterexample(identity) ? 0 : 1) - quantile,
+  );
+  const keep = (kept: ReadonlySet<ExplicitChoice>): Promise<boolean> =>
     attempts.attempt(withChoices(plan, among(choices, kept)));
   const likely = plan.otherChoices === "mildest" ? ranked : ranked.slice(0, CHOICES_MAX);
   if (plan.otherChoices === "mildest" || (await keep(new Set(likely)))) await keepLikely(likely, keep);

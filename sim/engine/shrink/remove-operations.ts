@@ -7,14 +7,14 @@ import { partCount } from "./plan-size.ts";
 /** Removes operations: first all that the counterexample is unlikely to need, then as many others as possible. */
 export async function removeOperations(attempts: Attempts): Promise<void> {
   const { violation } = attempts;
-  const certificate = new Set(violation.operations.map(({ id }) => id));
+  const counterexample = new Set(violation.operations.map(({ id }) => id));
   const keep = (isKept: (operation: PlanOperation) => boolean): Promise<boolean> =>
     attempts.attempt(keepingOperations(attempts.plan, isKept));
 
-  if (certificate.size > 0) await keep(({ id }) => certificate.has(id));
+  if (counterexample.size > 0) await keep(({ id }) => counterexample.has(id));
   if (violation.key !== null) await keep(({ key }) => key === violation.key);
   const lastReturnUs = Math.max(...violation.operations.map(({ returnUs }) => returnUs));
-  if (certificate.size > 0) await keep(({ atMs }) => atMs * 1000 <= lastReturnUs);
+  if (counterexample.size > 0) await keep(({ atMs }) => atMs * 1000 <= lastReturnUs);
 
   const clients = new Set(attempts.plan.operations.map(({ client }) => client));
   for (const client of clients) await keep((operation) => operation.client !== client);

@@ -19,7 +19,7 @@ import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
 import { simplifyWorld, usualSettings } from "./simplify-world.ts";
-import { matching, runTrial, type TrialRunner } from "./trial.ts";
+import { matching, runCandidate, type CandidateRunner } from "./trial.ts";
 import { untangleFaults } from "./untangle-faults.ts";
 import { weakenFaults } from "./weaken-faults.ts";
 import { type Mismatch, runToItsEnd, runTwice, type Twice } from "../trace/determinism.ts";
@@ -101,7 +101,7 @@ const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };
 export async function shrink(
   plan: Plan,
   options: ShrinkOptions,
-  runner: TrialRunner = (trial, { isAborted }) => runTrial(options.registry, trial, isAborted),
+  runner: CandidateRunner = (trial, { isAborted }) => runCandidate(options.registry, trial, isAborted),
 ): Promise<Shrinking> {
   const { registry, isMeant = () => true, preferred = () => true, timeMsMax, signal } = options;
   const { candidatesMax = CANDIDATES_MAX } = options;

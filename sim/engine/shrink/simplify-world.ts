@@ -5,7 +5,7 @@ import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
-export type Edit = (plan: Plan) => Plan;
+export type PlanEdit = (plan: Plan) => Plan;
 
 /** Makes the network and the disks as simple as possible. It first tries to simplify everything together. */
 export async function simplifyWorld(attempts: Attempts): Promise<void> {
@@ -13,26 +13,26 @@ export async function simplifyWorld(attempts: Attempts): Promise<void> {
   for (const edit of plainerWorlds) await attempts.attempt(edit(attempts.plan));
 }
 
-const inMemory: Edit = (plan) => withoutInCluster(usualDisk(plan), "durability");
+const inMemory: PlanEdit = (plan) => withoutInCluster(usualDisk(plan), "durability");
 
 /** Uses the default disk, which syncs in 1 ms and has unlimited capacity. */
-const usualDisk: Edit = (plan) => without(plan, "disk");
+const usualDisk: PlanEdit = (plan) => without(plan, "disk");
 
 /** Uses the message transport, unless a fault needs connections, or membership changes start and stop machines. */
-const byMessages: Edit = (plan) => {
+const withMessageTransport: PlanEdit = (plan) => {
   if (movesMachines(plan)) return plan;
   if (plan.faults.some(({ kind }) => faultKind(kind)?.needsConnections === true)) return plan;
   return withoutInCluster(plan, "transport", "discovery");
 };
 
-const knowingAll: Edit = (plan) => {
+const withoutDiscovery: PlanEdit = (plan) => {
   if (movesMachines(plan)) return plan;
   if (plan.faults.some(({ kind }) => faultKind(kind)?.needsDiscovery === true)) return plan;
   return withoutInCluster(plan, "discovery");
 };
 
 /** Removes deadlines that are shorter than the plan's default. Longer ones stay, or a slow recovery could become a failure. */
-const patient: Edit = (plan) => {
+const withoutShortDeadlines: PlanEdit = (plan) => {
   const operations = plan.operations.map((given) => {
     const { deadlineMs = 0, ...operation } = given;
     return deadlineMs > plan.deadlineMs ? given : operation;
@@ -41,38 +41,38 @@ const patient: Edit = (plan) => {
 };
 
 /** Removes the client protocol, so that clients call the system directly. */
-const withoutServer: Edit = (plan) => without(plan, "protocol");
+const withoutServer: PlanEdit = (plan) => without(plan, "protocol");
 
-const noZones: Edit = (plan) => withoutInNetwork(withoutInCluster(plan, "zones"), "crossZone");
+const noZones: PlanEdit = (plan) => withoutInNetwork(withoutInCluster(plan, "zones"), "crossZone");
 
-const sameBetweenZones: Edit = (plan) => withoutInNetwork(plan, "crossZone");
+const sameBetweenZones: PlanEdit = (plan) => withoutInNetwork(plan, "crossZone");
 
-const sameOnAllLinks: Edit = (plan) => withoutInNetwork(plan, "links");
+const sameOnAllLinks: PlanEdit = (plan) => withoutInNetwork(plan, "links");
 
-const boundless: Edit = (plan) => withoutInNetwork(plan, "bytesPerSecond", "queueBytes");
+const withoutBandwidthLimit: PlanEdit = (plan) => withoutInNetwork(plan, "bytesPerSecond", "queueBytes");
 
-const faithful: Edit = (plan) => {
+const withReliableNetwork: PlanEdit = (plan) => {
   const { corrupt: _, ...network } = plan.network;
   return { ...plan, network: { ...network, loss: 0, duplicate: 0, reorder: 0 } };
 };
 
-const constantLatency: Edit = (plan) => ({
+const constantLatency: PlanEdit = (plan) => ({
   ...plan,
   network: { ...plan.network, latency: { kind: "constant", ms: 1 } },
 });
 
-export const plainerWorlds: readonly Edit[] = [
+export const plainerWorlds: readonly PlanEdit[] = [
   inMemory,
   usualDisk,
-  byMessages,
-  knowingAll,
+  withMessageTransport,
+  withoutDiscovery,
   withoutServer,
-  patient,
+  withoutShortDeadlines,
   noZones,
   sameBetweenZones,
   sameOnAllLinks,
-  boundless,
-  faithful,
+  withoutBandwidthLimit,
+  withReliableNetwork,
   constantLatency,
 ];
 

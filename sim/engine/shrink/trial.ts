@@ -8,19 +8,19 @@ import type { RunOptions } from "../run/run-options.ts";
 import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.ts";
 
 /** A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker thread. */
-export interface Trial {
+export interface CandidateTask {
   readonly candidate: Plan;
   /** The failure to look for. */
   readonly fingerprint: Fingerprint;
   readonly eventsMax: number;
 }
 
-export type TrialResult =
+export type CandidateResult =
   | { readonly kind: "ran"; readonly found: Violation | null; readonly hasPassed: boolean }
   | { readonly kind: "unfinished" }
   | { readonly kind: "broken"; readonly message: string };
 
-export interface TrialLimits {
+export interface CandidateLimits {
   readonly isAborted: () => boolean;
   /** A real-time limit far above what a terminating run needs. It can only be enforced on a worker thread. */
   readonly limitMs: number;
@@ -36,19 +36,19 @@ export function limitMsAfter(usualMs: number): number {
 }
 
 /** Runs one candidate plan. @throws AbortedError if `isAborted` returns true */
-export type TrialRunner = (trial: Trial, limits: TrialLimits) => Promise<TrialResult>;
+export type CandidateRunner = (trial: CandidateTask, limits: CandidateLimits) => Promise<CandidateResult>;
 
 /**
  * Runs one candidate plan in the current thread.
  *
  * @throws AbortedError if `isAborted` returns true
  */
-export async function runTrial(
+export async function runCandidate(
   registry: Registry,
-  { candidate, fingerprint, eventsMax }: Trial,
+  { candidate, fingerprint, eventsMax }: CandidateTask,
   isAborted: () => boolean = () => false,
   chooser?: RunOptions["chooser"],
-): Promise<TrialResult> {
+): Promise<CandidateResult> {
   let outcome: Outcome;
   try {
     outcome = await run(candidate, { ...optionsFor(registry, candidate), eventsMax, isAborted, chooser });

@@ -42,7 +42,7 @@ const MESSAGES_KEPT = 256;
  */
 export function createPieceWriter(): (event: TraceEvent, pieces: LinePiece[]) => void {
   const places = new Map<string | null, Map<string, string>>();
-  const letters = { from: new Map<string, string>(), to: new Map<string, string>() };
+  const peerTexts = { from: new Map<string, string>(), to: new Map<string, string>() };
   const messages = new Map<object, string>();
   let activity: string | null = null;
   let activityText = "";
@@ -60,9 +60,9 @@ export function createPieceWriter(): (event: TraceEvent, pieces: LinePiece[]) =>
     }
     pieces.push('{"index":', index, ',"timeUs":', timeUs, placeText(machine, kind), cause, activityText);
     try {
-      const letter = letterOf(data);
-      if (letter === null) pieces.push(JSON.stringify(data), "}");
-      else pieces.push(peerText(letter), messageText(letter.message), "}}");
+      const peerMessage = peerMessageOf(data);
+      if (peerMessage === null) pieces.push(JSON.stringify(data), "}");
+      else pieces.push(peerText(peerMessage), messageText(peerMessage.message), "}}");
     } catch {
       pieces.length = length;
       pieces.push(canonicalLine(event));
@@ -80,10 +80,10 @@ export function createPieceWriter(): (event: TraceEvent, pieces: LinePiece[]) =>
     return text;
   }
 
-  function peerText({ side, peer }: Letter): string {
-    let text = letters[side].get(peer);
+  function peerText({ side, peer }: PeerMessage): string {
+    let text = peerTexts[side].get(peer);
     if (text === undefined) {
-      letters[side].set(peer, (text = `{"${side}":${JSON.stringify(peer)},"message":`));
+      peerTexts[side].set(peer, (text = `{"${side}":${JSON.stringify(peer)},"message":`));
     }
     return text;
   }
@@ -101,14 +101,14 @@ export function createPieceWriter(): (event: TraceEvent, pieces: LinePiece[]) =>
   }
 }
 
-interface Letter {
+interface PeerMessage {
   readonly side: "from" | "to";
   readonly peer: string;
   readonly message: object;
 }
 
 /** Returns the peer and the message, if the event's data consists of only these two fields. Otherwise null. */
-function letterOf(data: object): Letter | null {
+function peerMessageOf(data: object): PeerMessage | null {
   const names = Object.keys(data);
   if (names.length !== 2 || names[1] !== "message") return null;
   const [side] = names;

@@ -60,7 +60,7 @@ export async function runTwice(plan: Plan, options: RunOptions): Promise<Twice> 
   const isRecordingToBlame = differenceOf(second, await runToItsEnd(plan, options)) === null;
   const why = isRecordingToBlame
     ? "tracing changes the run: all traced runs match each other, and so do all untraced runs"
-    : COMES_AND_GOES;
+    : INTERMITTENT;
   return { first, second, mismatch: unlocated(difference, why) };
 }
 
@@ -89,7 +89,7 @@ export async function recordTwice(plan: Plan, options: RunOptions): Promise<Reco
   const mismatch = await locate(plan, options, first.recording, second.recording);
   if (cause !== null)
     return { eventCount, traceHash, mismatch: { ...cause, divergence: mismatch?.divergence ?? null } };
-  return { eventCount, traceHash, mismatch: mismatch ?? unlocated(difference, COMES_AND_GOES) };
+  return { eventCount, traceHash, mismatch: mismatch ?? unlocated(difference, INTERMITTENT) };
 }
 
 /** Asks the system whether an external server caused the difference. It must be called before any further run. */
@@ -105,7 +105,7 @@ function createRecorder() {
   return { recording, hash, sink: teeSinks(recording, hash) };
 }
 
-const COMES_AND_GOES = "further traced runs matched, so the difference is intermittent";
+const INTERMITTENT = "further traced runs matched, so the difference is intermittent";
 
 /**
  * Finds the first difference between two runs: an event, or else something that a machine sent or wrote, or

@@ -22,16 +22,16 @@ const PAIRS_MAX = 6;
  * The result of comparing two recordings: they are equal, they differ at an event in their window, or they differ somewhere after
  * `from`, outside the window.
  */
-type Parting =
+type RecordingComparison =
   | { readonly kind: "nowhere" }
   | { readonly kind: "at"; readonly divergence: Divergence }
   | { readonly kind: "near"; readonly from: number };
 
 /** @param second must have the same window as `first` */
-export function compareRecordings(first: WindowRecording, second: WindowRecording): Parting {
+export function compareRecordings(first: WindowRecording, second: WindowRecording): RecordingComparison {
   const block = firstDifference(first.blocks, second.blocks);
   const blockStart = block * BLOCK_EVENTS;
-  const near: Parting = { kind: "near", from: Math.max(0, blockStart - BEFORE_MAX) };
+  const near: RecordingComparison = { kind: "near", from: Math.max(0, blockStart - BEFORE_MAX) };
   if (block >= 0 && blockStart < first.from) return near;
   const offset = firstDifference(
     first.events,
@@ -94,10 +94,10 @@ export async function findDivergence(
       right = createWindowRecording(left.from, size);
       await record(right);
     }
-    const parting = compareRecordings(left, right);
-    if (parting.kind === "at") return parting.divergence;
-    if (parting.kind === "near") {
-      left = createWindowRecording(parting.from, size);
+    const comparison = compareRecordings(left, right);
+    if (comparison.kind === "at") return comparison.divergence;
+    if (comparison.kind === "near") {
+      left = createWindowRecording(comparison.from, size);
       await record(left);
     }
     right = null;

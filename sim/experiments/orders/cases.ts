@@ -4,7 +4,7 @@ import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
 import { crashingIn, isOrdered } from "./ordered-run.ts";
-import type { Scope } from "./step.ts";
+import type { SearchScope } from "./step.ts";
 import { planOf, type Registry, namesOf, systemOf } from "../../engine/registry/registry.ts";
 import { declarationsOf } from "../../engine/registry/prepare-plan.ts";
 
@@ -119,7 +119,7 @@ function drawOperations(registry: Registry, subject: string, scenario: Scenario)
 }
 
 /** Extracts from a case's plan the machines, calls and crash whose interleavings are searched. */
-export function scopeOf(plan: Plan, limits: Pick<Scope, "atOnce" | "isExact">): Scope {
+export function scopeOf(plan: Plan, limits: Pick<SearchScope, "atOnce" | "isExact">): SearchScope {
   const { cluster, clients, operations } = plan;
   const calls = operations.filter(isOrdered).map((operation) => ({
     id: operation.id,

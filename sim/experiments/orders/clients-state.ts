@@ -6,32 +6,35 @@
  * harder to satisfy. So a state can be skipped if it was already searched with more constraints, and the fingerprint omits them.
  */
 import { memoized } from "../../engine/kernel/collections.ts";
-import type { Fingerprint } from "./fingerprints.ts";
+import type { StateFingerprint } from "./fingerprints.ts";
 import { OPERATIONS_MAX } from "./scope.ts";
-import type { Call, Scope } from "./step.ts";
-import type { Input, Transition } from "./transitions.ts";
+import type { ScopedCall, SearchScope } from "./step.ts";
+import type { MachineInput, Transition } from "./transitions.ts";
 
-export interface ClientsState extends Fingerprint {
+export interface ClientsState extends StateFingerprint {
   /** The response to each call, by index. It is null before the call is made, and empty while the call is in progress. */
   readonly answers: readonly (string | null)[];
   /** A bit for each pair of operations of which the first had ended when the second was called. */
   readonly precedence: number;
   /** The calls that may be made in this state. */
-  readonly calls: readonly Call[];
-  readonly next: Map<Input | Transition, ClientsState>;
+  readonly calls: readonly ScopedCall[];
+  readonly next: Map<MachineInput | Transition, ClientsState>;
 }
 
 export interface ClientsStates {
   readonly first: ClientsState;
-  readonly afterCall: (before: ClientsState, input: Input) => ClientsState;
+  readonly afterCall: (before: ClientsState, input: MachineInput) => ClientsState;
   readonly afterAnswers: (before: ClientsState, transition: Transition) => ClientsState;
 }
 
 const OPEN = "";
 
-export function createClientsStates(scope: Scope, createFingerprint: () => Fingerprint): ClientsStates {
+export function createClientsStates(
+  scope: SearchScope,
+  createFingerprint: () => StateFingerprint,
+): ClientsStates {
   const states = new Map<string, ClientsState>();
-  const fingerprints = new Map<string, Fingerprint>();
+  const fingerprints = new Map<string, StateFingerprint>();
 
   function stateOf(answers: ClientsState["answers"], precedence: number): ClientsState {
     const key = JSON.stringify([answers, precedence]);
@@ -41,8 +44,8 @@ export function createClientsStates(scope: Scope, createFingerprint: () => Finge
         scope.isExact ? key : JSON.stringify(answers),
         createFingerprint,
       );
-      const hasRoom = answers.filter((answer) => answer === OPEN).length < scope.atOnce;
-      const calls = hasRoom ? scope.calls.filter((_, at) => answers[at] === null) : [];
+      const canCall = answers.filter((answer) => answer === OPEN).length < scope.atOnce;
+      const calls = canCall ? scope.calls.filter((_, at) => answers[at] === null) : [];
       return { high, low, answers, precedence, calls, next: new Map() };
     });
   }

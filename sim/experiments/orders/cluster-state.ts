@@ -1,33 +1,33 @@
 /** The state of the whole cluster between two steps, and which steps can follow. */
 import { type ClientsState, createClientsStates } from "./clients-state.ts";
-import type { Fingerprint } from "./fingerprints.ts";
-import type { Call, Scope } from "./step.ts";
-import type { Input, MachineState, Transition, Transitions } from "./transitions.ts";
+import type { StateFingerprint } from "./fingerprints.ts";
+import type { ScopedCall, SearchScope } from "./step.ts";
+import type { MachineInput, MachineState, Transition, Transitions } from "./transitions.ts";
 
-export interface ClusterState extends Fingerprint {
+export interface ClusterState extends StateFingerprint {
   readonly machines: readonly MachineState[];
   /** The inputs in flight, without messages that can no longer have any effect. */
-  readonly underWay: readonly Input[];
+  readonly underWay: readonly MachineInput[];
   readonly clients: ClientsState;
 }
 
 export interface StateSpace {
   readonly first: ClusterState;
   /** The inputs that can happen next. Empty at the end of an interleaving. */
-  inputsOf(state: ClusterState): readonly Input[];
-  after(state: ClusterState, input: Input, transition: Transition): ClusterState;
+  inputsOf(state: ClusterState): readonly MachineInput[];
+  after(state: ClusterState, input: MachineInput, transition: Transition): ClusterState;
   /** The input for making a call in this state. It goes to the client's machine, or to the next one if that is down. */
-  inputOf(state: ClusterState, call: Call): Input;
+  inputOf(state: ClusterState, call: ScopedCall): MachineInput;
 }
 
 /** Whether a message is a response that is no longer awaited, or a read whose response would not be. */
-export function isNeedless({ purpose }: Input, machines: readonly MachineState[]): boolean {
+export function isNeedless({ purpose }: MachineInput, machines: readonly MachineState[]): boolean {
   if (purpose === null) return false;
   const { parts, awaited } = machines[purpose.asker] as MachineState;
   return parts !== null && !awaited.includes(purpose.request);
 }
 
-export function createStateSpace(scope: Scope, transitions: Transitions): StateSpace {
+export function createStateSpace(scope: SearchScope, transitions: Transitions): StateSpace {
   const { first, afterCall, afterAnswers } = createClientsStates(scope, transitions.fingerprint);
   const crashes = scope.crashing === null ? [] : [transitions.crash(scope.machines.indexOf(scope.crashing))];
   const callInputs = new Map(
@@ -37,10 +37,10 @@ export function createStateSpace(scope: Scope, transitions: Transitions): StateS
     ]),
   );
 
-  function inputOf({ machines }: ClusterState, call: Call): Input {
+  function inputOf({ machines }: ClusterState, call: ScopedCall): MachineInput {
     const home = scope.machines.indexOf(call.machine);
     const to = machines[home]?.isDown === true ? (home + 1) % machines.length : home;
-    return callInputs.get(call)?.[to] as Input;
+    return callInputs.get(call)?.[to] as MachineInput;
   }
 
   return {
@@ -75,7 +75,7 @@ export function createStateSpace(scope: Scope, transitions: Transitions): StateS
 
 function clusterState(
   machines: readonly MachineState[],
-  underWay: readonly Input[],
+  underWay: readonly MachineInput[],
   clients: ClientsState,
 ): ClusterState {
   let { high, low } = clients;

@@ -4,13 +4,13 @@
  */
 import { finalize, mixInt } from "../../engine/kernel/mix.ts";
 
-export interface Fingerprint {
+export interface StateFingerprint {
   readonly high: number;
   readonly low: number;
 }
 
 /** Returns a function that generates a new pseudo-random fingerprint on each call. */
-export function createFingerprints(): () => Fingerprint {
+export function createFingerprints(): () => StateFingerprint {
   let count = 0;
   return () => ({ high: finalize(mixInt(1, ++count)) | 0, low: finalize(mixInt(2, ~count)) | 0 });
 }

@@ -6,7 +6,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import type { RunOptions } from "../../engine/run/run-options.ts";
 import { LATENCY_MS, START_MS, STEPS_MAX } from "./scope.ts";
-import { arrivalOf, callOf, type Sent, type OrderStep, type StepName } from "./step.ts";
+import { arrivalOf, callOf, type StepOutput, type OrderStep, type StepName } from "./step.ts";
 import { watchMachines } from "./watched-system.ts";
 
 export interface OrderedRun {
@@ -64,8 +64,8 @@ export async function runInOrder(
 
   const watch = watchMachines(options.system, recalls);
   const seen: Omit<OrderStep, "answers">[] = [];
-  let sent: Sent[] | null = null;
-  const underWay = new Map<StepName, Sent>();
+  let sent: StepOutput[] | null = null;
+  const underWay = new Map<StepName, StepOutput>();
   let down: string | null = null;
   function* stopsUs(): Generator<number> {
     yield START_US;
@@ -95,7 +95,7 @@ export async function runInOrder(
     if (sent === null || receiver === undefined) return null;
     const name = arrivalOf(seen.length, sent.length);
     const dueUs = timeUsOf(placeOf(name));
-    const one: Sent =
+    const one: StepOutput =
       kind === "delay"
         ? { kind: "message", to: receiver, ...watch.sending() }
         : { kind: kind === "reset" ? kind : "disk", to: receiver, content: "", exchange: null };
@@ -135,7 +135,7 @@ export async function runInOrder(
 }
 
 /** The machine whose node should receive this arrival as a message, or an empty string if none should. */
-function receiverOf(arrival: Sent | undefined, down: string | null): string {
+function receiverOf(arrival: StepOutput | undefined, down: string | null): string {
   return arrival?.kind === "message" && arrival.content !== null && arrival.to !== down ? arrival.to : "";
 }
 

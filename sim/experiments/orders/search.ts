@@ -1,8 +1,8 @@
 import { type ClusterState, createStateSpace, isNeedless, type StateSpace } from "./cluster-state.ts";
 import { SeenStates } from "./fingerprints.ts";
 import { STEPS_MAX } from "./scope.ts";
-import { arrivalOf, callOf, type Scope, type OrderStep, type StepName } from "./step.ts";
-import type { Input, MachineState, Transition, Transitions } from "./transitions.ts";
+import { arrivalOf, callOf, type SearchScope, type OrderStep, type StepName } from "./step.ts";
+import type { MachineInput, MachineState, Transition, Transitions } from "./transitions.ts";
 
 /** The progress of a search through all interleavings. */
 export interface OrderSearch {
@@ -27,7 +27,7 @@ export type RunWith = (beginning: readonly StepName[]) => Promise<readonly Order
 /** One level of the depth-first search: a state, and the inputs that are possible in it. */
 interface Place {
   readonly state: ClusterState;
-  readonly inputs: readonly Input[];
+  readonly inputs: readonly MachineInput[];
   /** The index of the input that is currently being explored. */
   chosen: number;
 }
@@ -42,7 +42,7 @@ const STATES_PER_REPORT = 20_000;
  * @param transitions the known machine transitions, which searches of the same system can share
  */
 export async function* searchOrders(
-  scope: Scope,
+  scope: SearchScope,
   transitions: Transitions,
   runWith: RunWith,
 ): AsyncGenerator<OrderSearch, void, void> {
@@ -87,15 +87,15 @@ export async function* searchOrders(
 }
 
 function transitionAt({ state, inputs, chosen }: Place, transitions: Transitions): Transition | undefined {
-  const input = inputs[chosen] as Input;
+  const input = inputs[chosen] as MachineInput;
   return transitions.find(state.machines[input.to] as MachineState, input);
 }
 
 /** Names the steps of a path. Among equal inputs the oldest arrives first, so that disk requests and resets keep their order. */
 function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
-  const underWay: { readonly input: Input; readonly name: StepName }[] = [];
+  const underWay: { readonly input: MachineInput; readonly name: StepName }[] = [];
   return path.map((place, at) => {
-    const input = place.inputs[place.chosen] as Input;
+    const input = place.inputs[place.chosen] as MachineInput;
     const oldest = underWay.findIndex((each) => each.input === input);
     const [arrival] = oldest < 0 ? [] : underWay.splice(oldest, 1);
     for (const [index, sent] of (transitionAt(place, transitions)?.sent ?? []).entries()) {
@@ -108,11 +108,11 @@ function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
 /** Records the transitions of a run. Returns false if one of them contradicts a known transition. */
 function learnFrom(
   steps: readonly OrderStep[],
-  scope: Scope,
+  scope: SearchScope,
   space: StateSpace,
   transitions: Transitions,
 ): boolean {
-  const inputs = new Map<StepName, Input>(space.first.underWay.map((crash) => ["crash", crash]));
+  const inputs = new Map<StepName, MachineInput>(space.first.underWay.map((crash) => ["crash", crash]));
   let state = space.first;
   for (const [place, step] of steps.entries()) {
     const call = scope.calls.find(({ id }) => callOf(id) === step.name);

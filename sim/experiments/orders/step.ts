@@ -1,4 +1,4 @@
-import type { Exchange, Memory } from "../../engine/contract/memory.ts";
+import type { MessageRole, Memory } from "../../engine/contract/memory.ts";
 
 /**
  * Names one step of an interleaving: a client's call, the planned crash, or an arrival. An arrival is named after the step that
@@ -12,13 +12,13 @@ export const callOf = (operation: string): StepName => `call ${operation}`;
 export const arrivalOf = (place: number, index: number): StepName => `sent ${place} ${index}`;
 
 /** Something that a step sends: a message, a connection reset, or a request to the machine's own disk. */
-export interface Sent {
+export interface StepOutput {
   readonly kind: "message" | "reset" | "disk";
   readonly to: string;
   /** The bytes of a message. Null for a packet of a connection, whose bytes are not seen. */
   readonly content: string | null;
   /** The message's role in a request-response exchange, or null if the system does not report it. */
-  readonly exchange: Exchange | null;
+  readonly exchange: MessageRole | null;
 }
 
 /** The observed effects of one step in a run. A step changes only one machine. */
@@ -26,7 +26,7 @@ export interface OrderStep {
   readonly name: StepName;
   /** False if the step did not happen as planned, for example because its machine was busy. */
   readonly isMade: boolean;
-  readonly sent: readonly Sent[];
+  readonly sent: readonly StepOutput[];
   /** The responses that clients received in this step, by operation id. */
   readonly answers: ReadonlyMap<string, string>;
   /** The machine's state after the step. Null if the machine does not report it, or is down. */
@@ -34,9 +34,9 @@ export interface OrderStep {
 }
 
 /** The operations and the crash whose interleavings are searched. */
-export interface Scope {
+export interface SearchScope {
   readonly machines: readonly string[];
-  readonly calls: readonly Call[];
+  readonly calls: readonly ScopedCall[];
   readonly crashing: string | null;
   /** How many operations may be in progress at a time. */
   readonly atOnce: number;
@@ -44,7 +44,7 @@ export interface Scope {
   readonly isExact: boolean;
 }
 
-export interface Call {
+export interface ScopedCall {
   readonly id: string;
   /** The client calls this machine, or the next one while this is down. */
   readonly machine: string;

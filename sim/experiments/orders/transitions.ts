@@ -2,14 +2,14 @@
  * A cache of the machine transitions that runs have shown: for a state and an input, the next state and the outputs. The search
  * explores interleavings with these transitions, and needs a run only for one that it does not know yet.
  */
-import type { Exchange } from "../../engine/contract/memory.ts";
+import type { MessageRole } from "../../engine/contract/memory.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
-import { createFingerprints, type Fingerprint } from "./fingerprints.ts";
-import type { Sent, OrderStep } from "./step.ts";
+import { createFingerprints, type StateFingerprint } from "./fingerprints.ts";
+import type { StepOutput, OrderStep } from "./step.ts";
 
 /** An event that can happen to a machine. Inputs are interned, so equal ones are the same object. Machines are identified by index. */
-export interface Input extends Fingerprint {
-  readonly kind: Sent["kind"] | "call" | "crash";
+export interface MachineInput extends StateFingerprint {
+  readonly kind: StepOutput["kind"] | "call" | "crash";
   readonly to: number;
   /** The id of the operation, if the input is a client's call. */
   readonly call: string | null;
@@ -20,20 +20,20 @@ export interface Input extends Fingerprint {
 }
 
 /** The state of one machine. States are interned, so equal ones are the same object. */
-export interface MachineState extends Fingerprint {
+export interface MachineState extends StateFingerprint {
   readonly machine: number;
   readonly isDown: boolean;
   readonly awaited: readonly number[];
   /** The client calls that the machine has received, in order. */
-  readonly calls: readonly { readonly input: Input; readonly isOpen: boolean }[];
+  readonly calls: readonly { readonly input: MachineInput; readonly isOpen: boolean }[];
   /** The two parts of the machine's state, or null if it does not implement `recall`. */
-  readonly parts: { readonly kept: Kept; readonly own: Own } | null;
-  readonly next: Map<Input, Transition>;
+  readonly parts: { readonly kept: ServingState; readonly own: OperationsState } | null;
+  readonly next: Map<MachineInput, Transition>;
 }
 
 export interface Transition {
   readonly state: MachineState;
-  readonly sent: readonly Input[];
+  readonly sent: readonly MachineInput[];
   readonly answers: ReadonlyMap<string, string>;
 }
 
@@ -41,13 +41,16 @@ export interface Transition {
  * The part of a machine's state that determines its responses to requests. It caches the responses that did not affect the other
  * part.
  */
-interface Kept {
-  readonly served: Map<Input, { readonly kept: Kept; readonly sent: readonly Input[] } | null>;
+interface ServingState {
+  readonly served: Map<
+    MachineInput,
+    { readonly kept: ServingState; readonly sent: readonly MachineInput[] } | null
+  >;
 }
 
 /** The part of a machine's state that concerns its own operations, with the full states that contain it. */
-interface Own {
-  readonly states: Map<Kept, MachineState>;
+interface OperationsState {
+  readonly states: Map<ServingState, MachineState>;
 }
 
 export interface Transitions {
@@ -55,25 +58,30 @@ export interface Transitions {
   readonly size: number;
   /** The state of each machine before the first step. */
   readonly first: readonly MachineState[];
-  readonly fingerprint: () => Fingerprint;
-  call(to: number, id: string, content: string): Input;
-  crash(to: number): Input;
+  readonly fingerprint: () => StateFingerprint;
+  call(to: number, id: string, content: string): MachineInput;
+  crash(to: number): MachineInput;
   /** Looks up a transition. Returns undefined if no run has shown it yet. */
-  find(state: MachineState, input: Input): Transition | undefined;
+  find(state: MachineState, input: MachineInput): Transition | undefined;
   /** Records what a step did. Returns null if the machine has behaved differently in the same state before. */
-  learn(state: MachineState, input: Input, step: OrderStep): Transition | null;
+  learn(state: MachineState, input: MachineInput, step: OrderStep): Transition | null;
 }
 
 const NO_ANSWERS: ReadonlyMap<string, string> = new Map();
 
 export function createTransitions(machines: readonly string[]): Transitions {
   const fingerprint = createFingerprints();
-  const inputs = new Map<string, Input>();
-  const kepts = new Map<string, Kept>();
-  const owns = new Map<string, Own>();
+  const inputs = new Map<string, MachineInput>();
+  const kepts = new Map<string, ServingState>();
+  const owns = new Map<string, OperationsState>();
   let size = 0;
 
-  function inputOf(kind: Input["kind"], to: number, key: string, fields: Partial<Input> = {}): Input {
+  function inputOf(
+    kind: MachineInput["kind"],
+    to: number,
+    key: string,
+    fields: Partial<MachineInput> = {},
+  ): MachineInput {
     return memoized(inputs, `${kind} ${to} ${key}`, () => {
       const { call = null, purpose = null, isRequest = false } = fields;
       const { high, low } = fingerprint();
@@ -82,7 +90,11 @@ export function createTransitions(machines: readonly string[]): Transitions {
   }
 
   /** @param origin identifies the input if its content is unknown */
-  function arrivalOf(from: number, { kind, to: name, content, exchange }: Sent, origin: string): Input {
+  function arrivalOf(
+    from: number,
+    { kind, to: name, content, exchange }: StepOutput,
+    origin: string,
+  ): MachineInput {
     const to = machines.indexOf(name);
     const isRequest = exchange !== null && exchange.role !== "answer";
     return inputOf(kind, to, `${from} ${content ?? origin}`, {
@@ -91,7 +103,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
     });
   }
 
-  function createState(fields: Omit<MachineState, keyof Fingerprint | "next">): MachineState {
+  function createState(fields: Omit<MachineState, keyof StateFingerprint | "next">): MachineState {
     const { machine, isDown, awaited, calls, parts } = fields;
     const { high, low } = fingerprint();
     return { high, low, machine, isDown, awaited, calls, parts, next: new Map() };
@@ -102,7 +114,11 @@ export function createTransitions(machines: readonly string[]): Transitions {
   const first = machines.map((_, machine) => blank(machine, false));
   const emptied = machines.map((_, machine) => blank(machine, true));
 
-  function stateAfter(before: MachineState, input: Input, { memory, answers }: OrderStep): MachineState {
+  function stateAfter(
+    before: MachineState,
+    input: MachineInput,
+    { memory, answers }: OrderStep,
+  ): MachineState {
     const { machine } = before;
     if (before.isDown) return before;
     const isCrash = input.kind === "crash";
@@ -122,7 +138,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
    * Derives a transition for a request that was already served in the same `kept` state. The machine's own operations do not
    * affect it.
    */
-  function servedBefore(state: MachineState, input: Input): Transition | undefined {
+  function servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
     const served = state.parts?.kept.served.get(input);
     if (state.parts === null || served === undefined || served === null) return undefined;
     const { own } = state.parts;
@@ -131,7 +147,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
     return keep(state, input, { state: after, sent, answers: NO_ANSWERS });
   }
 
-  function keep(state: MachineState, input: Input, transition: Transition): Transition {
+  function keep(state: MachineState, input: MachineInput, transition: Transition): Transition {
     size++;
     state.next.set(input, transition);
     return transition;
@@ -139,7 +155,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
 
   const find: Transitions["find"] = (state, input) => state.next.get(input) ?? servedBefore(state, input);
 
-  function learn(before: MachineState, input: Input, step: OrderStep): Transition | null {
+  function learn(before: MachineState, input: MachineInput, step: OrderStep): Transition | null {
     const state = stateAfter(before, input, step);
     const sent = step.sent.map((each, at) => arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
     const shown = { state, sent, answers: step.answers };
@@ -166,11 +182,11 @@ export function createTransitions(machines: readonly string[]): Transitions {
   };
 }
 
-function nameOf({ high, low }: Fingerprint): string {
+function nameOf({ high, low }: StateFingerprint): string {
   return `${high}/${low}`;
 }
 
-function purposeOf(exchange: Exchange | null, from: number, to: number): Input["purpose"] {
+function purposeOf(exchange: MessageRole | null, from: number, to: number): MachineInput["purpose"] {
   if (exchange === null || exchange.role === "request") return null;
   return { asker: exchange.role === "read" ? from : to, request: exchange.request };
 }

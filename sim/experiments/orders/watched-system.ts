@@ -3,7 +3,7 @@ import type { System } from "../../engine/contract/system.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
-import type { Sent } from "./step.ts";
+import type { StepOutput } from "./step.ts";
 
 /** Observes the messages and states of the machines in one run. */
 export interface MachinesWatch {
@@ -13,7 +13,7 @@ export interface MachinesWatch {
   /** Returns the receiving machine of each message or call since the last call of this method. */
   takeReceivers(): readonly string[];
   /** The message that a machine is sending at this moment. */
-  sending(): Pick<Sent, "content" | "exchange">;
+  sending(): Pick<StepOutput, "content" | "exchange">;
 }
 
 /** @param recalls whether to read each machine's state with `recall` */

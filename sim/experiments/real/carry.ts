@@ -2,7 +2,7 @@ import type { Socket as RealSocket } from "node:net";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 
 /** Runs a function as an event of the simulation, in reaction to something that happened in a real process. */
-export type Act = (work: () => void) => void;
+export type RunAsEvent = (work: () => void) => void;
 
 /** Observes the bytes of one connection, as the machine of the process sees them. */
 export interface MessageTap {
@@ -11,7 +11,7 @@ export interface MessageTap {
 }
 
 /** Pipes a real socket to a simulated one and back, so that all bytes are subject to the simulated network's delays and faults. */
-export function carry(real: RealSocket, simulated: Socket, act: Act, tap?: MessageTap): void {
+export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?: MessageTap): void {
   let isOver = false;
   const over = (): void => {
     isOver = true;

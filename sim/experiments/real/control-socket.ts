@@ -1,8 +1,8 @@
 /** The control connection over which a program requests network connections, reports internal events, and receives operations. */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
-import type { Proxies, Inside } from "./proxies.ts";
-import { type FromInside, hearMessages, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
+import type { Proxies, SimulatedSide } from "./proxies.ts";
+import { type FromInside, receiveMessages, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
 import type { Perform, ProgramLink } from "../../engine/contract/programs.ts";
 
 export class ControlSocket implements ProgramLink {
@@ -10,7 +10,7 @@ export class ControlSocket implements ProgramLink {
   isStarted = false;
   readonly ports = new Set<number>();
   private readonly proxies: Proxies;
-  private readonly inside: Inside;
+  private readonly inside: SimulatedSide;
   private readonly onMessage: (message: FromInside) => void;
   private readonly server = createServer({ noDelay: true }, (socket) => this.accept(socket));
   /** The connection of the running program, or null if none is connected. */
@@ -21,7 +21,7 @@ export class ControlSocket implements ProgramLink {
   private readonly removing = new Map<number, (problem: string | null) => void>();
 
   /** @param onMessage called with each hook point or journal entry that the program reports */
-  constructor(proxies: Proxies, inside: Inside, onMessage: (message: FromInside) => void) {
+  constructor(proxies: Proxies, inside: SimulatedSide, onMessage: (message: FromInside) => void) {
     this.proxies = proxies;
     this.inside = inside;
     this.onMessage = onMessage;
@@ -87,7 +87,7 @@ export class ControlSocket implements ProgramLink {
     socket.on("close", () => {
       if (this.current === socket) this.disconnect();
     });
-    hearMessages<ToSimulator>(socket, (message) => {
+    receiveMessages<ToSimulator>(socket, (message) => {
       if (this.current === socket) this.receive(socket, message);
     });
   }

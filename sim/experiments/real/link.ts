@@ -62,14 +62,14 @@ export async function joinSimulator<Message>(
   const [host, port] = address.split(":");
   const socket = connect({ host, port: Number(port), noDelay: true });
   await once(socket, "connect");
-  hearMessages(socket, heard);
+  receiveMessages(socket, heard);
   socket.on("close", () => process.exit(1));
   // Do not let this socket keep an otherwise idle program alive.
   return socket.unref();
 }
 
 /** Parses the JSON lines that arrive on a socket, and calls back with each message. */
-export function hearMessages<Message>(socket: Socket, heard: (message: Message) => void): void {
+export function receiveMessages<Message>(socket: Socket, heard: (message: Message) => void): void {
   let rest = "";
   socket.setEncoding("utf8").on("data", (text) => {
     const lines = (rest + String(text)).split("\n");

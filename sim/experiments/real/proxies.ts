@@ -4,7 +4,7 @@
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
 import type { Socket, SocketAddress, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
-import { type Act, carry, type MessageTap } from "./carry.ts";
+import { type RunAsEvent, carry, type MessageTap } from "./carry.ts";
 import { answerSocksRequest, readSocksRequest } from "./socks.ts";
 
 const HOST = "127.0.0.1";
@@ -13,11 +13,11 @@ const MEETING_MS = 10_000;
 const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
 
 /** The simulated machine behind the proxies. */
-export interface Inside {
+export interface SimulatedSide {
   /** The simulated sockets of the current incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
   /** Runs code as an event of the simulated machine. */
-  readonly act: Act;
+  readonly act: RunAsEvent;
   /** Creates a tap for a new connection with another machine. */
   readonly listen?: (() => MessageTap) | undefined;
 }
@@ -28,7 +28,7 @@ export interface Inside {
  * @returns a function that cancels the attempt
  */
 function reach(
-  { sockets }: Inside,
+  { sockets }: SimulatedSide,
   { address, port }: SocketAddress,
   callback: (problem: SocketProblem | null, simulated: Socket | null) => void,
 ): () => void {
@@ -70,7 +70,7 @@ export interface Proxies {
   close(): void;
 }
 
-export async function createProxies(inside: Inside): Promise<Proxies> {
+export async function createProxies(inside: SimulatedSide): Promise<Proxies> {
   const servers = new Set<Server>();
   const sockets = new Set<RealSocket>();
   const byPort = new Map<string, Promise<SocketAddress>>();

@@ -84,13 +84,13 @@ export class RealKernel extends EventQueue implements Kernel {
   }
 
   /** Throws AbortedError if the run was cancelled, and rethrows any error that an event threw before the run began. */
-  requireGoing(): void {
+  throwIfStopped(): void {
     if (this.failure !== undefined) throw this.failure;
     if (this.isAborted(this.nowUs)) throw new AbortedError("the run was stopped");
   }
 
   run(untilUs: number): Promise<void> {
-    this.requireGoing();
+    this.throwIfStopped();
     return new Promise((resolve, reject) => {
       this.untilUs = untilUs;
       this.beganMs = performance.now();

@@ -8,7 +8,7 @@ import type { Perform, ProcessIncarnation, Programs, ProgramStart } from "../../
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
-import { createProxies, type Proxies, type Inside } from "./proxies.ts";
+import { createProxies, type Proxies, type SimulatedSide } from "./proxies.ts";
 import { messageTapsOf, follow } from "./message-taps.ts";
 import { flipBit } from "./flip-bit.ts";
 import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
@@ -83,7 +83,7 @@ export class RealMachine {
     const sockets = () => this.env?.sockets ?? null;
     const { id, plan, programs, stepped, reaper } = this.options;
     const cause = backgroundCause(`${id}/network`);
-    const inside: Inside = {
+    const inside: SimulatedSide = {
       get sockets() {
         return sockets();
       },
@@ -91,7 +91,7 @@ export class RealMachine {
       listen: messageTapsOf(id, plan, programs, stepped),
     };
     this.proxies = await createProxies(inside);
-    this.link = new ControlSocket(this.proxies, inside, (message) => this.hear(message));
+    this.link = new ControlSocket(this.proxies, inside, (message) => this.handleReport(message));
     await this.link.listen();
     await mkdir(this.folder, { recursive: true });
     const isFilled = plan.faults.some((fault) => fault.kind === "full-disk" && fault.machine === id);
@@ -188,7 +188,7 @@ export class RealMachine {
   async ready(isLate: () => boolean): Promise<void> {
     const { id, kernel } = this.options;
     for (;;) {
-      kernel.requireGoing();
+      kernel.throwIfStopped();
       if (this.failure !== undefined) throw this.failure;
       if (this.perform !== null || this.isOut) return;
       const isHopeless = this.endings >= ENDINGS_MAX;
@@ -214,7 +214,7 @@ export class RealMachine {
   }
 
   /** Handles a hook point or journal entry that the program reports, which may trigger a fault. */
-  private hear(message: FromInside): void {
+  private handleReport(message: FromInside): void {
     const { env, process } = this;
     const { kernel } = this.options;
     if (env === null || process === null) return;

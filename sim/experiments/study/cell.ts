@@ -24,7 +24,7 @@ import {
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
-import { type Ending, endingOf } from "./short-run.ts";
+import { type RunTail, endingOf } from "./short-run.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
@@ -60,7 +60,7 @@ export interface SeedResult {
   /** The length of the measurement window. Missing if the run could not be finished. */
   readonly windowSeconds?: number;
   /** How the system behaved near the end of the run. Missing if the run could not be finished. */
-  readonly ending?: Ending;
+  readonly ending?: RunTail;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
   readonly evidence?: RunEvidence | undefined;

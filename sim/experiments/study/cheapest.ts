@@ -5,7 +5,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
 import { failureOf, type StudyRow } from "./study-row.ts";
 import { isAbout, scenariosOf, type Study } from "./study.ts";
-import { allowsNoException, seedsToDecide, type Verdict, verdictOf } from "./verdict.ts";
+import { allowsNoException, seedsToDecide, type BoundOutcome, verdictOf } from "./verdict.ts";
 
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
 export interface BoundVerdict {
@@ -47,13 +47,13 @@ export interface JudgedCandidate {
 }
 
 /** The verdicts on seeds that played no part in choosing the candidate. */
-export interface Confirmation extends Judgement {
+export interface Confirmation extends BoundsJudgement {
   readonly firstSeed: number;
   readonly lastSeed: number;
   readonly result: "confirmed" | "refuted" | "undecided" | "too-few-seeds";
 }
 
-export interface Judgement {
+export interface BoundsJudgement {
   readonly eliminatedBy: Elimination | null;
   readonly bounds: readonly JudgedBound[];
 }
@@ -63,7 +63,7 @@ export interface JudgedBound {
   readonly bound: string;
   readonly measure: string;
   readonly condition: string;
-  readonly verdict: Verdict;
+  readonly verdict: BoundOutcome;
   readonly estimate: Estimate;
   /** For an undecided bound: about how many seeds would decide it, if that can be estimated. */
   readonly seedsNeeded: number | null;
@@ -87,7 +87,7 @@ export interface Elimination {
 /** The paired difference between the mean costs of two candidates. */
 export type CostDifference = (policy: string, other: string) => Estimate;
 
-const WORST_FIRST: readonly Verdict[] = ["missed", "no-evidence", "undecided", "met"];
+const WORST_FIRST: readonly BoundOutcome[] = ["missed", "no-evidence", "undecided", "met"];
 
 /**
  * Finds the cheapest candidate that meets all bounds. Each bound must be met in every condition to which it applies, and which
@@ -141,7 +141,7 @@ export function searchCheapest(
 }
 
 /** Judges a candidate by its own rows alone. */
-export function judgeCandidate(study: Study, rows: readonly StudyRow[]): Judgement {
+export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJudgement {
   const exclusion = exclusionOf(rows);
   const bounds = exclusion === null ? study.bounds.map((bound) => judgeBound(study, bound, rows)) : [];
   return { eliminatedBy: exclusion ?? failureIn(rows) ?? eliminationOf(bounds), bounds };

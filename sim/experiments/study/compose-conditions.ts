@@ -58,7 +58,7 @@ export function composeConditions(
       const parsed = parseScenario(composed, file, known);
       const origins: Origins = { ...chosen, setting: [setting, settingPart] };
       for (const finding of parsed.problems) {
-        const layer = layers.findLast(({ changes }) => says(changes, finding.path.slice(0, 2)));
+        const layer = layers.findLast(({ changes }) => setsPath(changes, finding.path.slice(0, 2)));
         const path =
           layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
         findings.set(`${path.join("/")} ${finding.message}`, { ...finding, path });
@@ -168,18 +168,18 @@ function pathInStudy([field, ...rest]: Path, origins: Origins): Path {
   const { setting, cluster, network, faults, workload } = origins;
   if (field === "network" && network[0] !== ONLY) return ["networks", network[0], ...rest];
   if (field === "faults" && faults[0] !== ONLY) return ["faults", faults[0], ...rest];
-  if (field === "workload" && says(workload[1], rest)) return ["workloads", workload[0], ...rest];
+  if (field === "workload" && setsPath(workload[1], rest)) return ["workloads", workload[0], ...rest];
   const place = BESIDE_CLUSTER.has(field) ? [field, ...rest] : rest;
   if (field === "cluster" || BESIDE_CLUSTER.has(field)) {
-    if (says(setting[1], place)) return ["settings", setting[0], ...place];
-    if (says(cluster[1], place)) return ["clusters", cluster[0], ...place];
+    if (setsPath(setting[1], place)) return ["settings", setting[0], ...place];
+    if (setsPath(cluster[1], place)) return ["clusters", cluster[0], ...place];
   }
   return ["scenario", field, ...rest];
 }
 
 /** Whether a part of the study sets the value at a path, either directly or by replacing one of its parents. */
-function says(part: unknown, [name, ...rest]: Path): boolean {
+function setsPath(part: unknown, [name, ...rest]: Path): boolean {
   if (part === undefined || name === undefined) return part !== undefined;
   if (!isMapping(part)) return true;
-  return Object.hasOwn(part, name) && (rest.length === 0 || says(part[name], rest));
+  return Object.hasOwn(part, name) && (rest.length === 0 || setsPath(part[name], rest));
 }

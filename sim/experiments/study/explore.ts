@@ -5,10 +5,10 @@ import { type BoundVerdict, type Confirmation, searchCheapest } from "./cheapest
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { withFailures } from "./statistics.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type Candidate, conditionName, scenariosOf, type Study, type Year } from "./study.ts";
+import { type StudyCandidate, conditionName, scenariosOf, type Study, type Year } from "./study.ts";
 import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
 import { confirmationOf } from "./confirmation.ts";
-import { type Cell, measuresToTake, tabulate } from "./tabulate.ts";
+import { type StudyCell, measuresToTake, tabulate } from "./tabulate.ts";
 import type { Sweep } from "./sweep.ts";
 import type { StudyRow } from "./study-row.ts";
 
@@ -112,14 +112,14 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
   }
 }
 
-function emptyCells({ conditions }: Study, candidates: readonly Candidate[]): Cell[] {
+function emptyCells({ conditions }: Study, candidates: readonly StudyCandidate[]): StudyCell[] {
   return conditions.flatMap((condition) =>
     candidates.map((candidate) => ({ condition, candidate, promises: [], runs: [] })),
   );
 }
 
 /** Adds runs to the cells. After an interruption, it adds only the seeds that all cells have finished. */
-type SeedRunner = (cells: readonly Cell[], first: number, last: number) => Promise<Cell[]>;
+type SeedRunner = (cells: readonly StudyCell[], first: number, last: number) => Promise<StudyCell[]>;
 
 function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOptions): SeedRunner {
   const measures = measuresToTake(study);

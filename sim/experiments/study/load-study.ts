@@ -22,7 +22,7 @@ import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/con
 import { composeConditions } from "./compose-conditions.ts";
 import { composeYears } from "./frequencies.ts";
 import {
-  type Candidate,
+  type StudyCandidate,
   candidateName,
   CELLS_MAX,
   type Condition,
@@ -112,7 +112,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       ...(sweeps.length > 0 && { sweeps }),
       ...(input.safeLoad !== undefined && { safeLoad: input.safeLoad }),
       measures: [...needed],
-      baseline: (baseline as Candidate).name,
+      baseline: (baseline as StudyCandidate).name,
       seeds,
       ...(input.confirmSeeds !== undefined && { confirmSeeds: input.confirmSeeds }),
       ...(years.length > 0 && { years }),
@@ -180,7 +180,10 @@ function checkSafeLoad(
   return [];
 }
 
-function checkBaseline({ baseline = "" }: StudyInput, candidates: readonly Candidate[]): ContentProblem[] {
+function checkBaseline(
+  { baseline = "" }: StudyInput,
+  candidates: readonly StudyCandidate[],
+): ContentProblem[] {
   const names = [...new Set(candidates.flatMap(({ policy, name }) => [policy, name]))];
   return checkName(["baseline"], "policies of the study", baseline, names);
 }

@@ -21,7 +21,7 @@ export interface ShortRun {
 }
 
 /** Statistics from the end of a run, between its last fault or rate change and the end of its traffic. */
-export interface Ending {
+export interface RunTail {
   readonly middleThird: Counts;
   readonly lastThird: Counts;
   readonly windowMs: number;
@@ -43,7 +43,7 @@ const DEVIATIONS = 3;
 /** The growth from the middle third to the last at which a queue counts as growing. Steady growth from empty gives a ratio of 5/3. */
 const GROWTH_MIN = 1.2;
 
-export function endingOf(outcome: Outcome): Ending {
+export function endingOf(outcome: Outcome): RunTail {
   const { fromUs, untilUs, seconds } = windowOf(outcome.record);
   const calmUs = recoveryPeriods(outcome, untilUs).findLast((period) => period.fromUs < untilUs)?.fromUs ?? 0;
   const thirdUs = (untilUs - Math.max(fromUs, calmUs)) / 3;
@@ -88,7 +88,7 @@ function remainingStaleUs({ record }: Outcome): number {
 export function shortRunOf(
   measure: string,
   scenario: Scenario,
-  endings: readonly Ending[],
+  endings: readonly RunTail[],
 ): ShortRun | undefined {
   if (scenario.origin === undefined) return undefined;
   if (isQueueGrowing(scenario.origin, endings))
@@ -110,7 +110,7 @@ export function shortRunOf(
   };
 }
 
-function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readonly Ending[]): boolean {
+function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readonly RunTail[]): boolean {
   const before = sumOf(endings, ({ middleThird }) => middleThird.waitedUs);
   if (sumOf(endings, ({ lastThird }) => lastThird.waitedUs) <= GROWTH_MIN * before) return false;
   const parts = endings.flatMap(({ middleThird, lastThird }) => [middleThird, lastThird]);
@@ -122,7 +122,7 @@ function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readon
 }
 
 /** Whether the window is too short to see warmed values expire. A warm-up loads all of them at about the same time. */
-function hidesExpiry({ application, workload }: Scenario, endings: readonly Ending[]): boolean {
+function hidesExpiry({ application, workload }: Scenario, endings: readonly RunTail[]): boolean {
   const { ttl = 0, warm = false, reads } = application ?? {};
   if (warm !== false || reads === "direct" || (workload.warmUpMs ?? 0) === 0) return false;
   return endings.some(({ windowMs }) => windowMs < ttl);
@@ -133,10 +133,10 @@ function hidesExpiry({ application, workload }: Scenario, endings: readonly Endi
  * yearly figure.
  */
 export function lastingFailuresOf(
-  incident: readonly Ending[],
-  normal: readonly Ending[],
+  incident: readonly RunTail[],
+  normal: readonly RunTail[],
 ): ShortRun | undefined {
-  const total = (endings: readonly Ending[], field: keyof Counts): number =>
+  const total = (endings: readonly RunTail[], field: keyof Counts): number =>
     sumOf(endings, ({ lastThird }) => lastThird[field]);
   const scale = total(incident, "requests") / Math.max(1, total(normal, "requests"));
   const usual = scale * total(normal, "failures");

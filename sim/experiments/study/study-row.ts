@@ -1,7 +1,7 @@
 import { mergeEvidence, missingEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Timeline } from "../../engine/check/measures/timeline.ts";
 import type { SafeLoad } from "./safe-load.ts";
-import type { Arrivals } from "./arrivals.ts";
+import type { ArrivalKind } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
 import type { Drift } from "./drift.ts";
 import type { Estimate } from "./statistics.ts";
@@ -35,7 +35,7 @@ export interface StudyRow {
   /** The operations of the workload that the policy rejected as not supported. Left out if there are none. */
   readonly unsupported?: readonly string[];
   /** How the clients sent their operations. Older reports lack this field. */
-  readonly arrivals?: Arrivals;
+  readonly arrivals?: ArrivalKind;
   /** How the checks of long runs were reduced, in a phrase each. Left out if they were complete. */
   readonly sampledChecks?: readonly string[];
   /** The number of runs with more faults than the fault budget allows. Left out if there are none. */

@@ -139,7 +139,7 @@ export const studySchema = z.strictObject({
 export type StudyInput = z.infer<typeof studySchema>;
 
 /** What a study compares: a policy with settings. */
-export interface Candidate {
+export interface StudyCandidate {
   /** The candidate's name in reports. */
   readonly name: string;
   /** The policy with its parameters. */
@@ -171,7 +171,7 @@ export interface Year {
 export interface Study {
   readonly name: string;
   readonly story: string;
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly StudyCandidate[];
   readonly conditions: readonly Condition[];
   readonly sweeps?: readonly Sweep[];
   readonly safeLoad?: SafeLoadOptions | undefined;

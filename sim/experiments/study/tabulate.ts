@@ -7,7 +7,7 @@ import type { CostDifference } from "./cheapest.ts";
 import { createSampler, type Estimate } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type Candidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
+import { type StudyCandidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
@@ -17,7 +17,7 @@ import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
 import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 import { perRunOf } from "./per-run.ts";
-import { type Ending, lastingFailuresOf, shortRunOf } from "./short-run.ts";
+import { type RunTail, lastingFailuresOf, shortRunOf } from "./short-run.ts";
 import { YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
 
 export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -28,16 +28,16 @@ export function measuresToTake({ measures }: Study): string[] {
 }
 
 /** A candidate under a condition. All cells of a table have the same consecutive seeds. */
-export interface Cell {
+export interface StudyCell {
   readonly condition: Condition;
-  readonly candidate: Candidate;
+  readonly candidate: StudyCandidate;
   readonly promises: readonly Promised[];
   readonly runs: readonly SeedResult[];
 }
 
 export function tabulate(
   study: Study,
-  cells: readonly Cell[],
+  cells: readonly StudyCell[],
 ): { rows: StudyRow[]; costDifference: CostDifference } {
   const names = measuresToTake(study);
   const sampler = createSampler(cells[0]?.runs.length ?? 0);
@@ -50,7 +50,7 @@ export function tabulate(
       measures.map((_, index) => cell.runs.map((each) => each.figures[index] as Figure)),
     ]),
   );
-  const figures = (cell: Cell, index: number): readonly Figure[] => figuresOf.get(cell)?.[index] ?? [];
+  const figures = (cell: StudyCell, index: number): readonly Figure[] => figuresOf.get(cell)?.[index] ?? [];
   const estimatesOf = new Map(
     cells.map((cell) => {
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
@@ -68,13 +68,13 @@ export function tabulate(
       return [cell, estimates];
     }),
   );
-  const estimateOf = (cell: Cell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
+  const estimateOf = (cell: StudyCell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
   const rows = cells.map((cell): StudyRow => {
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
-    ) as Cell;
+    ) as StudyCell;
     /** The figures of `ours`, blanked for the seeds that `theirs` could not finish. */
-    const paired = (ours: Cell, theirs: Cell, index: number): readonly Figure[] =>
+    const paired = (ours: StudyCell, theirs: StudyCell, index: number): readonly Figure[] =>
       theirs.runs.every(({ error }) => error === null)
         ? figures(ours, index)
         : figures(ours, index).map((figure, run) => (theirs.runs[run]?.error === null ? figure : NOTHING));
@@ -122,7 +122,7 @@ export function tabulate(
     const theirs = cells.filter(({ candidate }) => candidate.name === other);
     const pairs = cells
       .filter(({ candidate }) => candidate.name === policy)
-      .map((cell, place) => [cell, theirs[place] as Cell] as const)
+      .map((cell, place) => [cell, theirs[place] as StudyCell] as const)
       .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
     const isWithinError = pairs.every(([a, b]) => areWithinError(estimateOf(a, index), estimateOf(b, index)));
     return {
@@ -138,15 +138,15 @@ export function tabulate(
 
 function yearlyOf(
   { years, measures }: Study,
-  normal: Cell,
-  estimatesOf: ReadonlyMap<Cell, readonly Estimate[]>,
+  normal: StudyCell,
+  estimatesOf: ReadonlyMap<StudyCell, readonly Estimate[]>,
 ): Pick<StudyRow, "yearly"> {
   const year = years?.find((each) => each.normal === conditionName(normal.condition));
   if (year === undefined) return {};
   const own = [...estimatesOf.keys()].filter(({ candidate }) => candidate === normal.candidate);
-  const estimateOf = (cell: Cell, name: string): Estimate =>
+  const estimateOf = (cell: StudyCell, name: string): Estimate =>
     estimatesOf.get(cell)?.[measures.indexOf(name)] as Estimate;
-  function partOf(cell: Cell, name: string): YearPart {
+  function partOf(cell: StudyCell, name: string): YearPart {
     const figures = cell.runs.map((run) => run.figures[measures.indexOf(name)]);
     return {
       availability: estimateOf(cell, name),
@@ -157,7 +157,7 @@ function yearlyOf(
   }
   const entries = YEARLY_MEASURES.filter((name) => measures.includes(name)).map((name) => {
     const incidents = year.incidents.map(({ condition, perYear }) => {
-      const cell = own.find((each) => conditionName(each.condition) === condition) as Cell;
+      const cell = own.find((each) => conditionName(each.condition) === condition) as StudyCell;
       return {
         ...partOf(cell, name),
         perYear,
@@ -170,11 +170,11 @@ function yearlyOf(
   return { yearly: Object.fromEntries(entries) };
 }
 
-function endingsOf({ runs }: Cell): Ending[] {
+function endingsOf({ runs }: StudyCell): RunTail[] {
   return runs.flatMap(({ ending }) => ending ?? []);
 }
 
-function unsupportedIn({ runs }: Cell): string[] {
+function unsupportedIn({ runs }: StudyCell): string[] {
   return [...new Set(runs.flatMap(({ unsupported = [] }) => unsupported))].sort();
 }
 

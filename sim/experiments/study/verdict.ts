@@ -5,10 +5,10 @@ import { withCalibrationError } from "./model-error.ts";
 import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } from "./statistics.ts";
 
 /** Only "met" can lead to a recommendation. */
-export type Verdict = "met" | "missed" | "undecided" | "no-evidence";
+export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
 /** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */
-export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
+export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
   const verdict = measuredVerdict(bound, estimate);
   if (verdict !== "met" || estimate.shortRun === undefined) return verdict;
   const { atMost } = estimate.shortRun;
@@ -16,7 +16,7 @@ export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
 }
 
 /** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */
-function measuredVerdict(bound: Bound, estimate: Estimate): Verdict {
+function measuredVerdict(bound: Bound, estimate: Estimate): BoundOutcome {
   if (estimate.endlessCount !== undefined) return "missed";
   const failedCount = estimate.perRun?.failedCounts[bound.text];
   if (failedCount !== undefined) return failedCount > 0 ? "missed" : "met";

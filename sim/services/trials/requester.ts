@@ -2,7 +2,7 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { Sent } from "../../engine/contract/host.ts";
+import type { SentOperation } from "../../engine/contract/host.ts";
 import { isErrorBody } from "../calls/error-body.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
@@ -15,7 +15,7 @@ export interface Open {
   readonly operation: string;
   readonly input: Data;
   readonly callUs: number;
-  readonly sent: Sent;
+  readonly sent: SentOperation;
 }
 
 /** A request has settled when none of its calls was under way for so long. */
@@ -128,7 +128,7 @@ function answerOf(
   { request, operation, input, callUs, sent }: Open,
   refusals: ReadonlyMap<string, number>,
 ): TrialResponse {
-  const { answer, atUs } = sent.ended as NonNullable<Sent["ended"]>;
+  const { answer, atUs } = sent.ended as NonNullable<SentOperation["ended"]>;
   const { result, output = null, error } = answer;
   const fields = fieldsOf(output);
   const isResponse = typeof fields["status"] === "number";

@@ -1,7 +1,7 @@
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { carryOut } from "../../engine/run/aim/inject.ts";
 import type { RunDriver } from "../../engine/run/driver.ts";
-import type { Sent } from "../../engine/contract/host.ts";
+import type { SentOperation } from "../../engine/contract/host.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { FaultEffect } from "../../engine/world/faults/aimed.ts";
 import type { Injection } from "../../engine/world/moments.ts";
@@ -10,7 +10,7 @@ import type { PairResult } from "./results.ts";
 /** Lets a search choose the operations of a run as it goes. */
 export interface Driver {
   /** Calls the operation at this instant. Its id must be new. */
-  send(operation: PlanOperation, machine: string): Sent;
+  send(operation: PlanOperation, machine: string): SentOperation;
   /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
   inject(effect: FaultEffect, target: string, injection: Injection): void;
   /** Lets virtual time pass. @throws AbortedError */

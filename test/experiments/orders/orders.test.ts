@@ -5,7 +5,7 @@ import { type OrderSearch, type RunWith, searchOrders } from "../../../sim/exper
 import {
   arrivalOf,
   callOf,
-  type Scope,
+  type SearchScope,
   type OrderStep,
   type StepName,
 } from "../../../sim/experiments/orders/step.ts";
@@ -89,7 +89,7 @@ function runsOf({ events: all, recall, answer }: Toy, orders: number[][]): RunWi
   };
 }
 
-async function search(toy: Toy, limits: Partial<Scope> = {}) {
+async function search(toy: Toy, limits: Partial<SearchScope> = {}) {
   const calls = callsOf(toy.events).map((index) => ({
     id: `${index}`,
     machine: `n${toy.events[index]?.to}`,

@@ -3,12 +3,12 @@ import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import {
   costsOf,
   joined,
-  type Sample,
+  type TimedWork,
   sumsOf,
 } from "../../../sim/experiments/real/calibrate/least-squares.ts";
 
 /** Amounts that go together, as requests and their replies do, and times with noise. */
-function samplesOf(costs: readonly number[], seed: string): Sample[] {
+function samplesOf(costs: readonly number[], seed: string): TimedWork[] {
   const draw = createDraw(seed);
   return Array.from({ length: 4000 }, (_, index) => {
     const own = draw.at(index);

@@ -3,11 +3,11 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
 import { carry } from "../../../sim/experiments/real/carry.ts";
-import { createProxies, type Inside } from "../../../sim/experiments/real/proxies.ts";
+import { createProxies, type SimulatedSide } from "../../../sim/experiments/real/proxies.ts";
 import type { SocketProblem, SocketReader } from "../../../sim/engine/world/sockets/port.ts";
 
 /** A network with one machine, which sends back what it receives. */
-function echoing(refusal: SocketProblem | null): Inside {
+function echoing(refusal: SocketProblem | null): SimulatedSide {
   const at = { address: "10.0.0.1", port: 1 };
   return {
     act: (work) => work(),
@@ -38,7 +38,7 @@ function echoing(refusal: SocketProblem | null): Inside {
   };
 }
 
-async function through(inside: Inside) {
+async function through(inside: SimulatedSide) {
   const doors = await createProxies(inside);
   onTestFinished(() => doors.close());
   const [host = "", port] = doors.proxy.split(":");

@@ -6,7 +6,7 @@ import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
 import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
 import type { StudyRow } from "../../../sim/experiments/study/study-row.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
-import type { Candidate } from "../../../sim/experiments/study/study.ts";
+import type { StudyCandidate } from "../../../sim/experiments/study/study.ts";
 import { type CellTask, runCell } from "../../../sim/experiments/study/cell.ts";
 import { defined } from "../../support/defined.ts";
 
@@ -28,7 +28,7 @@ test.each(names.map((name, index) => ({ name, index })))(
     if (!loaded.ok) throw new Error("not a study");
     const { value: study } = loaded;
     const committed = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
-    const candidate = study.candidates[index % study.candidates.length] as Candidate;
+    const candidate = study.candidates[index % study.candidates.length] as StudyCandidate;
     const { name: policy } = candidate;
     const last = defined(study.conditions.at(-1));
     const scenarios = new Map(last.scenarios);

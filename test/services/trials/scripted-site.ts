@@ -4,7 +4,7 @@ import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Trials, TrialScenario } from "../../../sim/campaign/trials/trials.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
-import type { Sent } from "../../../sim/engine/contract/host.ts";
+import type { SentOperation } from "../../../sim/engine/contract/host.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { PendingTimer } from "../../../sim/services/calls/pending-timers.ts";
@@ -73,7 +73,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
   let [stored, unreported]: [Effect[], Effect[]] = [[], []];
   const memory = new Map<string, Data>();
   const all: LiveCall[] = [];
-  const open = new Set<Sent>();
+  const open = new Set<SentOperation>();
   const listeners = new Set<(call: LiveCall, isAnswer: boolean, message: never) => void>();
   const moment = () => ({ timeUs: nowUs, event: 0, order: ++order });
   const until = (atUs: number) => new Promise<void>((wake) => void timers.push({ atUs, wake }));
@@ -215,7 +215,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
   const driver: Driver = {
     send({ id, f, input }) {
       const { body = {}, key } = (input ?? {}) as { body?: Row; key?: string };
-      const sent: Sent = { ended: null };
+      const sent: SentOperation = { ended: null };
       open.add(sent);
       log.push(f);
       const handle = () => defined(routes[f])(handlingOf(id, body, key)).catch(() => 500);

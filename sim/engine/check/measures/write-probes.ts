@@ -15,7 +15,7 @@ import { type Operation, REFUSED } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
 import { CLIENTS_MAX, type Plan, type PlanOperation } from "../../contract/plan.ts";
 import type { System } from "../../contract/system.ts";
-import type { Asked } from "../../contract/workload.ts";
+import type { OperationChoice } from "../../contract/workload.ts";
 import { drawAudit } from "../../plan/draw/draw-plan-audit.ts";
 import { keyLedBy } from "../../plan/draw/leader-placement.ts";
 import type { Outcome } from "../../run/outcome.ts";
@@ -43,7 +43,8 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const attempts = systemOperations(record).filter(
     ({ id, error }) => (given.traffic !== undefined || planned.has(id)) && error !== REFUSED,
   );
-  const writeOf = (operation: Operation): Asked | null => durabilityProbe.write(plannedOf(operation));
+  const writeOf = (operation: Operation): OperationChoice | null =>
+    durabilityProbe.write(plannedOf(operation));
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
 
@@ -52,7 +53,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const stride = Math.max(hasCpu ? EARLIER_WRITES_MAX + 1 : 1, Math.ceil(writes.length / PROBES_MAX));
   const repeated = (
     operation: Operation,
-    asked: Asked | null,
+    asked: OperationChoice | null,
     key: string,
     id = `${operation.id}/${key}`,
   ): PlanOperation => ({
@@ -86,7 +87,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
     keys.push(key);
     return key;
   }
-  function addWitness(overwrite: Operation, asked: Asked | null): void {
+  function addWitness(overwrite: Operation, asked: OperationChoice | null): void {
     const key = addKey(`${PREFIX}w${probed.add(overwrite).size}`, overwrite);
     const later = lastInNextFault(overwrite, successes.get(overwrite.key) ?? [], plan);
     operations.push(repeated(overwrite, asked, key, WITNESS + key));

@@ -29,8 +29,8 @@ export function drawAudit(
   f: string,
   { machines, auditorsMax, deadlineMs, settleMs, endMs, readsOnce = false }: AuditOptions,
 ): Pick<Plan, "clients" | "operations"> {
-  const roomMs = endMs - settleMs - deadlineMs - AUDIT_SLACK_MS;
-  const stepMs = Math.min(STEP_MS_MAX, roomMs / (machines.length * keys.length));
+  const availableMs = endMs - settleMs - deadlineMs - AUDIT_SLACK_MS;
+  const stepMs = Math.min(STEP_MS_MAX, availableMs / (machines.length * keys.length));
   const roundMs = stepMs * machines.length;
   const wanted = roundMs < ALONE_MS_MIN ? Math.ceil(SHARED_MS / roundMs) : 1;
   const shares = Math.max(1, Math.min(wanted, keys.length, Math.floor(auditorsMax / machines.length)));

@@ -5,7 +5,7 @@ import type { Outage } from "../../world/faults/fault-kind.ts";
 import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
-import { clockBandMs, clockDriftPpmMax, newTimeMsOf } from "../clock-band.ts";
+import { clockBandMs, clockDriftPpmMax, excusedStepMsOf } from "../clock-band.ts";
 import type { Round } from "../../contract/workload.ts";
 import { aimsAtLeader, withLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
@@ -193,10 +193,10 @@ function withinBudget(
       return { isForgetting, untilMs, ...outage };
     });
     const together = [...impairments, ...own];
-    if (!isBearable(together, own, budget.forgetting)) {
+    if (!fitsBudget(together, own, budget.forgetting)) {
       onDropped?.({
         fault,
-        reason: isBearable(together, own, Infinity) ? "budget.forgetting" : "already-down",
+        reason: fitsBudget(together, own, Infinity) ? "budget.forgetting" : "already-down",
       });
       return false;
     }
@@ -209,7 +209,7 @@ function withinBudget(
 function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnDropped): Fault[] {
   const { clockSkewMs } = scenario.budget;
   const clockDriftPpm = promisedDriftPpm(scenario) ?? Number.POSITIVE_INFINITY;
-  const newTimeMs = newTimeMsOf(scenario.cluster, clockSkewMs);
+  const newTimeMs = excusedStepMsOf(scenario.cluster, clockSkewMs);
   const onClocks: Fault[] = [];
   return faults.filter((fault) => {
     if (kindOfFault(fault).clockFault === undefined) return true;
@@ -226,7 +226,7 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnD
  * Whether the `added` impairments never crash a machine that is already down, and keep the number of machines without data within
  * the budget.
  */
-function isBearable(all: readonly Impairment[], added: readonly Impairment[], forgetting: number): boolean {
+function fitsBudget(all: readonly Impairment[], added: readonly Impairment[], forgetting: number): boolean {
   const isMet = ({ startMs, untilMs }: Impairment): boolean =>
     added.some((own) => own.startMs <= untilMs && startMs <= own.untilMs);
   // The worst moment is always the beginning of an impairment.

@@ -57,11 +57,11 @@ export function clientsOf(count: number, draw: Draw): Client[] {
 }
 
 /** The fields of the workload that the engine reads. The system reads others. */
-type Words = Pick<Scenario["workload"], "keys" | "deadlineMs" | "impatient"> &
+type WorkloadSettings = Pick<Scenario["workload"], "keys" | "deadlineMs" | "impatient"> &
   Partial<Pick<Scenario["workload"], "beginsMs" | "warmUpMs" | "think">>;
 
 export function drawOperation(
-  words: Words,
+  words: WorkloadSettings,
   asked: Workload,
   client: Client,
   rounds: readonly Round[],
@@ -106,7 +106,7 @@ export function drawOperation(
  * think time instead.
  */
 function drawTime(
-  { think, beginsMs = 0 }: Words,
+  { think, beginsMs = 0 }: WorkloadSettings,
   draw: Draw,
   { startMs, lengthMs }: Round,
   recorded: TraceRow | undefined,
@@ -121,7 +121,10 @@ function drawTime(
  * Draws a short deadline for an impatient operation. It is skewed towards zero, so that timeouts fall on every step of the
  * protocol.
  */
-function drawDeadline({ deadlineMs, impatient }: Words, draw: Draw): Pick<PlanOperation, "deadlineMs"> {
+function drawDeadline(
+  { deadlineMs, impatient }: WorkloadSettings,
+  draw: Draw,
+): Pick<PlanOperation, "deadlineMs"> {
   if (impatient === 0 || draw.uniform("is impatient") >= impatient) return {};
   const share = draw.between("patience", 0, 1);
   return { deadlineMs: Math.max(1, wholeMicros(deadlineMs * share * share * share * share)) };

@@ -75,7 +75,7 @@ export function smallWorldOf(
   const fewer = withFewerMachines(given, draw.at("machines"));
   const copies = drawReplication(fewer, draw);
   const [scenario, replication] =
-    suits(copies) && mayChange(fewer, copies, fewer.changes)
+    suits(copies) && keepsEnoughMembers(fewer, copies, fewer.changes)
       ? [fewer, copies]
       : [given, given.cluster.replication];
   const { cluster, budget, workload } = scenario;
@@ -92,7 +92,7 @@ export function smallWorldOf(
   const drawn = workload.trace === undefined ? drawWorkload(workload, draw) : workload;
   const world: Scenario = {
     ...scenario,
-    changes: mayChange(scenario, replication, first) ? first : changes,
+    changes: keepsEnoughMembers(scenario, replication, first) ? first : changes,
     faults: isQuiet ? [] : scenario.faults,
     cluster: {
       ...cluster,
@@ -113,7 +113,7 @@ export function smallWorldOf(
  * Whether the changes leave enough members at this replication factor. This matters with discovery, where removed machines are
  * destroyed.
  */
-function mayChange(scenario: Scenario, replication: number, changes: Scenario["changes"]): boolean {
+function keepsEnoughMembers(scenario: Scenario, replication: number, changes: Scenario["changes"]): boolean {
   const cluster = { ...scenario.cluster, replication };
   return cluster.discovery !== true || checkMembersStay(cluster, changes).length === 0;
 }
@@ -138,14 +138,14 @@ function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
     faults: faults.filter(({ kind }) => (faultKind(kind)?.machinesMin ?? 1) <= count),
     changes: [],
   };
-  return count === 1 ? aloneWorldOf(smaller) : smaller;
+  return count === 1 ? singleMachineWorldOf(smaller) : smaller;
 }
 
 /**
  * Adapts a single-machine world to test expiry under clock faults, which is about all that can go wrong there. Detours are off:
  * they would slow writes down, and a write in progress during a backward clock step keeps its old expiry time.
  */
-function aloneWorldOf(scenario: Scenario): Scenario {
+function singleMachineWorldOf(scenario: Scenario): Scenario {
   const { workload, detours } = scenario;
   const ttl = workload.ttl && { ...workload.ttl, share: 1 };
   return { ...scenario, workload: { ...workload, ttl }, swarm: false, detours: { ...detours, share: 0 } };

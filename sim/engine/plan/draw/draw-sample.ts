@@ -10,7 +10,7 @@ import { realKeyCountOf, samplingFactorOf } from "../sampling-factor.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { TraceExcerpt } from "./draw-plan-recorded.ts";
 
-export interface Sample {
+export interface SampledWorkload {
   readonly scenario: Scenario;
   readonly sampling: Sampling;
   readonly requests: TraceExcerpt;
@@ -22,7 +22,7 @@ export interface Sample {
 const CAPACITIES: ReadonlySet<string> = new Set(["recordsMax", "bytesMax", "stubsMax", "hintsMax"]);
 
 /** @param machineOf returns the first machine that stores a key */
-export function drawSample(real: Scenario, machineOf: (key: string) => string, draw: Draw): Sample {
+export function drawSample(real: Scenario, machineOf: (key: string) => string, draw: Draw): SampledWorkload {
   const { workload, thresholds, application } = real;
   const { rate, popularity, mix } = workload;
   if (rate === undefined) throw new RangeError(`${real.name}: workload.sample needs workload.rate`);

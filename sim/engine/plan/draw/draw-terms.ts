@@ -5,7 +5,7 @@ import type { Draw } from "../../kernel/draw.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import { drawOrder, isTerm, LINGER_MS, type TermFault, type TermSpec } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import { type Call, drawPatterns, type Keys, type Session } from "./term-patterns.ts";
+import { type TermCall, drawPatterns, type KeyRotation, type TermSession } from "./term-patterns.ts";
 
 /** The number of final terms that read all keys back. A write that only some replicas have lost is noticed when one of them leads. */
 const READ_BACK_TERMS = 2;
@@ -47,12 +47,12 @@ export function drawTerms(
   const operations = terms.flatMap(({ id }, index) => {
     const waiting = patterns[index]?.waiting;
     const candidates = waiting ?? (["peer"] as const);
-    const probes = candidates.map((at): Session => [
+    const probes = candidates.map((at): TermSession => [
       "electing",
       { at, key, afterMs: waiting === undefined ? afterMs : 0 },
     ]);
-    const sessions: readonly Session[] = patterns[index]?.sessions ?? [
-      ["elected", ...keys.latest(Infinity).map((each): Call => ({ at: "leader", key: each }))],
+    const sessions: readonly TermSession[] = patterns[index]?.sessions ?? [
+      ["elected", ...keys.latest(Infinity).map((each): TermCall => ({ at: "leader", key: each }))],
     ];
     return [...probes, ...sessions].flatMap((session, place) =>
       operationsOf(id, `${id}c${place + 1}`, session),
@@ -66,7 +66,7 @@ export function drawTerms(
     operations,
   };
 
-  function operationsOf(term: string, client: string, [stage, ...calls]: Session): PlanOperation[] {
+  function operationsOf(term: string, client: string, [stage, ...calls]: TermSession): PlanOperation[] {
     return calls.map(({ at, isDrawn = false, scope, ...call }, index) => {
       const id = `${client}#${index + 1}`;
       const turn = {
@@ -96,7 +96,7 @@ export function drawTerms(
   }
 }
 
-function createKeys(all: readonly string[]): Keys {
+function createKeys(all: readonly string[]): KeyRotation {
   const used: string[] = [];
   return {
     next() {

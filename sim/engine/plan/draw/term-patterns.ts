@@ -6,7 +6,7 @@ import type { Turn } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type During, LINGER_MS, type SequenceName, type TermFault } from "../../world/faults/term.ts";
 
-export interface Call {
+export interface TermCall {
   readonly at: During["at"];
   readonly key: string;
   /** True if the operation is drawn from the scenario's mix. Otherwise the call is a read. */
@@ -16,10 +16,10 @@ export interface Call {
 }
 
 /** The calls of one client, in order. */
-export type Session = readonly [During["stage"], ...Call[]];
+export type TermSession = readonly [During["stage"], ...TermCall[]];
 
 /** Supplies the workload's keys in rotation. */
-export interface Keys {
+export interface KeyRotation {
   next(): string;
   /** The last keys that were handed out, newest first. */
   latest(count: number): string[];
@@ -27,7 +27,7 @@ export interface Keys {
 
 interface Pattern {
   readonly fault: TermFault;
-  readonly sessions: readonly Session[];
+  readonly sessions: readonly TermSession[];
   /**
    * The roles at which clients wait for a leader from the start of the term. Default: the peer, after a delay that the seed
    * decides.
@@ -35,15 +35,15 @@ interface Pattern {
   readonly waiting?: readonly During["at"][];
 }
 
-type DrawPattern = (drawn: TermFault, keys: Keys, draw: Draw) => Pattern;
+type DrawPattern = (drawn: TermFault, keys: KeyRotation, draw: Draw) => Pattern;
 
 /** A message limit so high that an operation should complete before it is reached. */
 const UNTIL_RESPONSE = 80;
 
-const write = (at: During["at"], keys: Keys): Call => ({ at, key: keys.next(), isDrawn: true });
-const writes = (count: number, keys: Keys): Call[] =>
+const write = (at: During["at"], keys: KeyRotation): TermCall => ({ at, key: keys.next(), isDrawn: true });
+const writes = (count: number, keys: KeyRotation): TermCall[] =>
   Array.from({ length: count }, () => write("leader", keys));
-const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): Session[] =>
+const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): TermSession[] =>
   keys.map((key) => [stage, { at, key }]);
 
 /** Returns a term that cuts off the leader, and lasts until the new leader's operations have ended. */
@@ -66,7 +66,7 @@ function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFau
  * written.
  */
 const mixed: DrawPattern = (fault, keys, draw) => {
-  const sessions: Session[] = [];
+  const sessions: TermSession[] = [];
   const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
   if (chance("old leader writes", 0.5)) sessions.push(["start", write("leader", keys)]);
   if (chance("new leader reads", 0.75)) sessions.push(...reads("elected", "leader", keys.latest(3)));
@@ -92,7 +92,7 @@ const diverging: DrawPattern = (drawn, keys, draw) => ({
     messages: Math.min(drawn.messages ?? 0, draw.pick("most", [0, 0, 2, 4])),
   },
   sessions: [
-    ...writes(draw.pick("old", [0, 1, 2, 3]), keys).map((call): Session => ["start", call]),
+    ...writes(draw.pick("old", [0, 1, 2, 3]), keys).map((call): TermSession => ["start", call]),
     ["elected", write("leader", keys)],
   ],
 });
@@ -127,7 +127,7 @@ const burst: DrawPattern = (drawn, keys, draw) => {
 const unsynced: DrawPattern = (drawn, keys, draw) => {
   const { order } = drawn;
   const call = write("leader", keys);
-  const read: Call = { at: "leader", key: call.key, afterMs: 1 };
+  const read: TermCall = { at: "leader", key: call.key, afterMs: 1 };
   const isRead = draw.uniform("read") < 0.5;
   return {
     fault: {
@@ -211,7 +211,7 @@ const unfinished =
  */
 const overwriting: DrawPattern = (drawn, keys) => {
   const [key = keys.next()] = keys.latest(1);
-  const read: Call = { at: "leader", key };
+  const read: TermCall = { at: "leader", key };
   return {
     fault: failover(drawn),
     sessions: [["elected", read, { ...read, isDrawn: true }]],
@@ -235,7 +235,7 @@ const campaigning: DrawPattern = (drawn) => ({
 /** The old leader replicates a write to slow voters while a candidate that it cannot reach asks for their votes. */
 const overtaken: DrawPattern = (drawn, keys) => {
   const call = write("leader", keys);
-  const read: Call = { at: "peer", key: call.key };
+  const read: TermCall = { at: "peer", key: call.key };
   return {
     fault: { ...failover(drawn), cut: "link", slowDisks: drawn.order, slowFactor: 40, lingerMs: LINGER_MS },
     sessions: [
@@ -265,7 +265,7 @@ const thenRestart =
   };
 
 const scoped =
-  (pattern: DrawPattern, scope: Call["scope"]): DrawPattern =>
+  (pattern: DrawPattern, scope: TermCall["scope"]): DrawPattern =>
   (drawn, keys, draw) => {
     const { sessions, ...rest } = pattern(drawn, keys, draw);
     return {
@@ -302,7 +302,7 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
 export function drawPatterns(
   terms: readonly TermFault[],
   names: readonly SequenceName[],
-  keys: Keys,
+  keys: KeyRotation,
   draw: Draw,
 ): Pattern[] {
   const patterns = names

@@ -16,14 +16,14 @@ export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined):
     return [problem(["changes", index, "atMs"], message)];
   });
   const moves = checkMoves(plan.cluster, changes);
-  const asked = checkAsked(plan.cluster, changes);
+  const asked = checkContactedMachines(plan.cluster, changes);
   const awaited = changes.flatMap(({ when }, index) => {
     if (when === undefined) return [];
     const path = ["changes", index, "when"];
     const found = checkSteps(path, when, steps);
     return found.length > 0 ? found : checkOneStep(path, when, "change");
   });
-  return [...late, ...asked, ...awaited, ...(moves.length > 0 ? moves : checkGivenUp(plan))];
+  return [...late, ...asked, ...awaited, ...(moves.length > 0 ? moves : checkAbandonedChanges(plan))];
 }
 
 /** Finds problems in the membership changes of a scenario. */
@@ -42,7 +42,12 @@ export function checkScenarioChanges(
   const awaited = changes.flatMap(({ when }, index) =>
     when === undefined ? [] : checkSteps(["changes", index, "when"], when, steps),
   );
-  return [...late, ...checkAsked(cluster, changes), ...awaited, ...checkMembersStay(cluster, changes)];
+  return [
+    ...late,
+    ...checkContactedMachines(cluster, changes),
+    ...awaited,
+    ...checkMembersStay(cluster, changes),
+  ];
 }
 
 /** Checks that enough members remain throughout the changes of a scenario. */
@@ -96,7 +101,7 @@ function checkOverlaps(changes: Scenario["changes"]): ContentProblem[] {
   });
 }
 
-function checkAsked({ machines }: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
+function checkContactedMachines({ machines }: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
   return changes.flatMap(({ asks }, index) =>
     asks === undefined ? [] : checkName(["changes", index, "asks"], "machines", asks, machines),
   );
@@ -143,7 +148,7 @@ function leastMembers({ discovery = false, replication }: Plan["cluster"]): numb
 }
 
 /** Checks that enough members remain even if the changes that the operator abandons never take effect. */
-function checkGivenUp({ cluster, changes = [] }: Plan): ContentProblem[] {
+function checkAbandonedChanges({ cluster, changes = [] }: Plan): ContentProblem[] {
   const fewest = fewestMembers({ cluster, changes });
   if (fewest >= cluster.replication || changes.every(({ givesUpMs }) => givesUpMs === undefined)) return [];
   const message = `leave ${fewest} members for a replication of ${cluster.replication} if the changes that the operator abandons never happen`;

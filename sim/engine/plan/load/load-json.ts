@@ -1,4 +1,4 @@
-import type { Path, Position, Source } from "./load-problem.ts";
+import type { Path, Position, ParsedSource } from "./load-problem.ts";
 
 /**
  * Finds positions in a JSON text that `JSON.parse` has accepted. Plans may have millions of lines. A YAML
@@ -29,7 +29,7 @@ export const FLAWS = {
   deep: `nested more than ${DEPTH_MAX} levels deep`,
 } as const;
 
-export function jsonSource(text: string, value: unknown): Source {
+export function jsonSource(text: string, value: unknown): ParsedSource {
   return {
     value,
     locate(path, at) {

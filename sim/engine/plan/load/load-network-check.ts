@@ -105,14 +105,14 @@ export function checkWorld(
   return [
     ...checkZones(cluster),
     ...checkNetwork(network, cluster, checkLatency),
-    ...checkJourneys(network, cluster.machines, known, checkLatency),
+    ...checkMessageLatencies(network, cluster.machines, known, checkLatency),
     ...checkTiming(timing, known),
     ...checkThresholds(thresholds, known),
   ];
 }
 
 /** Finds problems in the latencies that depend on the kind of message or on the operation. */
-function checkJourneys(
+function checkMessageLatencies(
   { messages = {}, near }: Omit<NetworkOptions, "zones">,
   machines: readonly string[],
   known: Pick<KnownNames, "messages">,

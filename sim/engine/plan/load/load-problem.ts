@@ -26,7 +26,7 @@ export interface ContentProblem {
 }
 
 /** The parsed content of a file, with a way to find the position of each part. */
-export interface Source {
+export interface ParsedSource {
   readonly value: unknown;
   /** The position of a part of the content. If it does not exist, that of the nearest part around it. */
   locate(path: Path, at: "key" | "value"): Position;
@@ -44,7 +44,11 @@ export function failed(problems: readonly Problem[]): Loaded<never> {
 }
 
 /** Adds positions to the findings, and sorts them in the order of the file. */
-export function problemsOf(file: string, source: Source, findings: readonly ContentProblem[]): Problem[] {
+export function problemsOf(
+  file: string,
+  source: ParsedSource,
+  findings: readonly ContentProblem[],
+): Problem[] {
   const problems: Problem[] = findings
     .slice(0, PROBLEMS_SHOWN_MAX)
     .map(({ path, at, message }) => ({ path, message, position: source.locate(path, at) }))

@@ -1,6 +1,6 @@
 import { plainText } from "@phyxius/text";
 import { jsonFlaw, jsonSource, positionAt } from "./load-json.ts";
-import { pathText, type Problem, type Source } from "./load-problem.ts";
+import { pathText, type Problem, type ParsedSource } from "./load-problem.ts";
 import { readYaml } from "./load-yaml.ts";
 
 /** Describes the kind of file that is being read, for messages. */
@@ -12,7 +12,7 @@ export interface FileKind {
   readonly hint: string;
 }
 
-type Read = { readonly source: Source } | { readonly problems: readonly Problem[] };
+type Read = { readonly source: ParsedSource } | { readonly problems: readonly Problem[] };
 
 /** The size limit for YAML. The parser needs about a second and 200 MB of memory for a file of this size. */
 export const YAML_BYTES_MAX = 1_048_576;

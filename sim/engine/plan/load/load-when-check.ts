@@ -55,10 +55,10 @@ export function checkWhenSpec(
   if (when === undefined) return [];
   const here = [...path, "when"];
   const found = [...checkKind(here, kind), ...checkSteps(here, when, known)];
-  const roomMs = windowMs - lasts.max;
-  if (roomMs >= 0 && when.within.max > roomMs) {
+  const availableMs = windowMs - lasts.max;
+  if (availableMs >= 0 && when.within.max > availableMs) {
     const message =
-      `expected at most ${durationText(roomMs)}, got ${durationText(when.within.max)}: the wait and the fault must both fit into ` +
+      `expected at most ${durationText(availableMs)}, got ${durationText(when.within.max)}: the wait and the fault must both fit into ` +
       `${durationText(windowMs)}, and the fault lasts up to ${durationText(lasts.max)}`;
     found.push(problem([...here, "within"], message));
   }

@@ -10,7 +10,7 @@ import {
   type YAMLError,
 } from "yaml";
 import { DEPTH_MAX, FLAWS } from "./load-json.ts";
-import { pathText, type Path, type Position, type Source } from "./load-problem.ts";
+import { pathText, type Path, type Position, type ParsedSource } from "./load-problem.ts";
 
 /** A syntax error. Its position is known, but its path may not be. */
 export interface SyntaxProblem {
@@ -21,7 +21,7 @@ export interface SyntaxProblem {
   readonly offset: number;
 }
 
-type Read = { readonly source: Source } | { readonly problems: readonly SyntaxProblem[] };
+type Read = { readonly source: ParsedSource } | { readonly problems: readonly SyntaxProblem[] };
 
 /** The alias limit: enough for hand-written files, but too low for a "billion laughs" attack with nested aliases. */
 const ALIASES_MAX = 100;

@@ -8,7 +8,7 @@ import type { ReadTime } from "./read-time.ts";
 import { type RecordedTrace, RecordingError } from "./recording.ts";
 
 /** The result of reading a recorded trace. */
-export interface Recorded {
+export interface ReadRecording {
   readonly recording: RecordedTrace;
   /** One line about rows that could not be used. Null if there are none. */
   readonly remark: string | null;
@@ -80,7 +80,7 @@ export class RowCollector {
   }
 
   /** @throws RecordingError if there are no rows, or too many are unusable */
-  end(): Recorded {
+  end(): ReadRecording {
     const { file, readCount, keyPlaces, keyOf, kindOf, times, problems } = this;
     const { columns } = this.spec;
     const skippedCount = readCount - keyOf.length;

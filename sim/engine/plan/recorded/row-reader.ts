@@ -2,7 +2,7 @@ import type { ScenarioTrace } from "../scenario/scenario-trace.ts";
 import { createCsvReader, type CsvReader, type CsvRecord } from "./csv.ts";
 import { type CsvDialect, dialectOf, isBlank, withoutSeparatorLine } from "./dialect.ts";
 import { timeReader } from "./read-time.ts";
-import { type Recorded, RowCollector } from "./row-collector.ts";
+import { type ReadRecording, RowCollector } from "./row-collector.ts";
 
 /** Reads the text of a recorded trace in pieces of any length. */
 export interface RowReader {
@@ -12,7 +12,7 @@ export interface RowReader {
    */
   push(text: string): boolean;
   /** @throws RecordingError if the trace cannot be used */
-  end(): Recorded;
+  end(): ReadRecording;
 }
 
 /** How much text to read before detecting the format of the file. */

@@ -348,7 +348,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   } else if (budget.mayBeExceeded !== true && budget.forgetting === 0 && forgetting > 0) {
     at("kind", `${spec.kind} makes a machine lose its data, but ${whyNoneMayForget(scenario)}`);
   } else if (found.length === 0) {
-    const message = roomProblem(scenario, spec, { kind, fault: sample, targetCount: targets.length });
+    const message = faultCountProblem(scenario, spec, { kind, fault: sample, targetCount: targets.length });
     if (message !== null) at("count", message);
   }
   return found;
@@ -414,7 +414,7 @@ interface Sample {
  * machine that is down cannot go down again. Null if there is enough time. Kinds that keep a machine down
  * only for a part of their time are not checked.
  */
-function roomProblem(
+function faultCountProblem(
   scenario: Scenario,
   spec: FaultSpec,
   { kind, fault, targetCount }: Sample,

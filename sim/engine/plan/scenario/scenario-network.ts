@@ -13,7 +13,7 @@ const LOSS = "Probability that a message is lost, at any time.";
 const DUPLICATE = "Probability that a message arrives twice.";
 const REORDER = "Probability that a message may overtake earlier ones; otherwise a link keeps its order.";
 
-const narrow = {
+const capacityFields = {
   corrupt: share.optional().describe("Probability that a message arrives with one to three bits flipped."),
   bandwidth: bandwidth.optional().describe("The bandwidth of a link, in each direction. Default: unlimited."),
   queue: size
@@ -26,7 +26,7 @@ const overrides = {
   loss: share.optional().describe(LOSS),
   duplicate: share.optional().describe(DUPLICATE),
   reorder: share.optional().describe(REORDER),
-  ...narrow,
+  ...capacityFields,
 };
 
 const placeName = z.string().min(1).max(64);
@@ -37,7 +37,7 @@ export const scenarioNetwork = z
     loss: share.prefault(0).describe(LOSS),
     duplicate: share.prefault(0).describe(DUPLICATE),
     reorder: share.prefault(0).describe(REORDER),
-    ...narrow,
+    ...capacityFields,
     regions: scenarioRegions.optional(),
     crossZone: z
       .strictObject(overrides)
@@ -77,30 +77,34 @@ export const scenarioNetwork = z
     loss: input.loss,
     duplicate: input.duplicate,
     reorder: input.reorder,
-    ...narrowness(input),
+    ...capacityOf(input),
     ...(input.regions !== undefined && { regions: input.regions }),
     ...(input.messages !== undefined && { messages: input.messages }),
     ...(input.near !== undefined && {
       near: { machines: input.near.machines, awayMs: input.near.away },
     }),
-    ...(crossZone !== undefined && { crossZone: exact(crossZone) }),
+    ...(crossZone !== undefined && { crossZone: overridesOf(crossZone) }),
     ...(links !== undefined && {
-      links: links.map(({ from, to, ...rule }) => ({ from, to, ...exact(rule) })),
+      links: links.map(({ from, to, ...rule }) => ({ from, to, ...overridesOf(rule) })),
     }),
   }));
 
 /** Converts link overrides to their plan form, omitting the fields that are not set. */
-function exact({ latency, loss, duplicate, reorder, ...rest }: ValuesOf<typeof overrides>) {
+function overridesOf({ latency, loss, duplicate, reorder, ...rest }: ValuesOf<typeof overrides>) {
   return {
     ...(latency !== undefined && { latency }),
     ...(loss !== undefined && { loss }),
     ...(duplicate !== undefined && { duplicate }),
     ...(reorder !== undefined && { reorder }),
-    ...narrowness(rest),
+    ...capacityOf(rest),
   };
 }
 
-function narrowness({ corrupt, bandwidth: bytesPerSecond, queue: queueBytes }: ValuesOf<typeof narrow>) {
+function capacityOf({
+  corrupt,
+  bandwidth: bytesPerSecond,
+  queue: queueBytes,
+}: ValuesOf<typeof capacityFields>) {
   return {
     ...(corrupt !== undefined && { corrupt }),
     ...(bytesPerSecond !== undefined && { bytesPerSecond }),

@@ -1,6 +1,6 @@
 import type { Draw } from "../../kernel/draw.ts";
 import type { Data } from "../../contract/history.ts";
-import type { Asked, Turn, Workload } from "../../contract/workload.ts";
+import type { OperationChoice, Turn, Workload } from "../../contract/workload.ts";
 import { describeError } from "../../text/describe-error.ts";
 import { isData } from "./own-answer.ts";
 import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system.ts";
@@ -13,7 +13,7 @@ export function createOwnWorkload(
   const { operations, isKeyed = true, audit, progress } = own;
   const choice = Object.entries(operations);
   const weights = choice.map(([, { weight = 1 }]) => weight);
-  function asked(f: string, draw: Draw, id: string): Asked {
+  function asked(f: string, draw: Draw, id: string): OperationChoice {
     const { input } = operations[f] as OwnOperation;
     return input === undefined ? { f } : { f, input: drawInput(file, f, input, draw.at("input"), id) };
   }

@@ -33,7 +33,7 @@ const LATEST_MESSAGES = 60;
 export function aimFaults(simulation: Simulation): void {
   const { plan, system, kernel, world, observed } = simulation;
   const { behaviour, hits, steps: kinds } = observed;
-  const room = { ...KINDS_MAX };
+  const kindsLeft = { ...KINDS_MAX };
   const aims = plan.faults.flatMap((fault, index) =>
     fault.kind === "aimed" ? { fault, index, sees: createTargetMatcher(fault, kinds) } : [],
   );
@@ -87,7 +87,7 @@ export function aimFaults(simulation: Simulation): void {
     let kind = kinds.get(name);
     if (kind === undefined) {
       const effects = possibleEffects(system.machines?.services.includes(machine) ?? true, message);
-      if (effects.length === 0 || (room[verb]-- <= 0 && !named.has(name))) return;
+      if (effects.length === 0 || (kindsLeft[verb]-- <= 0 && !named.has(name))) return;
       const clients = system.machines?.clients;
       const isOfClients =
         machine === clients ||

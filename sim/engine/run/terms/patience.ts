@@ -5,7 +5,7 @@ const FACTOR = 3;
  * Learns how long a protocol takes to elect a leader, so that a term need not wait long for an election that its partition does
  * not cause.
  */
-export class Patience {
+export class ElectionTimeout {
   private longestMs = 0;
   private hasTriedFailover = false;
 

@@ -7,8 +7,8 @@ import { mayCrash } from "../aim/crash-permit.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import { cutLink, Leaders } from "./leaders.ts";
-import { Patience } from "./patience.ts";
-import { Stage } from "./stage.ts";
+import { ElectionTimeout } from "./patience.ts";
+import { TermStage } from "./stage.ts";
 
 /** Between two terms, all links are cut for this long, so that the messages in flight are lost. */
 const INTERRUPTION_MS = 20;
@@ -18,10 +18,10 @@ const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
 
 /** The state that is shared by the successive terms of a run. */
-interface Progress {
+interface SharedTermState {
   readonly remaining: TermFault[];
   readonly leaders: Leaders;
-  readonly patience: Patience;
+  readonly patience: ElectionTimeout;
   /** Notifies the current term that an operation has succeeded. */
   onSuccess?: () => void;
   /** Describes when the last term ended, such as "3 messages after n2 became leader". */
@@ -30,10 +30,10 @@ interface Progress {
 
 /** @returns a function that says whether all terms have ended */
 export function runTerms(simulation: Simulation): () => boolean {
-  const progress: Progress = {
+  const progress: SharedTermState = {
     remaining: simulation.plan.faults.filter(isTerm),
     leaders: new Leaders(simulation),
-    patience: new Patience(),
+    patience: new ElectionTimeout(),
     moment: "at first",
   };
   let hasEnded = false;
@@ -49,24 +49,24 @@ export function runTerms(simulation: Simulation): () => boolean {
 class Term {
   private readonly simulation: Simulation;
   private readonly fault: TermFault;
-  private readonly progress: Progress;
+  private readonly progress: SharedTermState;
   private readonly onEnd: () => void;
-  private readonly stages: Readonly<Record<"whole" | "election" | "interruption", Stage>>;
+  private readonly stages: Readonly<Record<"whole" | "election" | "interruption", TermStage>>;
   /** The fault as the report shows it, with its real times. */
   private readonly actual: TermFault;
   private messageCount = 0;
   private countedFrom = "the term began";
 
-  constructor(simulation: Simulation, fault: TermFault, progress: Progress, onEnd: () => void) {
+  constructor(simulation: Simulation, fault: TermFault, progress: SharedTermState, onEnd: () => void) {
     this.simulation = simulation;
     this.fault = fault;
     this.progress = progress;
     this.onEnd = onEnd;
     this.actual = { ...fault };
     const cause = backgroundCause(`fault/term/${fault.id}`);
-    const stage = (): Stage => new Stage(simulation, cause);
+    const stage = (): TermStage => new TermStage(simulation, cause);
     this.stages = {
-      whole: new Stage(simulation, cause, () => progress.onSuccess?.()),
+      whole: new TermStage(simulation, cause, () => progress.onSuccess?.()),
       election: stage(),
       interruption: stage(),
     };

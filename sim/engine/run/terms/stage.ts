@@ -16,7 +16,7 @@ const TURNAROUND_MS = 0.001;
  * Holds the timers and listeners of one stage of a leader term. Each callback runs as a separate event, and none runs after
  * `close`.
  */
-export class Stage {
+export class TermStage {
   private readonly simulation: Simulation;
   private readonly cause: Cause;
   private readonly waits: object[] = [];

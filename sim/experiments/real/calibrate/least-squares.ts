@@ -10,14 +10,14 @@ export interface Sums {
   readonly totals: readonly number[];
 }
 
-export interface Sample {
+export interface TimedWork {
   /** The amount of each kind of work, keyed by its index in `names`. */
   readonly amounts: ReadonlyMap<number, number>;
   readonly us: number;
   readonly weight: number;
 }
 
-export function sumsOf(names: readonly string[], samples: Iterable<Sample>): Sums {
+export function sumsOf(names: readonly string[], samples: Iterable<TimedWork>): Sums {
   const zeros = (): number[] => names.map(() => 0);
   const [products, withTime, totals] = [names.map(zeros), zeros(), zeros()];
   for (const { amounts, us, weight } of samples) {

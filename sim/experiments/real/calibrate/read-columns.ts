@@ -1,7 +1,7 @@
 import { createCsvReader, type CsvRecord } from "../../../engine/plan/recorded/csv.ts";
 import { isBlank, withoutSeparatorLine } from "../../../engine/plan/recorded/dialect.ts";
 
-export interface Column {
+export interface TableColumn {
   /** The column's name, or an empty string if the table has no header. */
   readonly name: string;
   /** The column's number, counted from 1. */
@@ -18,7 +18,7 @@ const DELIMITERS = [";", "\t", "|", ",", "\0"];
 const REGULAR_SHARE_MIN = 0.8;
 
 /** Reads a small table with or without a header, and detects its delimiter. */
-export function readColumns(text: string): Column[] {
+export function readColumns(text: string): TableColumn[] {
   const given = /^"?sep=([^"\n])"?(?=\n|$)/i.exec(text)?.[1];
   const plain = withoutSeparatorLine(text.normalize("NFKC"));
   const tables = (given === undefined ? DELIMITERS : [given]).map((delimiter) => rowsOf(plain, delimiter));

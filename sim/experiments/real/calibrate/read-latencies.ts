@@ -6,13 +6,13 @@ import { decodeText, TextError } from "@phyxius/text";
 import { shown } from "../../../engine/plan/load/load-problem.ts";
 import { type Decimal, numberOf } from "../../../engine/plan/recorded/time-text.ts";
 import { type LatencyPoints, pointsOf } from "./latency-points.ts";
-import { type Column, readColumns } from "./read-columns.ts";
-import { MS_PER_UNIT, type Unit } from "./units.ts";
+import { type TableColumn, readColumns } from "./read-columns.ts";
+import { MS_PER_UNIT, type LatencyUnit } from "./units.ts";
 
 export interface TableOptions {
   /** The name of the column, or its number from 1. */
   readonly column?: string | undefined;
-  readonly unit?: Unit | undefined;
+  readonly unit?: LatencyUnit | undefined;
   readonly decimal?: Decimal | undefined;
 }
 
@@ -22,7 +22,7 @@ export class TableError extends Error {
 }
 
 /** Spellings of units at the end of a value or of the name of a column. */
-const UNIT_WORDS: Readonly<Record<string, Unit>> = {
+const UNIT_WORDS: Readonly<Record<string, LatencyUnit>> = {
   us: "us",
   µs: "us",
   μs: "us",
@@ -50,7 +50,7 @@ export function readLatencies(file: string, bytes: Uint8Array, options: TableOpt
   const unit = options.unit ?? unitOf(delays.name);
   const decimal = options.decimal ?? decimalOf(file, delays);
   const scale = ROUND_TRIP.test(delays.name) ? 0.5 : 1;
-  const read = ({ line, text }: Column["cells"][number]): number => {
+  const read = ({ line, text }: TableColumn["cells"][number]): number => {
     const own = UNIT_AT_END.exec(text)?.[1];
     const number = numberOf(own === undefined ? text : text.trim().slice(0, -own.length), decimal);
     if (!(number >= 0)) {
@@ -77,7 +77,7 @@ function textOf(file: string, bytes: Uint8Array): string {
   }
 }
 
-function delaysIn(file: string, columns: readonly Column[], wanted: string | undefined): Column {
+function delaysIn(file: string, columns: readonly TableColumn[], wanted: string | undefined): TableColumn {
   const filled = columns.filter(({ cells }) => cells.length > 0);
   const names = filled.map(({ name, place }) => (name === "" ? String(place) : `"${name}"`)).join(", ");
   if (wanted !== undefined) {
@@ -97,12 +97,12 @@ function delaysIn(file: string, columns: readonly Column[], wanted: string | und
   return first;
 }
 
-function unitOf(name: string): Unit | undefined {
+function unitOf(name: string): LatencyUnit | undefined {
   return UNIT_WORDS[UNIT_AT_END.exec(name)?.[1]?.toLowerCase() ?? ""];
 }
 
 /** Detects a column's decimal mark. Throws if both marks fit and give different numbers, as in `1,234`. */
-function decimalOf(file: string, { cells }: Column): Decimal {
+function decimalOf(file: string, { cells }: TableColumn): Decimal {
   const numbers = cells.map(({ line, text }) => ({
     line,
     text,
@@ -120,7 +120,7 @@ function decimalOf(file: string, { cells }: Column): Decimal {
   );
 }
 
-function isPercentiles({ name, cells }: Column): boolean {
+function isPercentiles({ name, cells }: TableColumn): boolean {
   return (
     cells.length > 0 &&
     (PERCENTILE.test(name) || cells.every(({ text }) => /^(p\s?[\d.,]+|[\d.,]+\s?%)$/i.test(text)))
@@ -129,7 +129,7 @@ function isPercentiles({ name, cells }: Column): boolean {
 
 function percentilePoints(
   file: string,
-  { cells }: Column,
+  { cells }: TableColumn,
   delays: ReadonlyMap<number, number>,
 ): LatencyPoints {
   const numbers = cells.map(({ line, text }) => {

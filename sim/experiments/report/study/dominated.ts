@@ -6,7 +6,7 @@ import type { StudyReport } from "../../study/explore.ts";
 import { lossText } from "./promises.ts";
 
 /** A group of policies that all beat another group in the measurements, in the same way. */
-interface Beaten {
+interface Outperformance {
   readonly better: readonly string[];
   readonly worse: readonly string[];
   /** The measures in which the better policy wins, for each pair of policies and each condition. */
@@ -27,7 +27,8 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
   if (report.policies.length < 2) return [];
   const conductOf = (policy: string): Conduct => conducts.find((each) => each.policy === policy) as Conduct;
   const lossOf: LossOf = ({ better, worse }) => lossText(lossesOf(conductOf(better), [conductOf(worse)]));
-  const isEverywhere = ({ conditions }: Beaten): boolean => conditions.length === report.conditions.length;
+  const isEverywhere = ({ conditions }: Outperformance): boolean =>
+    conditions.length === report.conditions.length;
 
   const all = dominancesOf(report);
   const outright = pairsOf(all, lossOf).filter((pair) => pair.loss === "" && isEverywhere(pair));
@@ -49,7 +50,7 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
   ];
 }
 
-function beatenText({ better, worse, loss }: Beaten, by: string, where: string): string {
+function beatenText({ better, worse, loss }: Outperformance, by: string, where: string): string {
   const isOne = better.length === 1;
   return loss === ""
     ? `${listed(worse)} ${worse.length === 1 ? "is" : "are"} dominated by ${listed(better)}, which ${isOne ? "guarantees" : "guarantee"} ` +
@@ -68,7 +69,7 @@ function withoutFollowing(dominances: readonly Dominance[], lossOf: LossOf): Dom
 }
 
 /** Groups the results by pair of policies, each with all the conditions under which the better one wins. */
-function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
+function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Outperformance[] {
   return [...groupBy(dominances, ({ better, worse }) => JSON.stringify([better, worse])).values()].map(
     (own) => ({
       better: [own[0].better],
@@ -81,7 +82,7 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
 }
 
 /** Lists the measures in which the better policies always win. If there are none, it says "one or more of" the others. */
-function measuresText(measures: readonly string[], { by }: Beaten): string {
+function measuresText(measures: readonly string[], { by }: Outperformance): string {
   const common = measures.filter((name) => by.every((own) => own.includes(name)));
   return common.length > 0
     ? listed(common)
@@ -89,8 +90,12 @@ function measuresText(measures: readonly string[], { by }: Beaten): string {
 }
 
 /** Merges pairs that fit in one sentence: first the winners over the same policy, then the policies that lose to the same winners. */
-function merged(pairs: readonly Beaten[]): Beaten[] {
-  const join = (all: readonly Beaten[], same: "better" | "worse", other: "better" | "worse"): Beaten[] => {
+function merged(pairs: readonly Outperformance[]): Outperformance[] {
+  const join = (
+    all: readonly Outperformance[],
+    same: "better" | "worse",
+    other: "better" | "worse",
+  ): Outperformance[] => {
     const groups = groupBy(all, (each) => JSON.stringify([each[same], each.conditions, each.loss]));
     return [...groups.values()].map((own) => ({
       ...own[0],

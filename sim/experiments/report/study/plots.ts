@@ -49,7 +49,7 @@ function plotOf(series: Series, y: string, x: string | undefined): Plot {
   const up = scaleOf(y, valuesOf(y), !hasBars);
   const across = x === undefined ? null : scaleOf(x, valuesOf(x), false);
   const middleOf = (place: number): number => (place + 0.5) / points.length;
-  const barRoom = hasBars ? FILLED / points.length / policies.length : 0;
+  const barSlotWidth = hasBars ? FILLED / points.length / policies.length : 0;
 
   function pointOf(policy: string, point: string, left: number): ChartPoint | null {
     const estimate = at(y, policy, point);
@@ -79,11 +79,11 @@ function plotOf(series: Series, y: string, x: string | undefined): Plot {
     yLabel: up.label,
     xTicks: across?.ticks ?? points.map((point, place) => [middleOf(place), point]),
     yTicks: up.ticks,
-    ...(hasBars && { barWidth: FILLED * barRoom }),
+    ...(hasBars && { barWidth: FILLED * barSlotWidth }),
     lines: policies.map((policy, index) => ({
       name: policy,
       points: points.map((point, place) =>
-        pointOf(policy, point, middleOf(place) + (index - (policies.length - 1) / 2) * barRoom),
+        pointOf(policy, point, middleOf(place) + (index - (policies.length - 1) / 2) * barSlotWidth),
       ),
     })),
   };

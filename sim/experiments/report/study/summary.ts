@@ -1,6 +1,6 @@
 import type { Conduct } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import type { Arrivals } from "../../study/arrivals.ts";
+import type { ArrivalKind } from "../../study/arrivals.ts";
 import {
   hasMissedAllFaults,
   missedFaultsText,
@@ -27,7 +27,7 @@ export function basisOf(report: StudyReport): string[] {
 }
 
 const FROM_DUE_TIME = "latency and deadlines count from the time when an operation was due";
-const ARRIVALS: Readonly<Record<Arrivals, readonly [name: string, meaning: string]>> = {
+const ARRIVALS: Readonly<Record<ArrivalKind, readonly [name: string, meaning: string]>> = {
   poisson: ["Open loop with Poisson arrivals", FROM_DUE_TIME],
   even: ["Open loop with evenly spaced arrivals", FROM_DUE_TIME],
   scheduled: ["Open loop", FROM_DUE_TIME],

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
-import { noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
+import { noteFullDisk, saysDiskIsFull } from "../../../engine/files/full-disk.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { BackendError } from "../backend-error.ts";
 import { COMPILER, findProgram, installCommand } from "./software.ts";
@@ -44,7 +44,7 @@ function compile(cwd: string, args: readonly string[], output: string): Buffer {
   const options = { cwd, env: { ...process.env, LC_ALL: "C" }, encoding: "utf8" } as const;
   const { status, stderr, error } = spawnSync(compiler, [...args, "-o", output], options);
   if (status === 0) return readFileSync(output);
-  if (saysNoRoom(stderr)) throw noteFullDisk(tmpdir());
+  if (saysDiskIsFull(stderr)) throw noteFullDisk(tmpdir());
   const reason = error?.message ?? stderr.split("\n").find((line) => line.includes("error")) ?? stderr.trim();
   throw new BackendError(
     `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand([COMPILER])}`,

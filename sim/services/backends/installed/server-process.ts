@@ -4,7 +4,7 @@ import { readFileSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
 import { join, resolve } from "node:path";
 import { cached } from "../../../engine/files/disk-cache.ts";
-import { isFull, noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
+import { isFull, noteFullDisk, saysDiskIsFull } from "../../../engine/files/full-disk.ts";
 import { type Overrun, overrunOf } from "../../../engine/threads/run-limit.ts";
 import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import { BackendError } from "../backend-error.ts";
@@ -78,7 +78,7 @@ export class ServerProcess {
       if (isFull(folder, this.server.initialBytes)) throw noteFullDisk(serversFolder());
       const options = { ...OWNER, cwd: folder, env: this.environment(), timeout: INITIALIZE_MS_MAX };
       const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
-      if (saysNoRoom(`${stdout}${stderr}`)) throw noteFullDisk(serversFolder());
+      if (saysDiskIsFull(`${stdout}${stderr}`)) throw noteFullDisk(serversFolder());
       if (status !== 0)
         throw new BackendError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
       isFilled = true;

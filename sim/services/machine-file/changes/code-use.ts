@@ -5,7 +5,7 @@
  * requests too. Whatever else happens to run in it counts as theirs, which can only make a later search larger.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Sent } from "../../../engine/contract/host.ts";
+import type { SentOperation } from "../../../engine/contract/host.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 
 /** A module in one process. */
@@ -33,7 +33,7 @@ export class CodeUse {
   private taken = new Set<string>();
   private operationsTaken = new Set<string>();
   /** Those of the present stretch. None until the setup is over. */
-  private requests: { readonly f: string; readonly sent: Sent }[] = [];
+  private requests: { readonly f: string; readonly sent: SentOperation }[] = [];
   private stretch = 0;
 
   constructor(isOfSetup: (request: PlanOperation) => boolean) {
@@ -44,7 +44,7 @@ export class CodeUse {
     this.modules.push({ ...module, seen: new Map() });
   }
 
-  sent(request: PlanOperation, sent: Sent): void {
+  sent(request: PlanOperation, sent: SentOperation): void {
     if (this.stretch === 0 && this.isOfSetup(request)) return;
     if (this.requests.every((each) => each.sent.ended !== null)) {
       this.look();

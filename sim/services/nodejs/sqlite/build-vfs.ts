@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cached, fileWith } from "../../../engine/files/disk-cache.ts";
-import { inTemporaryFolder, noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
+import { inTemporaryFolder, noteFullDisk, saysDiskIsFull } from "../../../engine/files/full-disk.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
@@ -48,7 +48,7 @@ function compile(args: readonly string[], install: string): Buffer {
     const options = { env: { ...process.env, LC_ALL: "C" }, encoding: "utf8" } as const;
     const { status, error, stderr } = spawnSync("cc", [...args, "-o", library], options);
     if (status === 0) return readFileSync(library);
-    if (saysNoRoom(stderr)) throw noteFullDisk(tmpdir());
+    if (saysDiskIsFull(stderr)) throw noteFullDisk(tmpdir());
     const reason =
       error === undefined ? `cc has failed (${stderr.split("\n")[0]})` : "there is no cc in PATH";
     throw new UnsimulatedError("SQLite", `${reason}. Install a C compiler: ${install}`);

@@ -1,6 +1,6 @@
 /** To which requests the functions of a run are put down. */
 import { expect, test } from "vitest";
-import type { Sent } from "../../../../sim/engine/contract/host.ts";
+import type { SentOperation } from "../../../../sim/engine/contract/host.ts";
 import { CodeUse } from "../../../../sim/services/machine-file/changes/code-use.ts";
 
 const NAMES = ["boot", "login", "a", "b", "job", "conflict", "lazy"];
@@ -19,7 +19,7 @@ function started() {
   }
   /** @returns ends the request */
   function send(f: string, client = "A"): () => void {
-    const sent: Sent = { ended: null };
+    const sent: SentOperation = { ended: null };
     use.sent({ id: f, f, client, key: "k1", atMs: 0 }, sent);
     return () => void (sent.ended = { answer: { result: "ok", output: null, error: null }, atUs: 0 });
   }
