@@ -1,5 +1,5 @@
 /**
- * The simulated application, which uses the system as a cache for an origin database: its settings in a plan, and its record of a
+ * The simulated application, which uses the system in front of an origin database: its settings in a plan, and its record of a
  * run.
  */
 import { z } from "zod";
@@ -31,7 +31,7 @@ export const applicationSchema = z.strictObject({
   valueLength: z.int().min(0).max(65_536).optional(),
   waitForOthersMs: millis.optional(),
   retries: retriesSchema.optional(),
-  /** Pre-warms the cache: these keys are stored before the first request, which is due at `untilMs` or later. */
+  /** Pre-warms the system: these keys are stored before the first request, which is due at `untilMs` or later. */
   warm: z
     .strictObject({
       keys: z.array(z.string().min(1).max(1024)).max(1_000_000),

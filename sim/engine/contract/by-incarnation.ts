@@ -12,7 +12,7 @@ export interface ByIncarnation<Entry> {
 
 export function byIncarnation<Entry extends object>(create: () => Entry): ByIncarnation<Entry> {
   const all: (OfIncarnation & Entry)[] = [];
-  /** Caches each machine's most recently used entry, so that a lookup need not build a string key. */
+  /** Remembers each machine's most recently used entry, so that a lookup need not build a string key. */
   const latest = new Map<string, OfIncarnation & Entry>();
   return {
     all,

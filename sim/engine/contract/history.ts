@@ -84,7 +84,7 @@ export interface Operation extends RegisterView {
   readonly startedBy?: string;
   /** In a script, everything that the call did to this key. The fields of `RegisterView` show only a part of that. */
   readonly commands?: readonly KeyCommand[];
-  /** In a script, how stale the result is allowed to be, because it may have come from a near cache. */
+  /** In a script, how stale the result is allowed to be, because it may have come from a client's or node's local copy. */
   readonly outdatedUs?: number;
   readonly result: ResultKind;
   /**

@@ -1,5 +1,5 @@
 /**
- * Caches views of a history, such as its grouping by key, which many invariants compute. The cache lasts only while one run is
+ * Memoizes views of a history, such as its grouping by key, which many invariants compute. They are kept only while one run is
  * checked, because a history may change between two checks.
  */
 import type { History } from "./history.ts";
@@ -7,7 +7,7 @@ import { memoized } from "../kernel/collections.ts";
 
 const viewsOf = new WeakMap<History, Map<unknown, unknown>>();
 
-/** Runs `check` with the cache of `sharedView` enabled. The history must not change meanwhile. */
+/** Runs `check` with the memoization of `sharedView` enabled. The history must not change meanwhile. */
 export function withSharedViews<Result>(history: History, check: () => Result): Result {
   if (viewsOf.has(history)) return check();
   viewsOf.set(history, new Map());

@@ -80,7 +80,7 @@ export interface Workload {
   readonly audit: string | null;
   /** Self-contained operations, such as component fuzzers, which never use the run's cluster or policy. */
   readonly standalone?: readonly string[];
-  /** Creates the application, for a system that can cache an origin database. Returns undefined if the plan has no application. */
+  /** Creates the application, for a system that can front an origin database. Returns undefined if the plan has no application. */
   createApplication?(kernel: Kernel, plan: Plan, world: World, call: MeasuredCall): Application | undefined;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];

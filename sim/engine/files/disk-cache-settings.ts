@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
-/** The environment variable that sets the cache's parent folder, or disables the cache with `off`. */
+/** The environment variable that sets the parent folder of the disk store, or disables the store with `off`. */
 export const CACHE_VARIABLE = "CACHE_SIM_CACHE";
 
 const NAME = "cache-sim-entries";

@@ -1,6 +1,6 @@
 /**
- * A disk cache for deterministic results, keyed by the hash of all their inputs. Each entry is one file with a checksum, written
- * atomically. Any entry may be missing or damaged without harm, and any number of commands may share the cache.
+ * A disk store for deterministic results, keyed by the hash of all their inputs. Each entry is one file with a checksum, written
+ * atomically. Any entry may be missing or damaged without harm, and any number of commands may share the store.
  *
  * Entries hold code and secrets, so only a folder that is private to the user is used. If there is none, or it is full or
  * disabled, the threads of a process share a temporary folder.
@@ -36,7 +36,7 @@ const BLOCK_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 
 /**
- * A cache key: JSON data with all inputs of an entry, except the versions of the simulator and Node.js, which are added
+ * The key of an entry: JSON data with all inputs of an entry, except the versions of the simulator and Node.js, which are added
  * automatically.
  */
 export type EntryKey = readonly unknown[];
@@ -56,7 +56,7 @@ const START_FOLDER = process.cwd();
 export const hashOf = (data: string | Uint8Array): string =>
   createHash("sha256").update(data).digest("hex").slice(0, 32);
 
-/** The folder of the cache, or null if the cache is disabled. */
+/** The folder of the store, or null if the store is disabled. */
 export function cacheFolder(): string | null {
   const { [CACHE_VARIABLE]: chosen = "", XDG_CACHE_HOME } = process.env;
   if (/^(?:off|no|false|0)$/i.test(chosen)) return null;
@@ -65,7 +65,7 @@ export function cacheFolder(): string | null {
 
 const temporaryFolder = (): string => TEMPORARY_FOLDER;
 
-/** Whether the folder exists and belongs to the user. It also resets the permissions, which restoring a CI cache may have widened. */
+/** Whether the folder exists and belongs to the user. It also resets the permissions, which restoring the folder in CI may have widened. */
 function isPrivate(folder: string): boolean {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined || process.getuid === undefined) return found !== undefined;
@@ -110,7 +110,7 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
   return undefined;
 }
 
-/** Reads a cache entry. Returns undefined if it is missing or damaged. */
+/** Reads a stored entry. Returns undefined if it is missing or damaged. */
 export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
   const name = nameOf(key, options);
   // Look in the temporary folder first: an entry is there if the shared folder rejected it, and is then newer than the shared
@@ -134,7 +134,7 @@ function markAsUsed(path: string): void {
   }
 }
 
-/** Writes a cache entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can copy. */
+/** Stores an entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can copy. */
 export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions = {}): void {
   const name = nameOf(key, options);
   let bytes: Buffer | undefined;

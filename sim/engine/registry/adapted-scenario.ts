@@ -1,4 +1,4 @@
-/** Adapts the shipped scenarios, which are written for the cache, to a user's system by omitting features that it lacks. */
+/** Adapts the shipped scenarios, which are written for the built-in system, to a user's system by omitting features that it lacks. */
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { hasQuorums, type System } from "../contract/system.ts";
@@ -27,7 +27,7 @@ function isAdapted({ isShipped }: Scenario, { name }: System): boolean {
   return isShipped === true && isSubjectFile(name);
 }
 
-/** Adapts a shipped scenario to a user's system. A user's own scenario, and any scenario for the cache, is returned unchanged. */
+/** Adapts a shipped scenario to a user's system. A user's own scenario, and any scenario for the built-in system, is returned unchanged. */
 export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   if (!isAdapted(scenario, system)) return scenario;
   const { cluster, faults, workload } = scenario;
@@ -53,7 +53,7 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
 }
 
 /**
- * Scenario weights are tuned for the cache, so they are ignored, except in the set `replicas`, which is tuned for programs with
+ * Scenario weights are tuned for the built-in system, so they are ignored, except in the set `replicas`, which is tuned for programs with
  * quorums.
  */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {

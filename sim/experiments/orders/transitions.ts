@@ -1,5 +1,5 @@
 /**
- * A cache of the machine transitions that runs have shown: for a state and an input, the next state and the outputs. The search
+ * A table of the machine transitions that runs have shown: for a state and an input, the next state and the outputs. The search
  * explores interleavings with these transitions, and needs a run only for one that it does not know yet.
  */
 import type { MessageRole } from "../../engine/contract/memory.ts";
@@ -38,7 +38,7 @@ export interface Transition {
 }
 
 /**
- * The part of a machine's state that determines its responses to requests. It caches the responses that did not affect the other
+ * The part of a machine's state that determines its responses to requests. It remembers the responses that did not affect the other
  * part.
  */
 interface ServingState {

@@ -84,7 +84,7 @@ export function searchSafeLoads(
   options: SafeLoadOptions,
   { pool, signal, onProgress }: SearchContext,
 ): Promise<(SafeLoad | undefined)[]> {
-  /** Caches the search for the sustained rate, which is shared by conditions that differ only in their faults. */
+  /** Memoizes the search for the sustained rate, which is shared by conditions that differ only in their faults. */
   const sustainedBySubject = new Map<string, Promise<RateLimit>>();
   let doneCount = 0;
 

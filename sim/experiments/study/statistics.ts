@@ -105,7 +105,7 @@ export function createSampler(runCount: number): Sampler {
     return weights;
   });
 
-  /** Caches resampled values, because those of the baseline are needed for the comparison with every other policy. */
+  /** Memoizes resampled values, because those of the baseline are needed for the comparison with every other policy. */
   const known = new WeakMap<readonly Figure[], Map<Measure, readonly (number | null)[]>>();
 
   function resampled(measure: Measure, figures: readonly Figure[]): readonly (number | null)[] {
