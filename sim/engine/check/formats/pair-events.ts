@@ -3,16 +3,8 @@ import type { Mutable } from "../../kernel/collections.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { RecordedOperation } from "./recorded-history.ts";
-import { createRemarks, type ReadOptions, type Remarks } from "./remarks.ts";
+import { createRemarks, type Order, type ReadOptions, type Remarks } from "./remarks.ts";
 import { isTransaction } from "./transaction-parts.ts";
-
-/** Pairs a stream of call and return events into operations. */
-export interface Pairing {
-  /** @throws HistoryProblem if the event contradicts earlier events */
-  add(event: HistoryEvent, line: number): void;
-  /** Returns the operations that never returned, which are indeterminate. */
-  finish(): RecordedOperation[];
-}
 
 const RESULTS: Readonly<Record<Exclude<EventType, "invoke">, ResultKind>> = {
   ok: "ok",
@@ -24,22 +16,44 @@ const RESULTS: Readonly<Record<Exclude<EventType, "invoke">, ResultKind>> = {
 const JUST_AFTER = 0.5;
 
 /**
- * Each process has at most one operation in progress. After an `info` event the process may call again, and the indeterminate
- * operation is recorded without a return.
- *
- * @param settled called with each operation as soon as its last event has been seen
+ * Pairs a stream of call and return events into operations. Each process has at most one operation in progress. After an `info`
+ * event the process may call again, and the indeterminate operation is recorded without a return.
  */
-export function createPairing(
-  settled: (operation: RecordedOperation) => void,
-  { order, remarks = createRemarks() }: ReadOptions = {},
-): Pairing {
-  const openBy = new Map<string, Mutable<RecordedOperation>>();
-  const bystanders = createBystanders();
-  let place = 0;
-  const lastReturns = new Map<string, number>();
-  const checkOrder = order === undefined ? createOrderCheck(remarks) : undefined;
+export class EventPairing {
+  private readonly onComplete: (operation: RecordedOperation) => void;
+  private readonly order: Order | undefined;
+  private readonly remarks: Remarks;
+  private readonly checkOrder: ((event: HistoryEvent, line: number) => void) | undefined;
+  private readonly openBy = new Map<string, Mutable<RecordedOperation>>();
+  private readonly lastReturns = new Map<string, number>();
+  private readonly bystanders = createBystanders();
+  private position = 0;
 
-  function call({ process, f, key, value, timeUs, ttlMs, isFinal }: HistoryEvent, line: number): void {
+  /** @param onComplete called with each operation as soon as its last event has been seen */
+  constructor(
+    onComplete: (operation: RecordedOperation) => void,
+    { order, remarks = createRemarks() }: ReadOptions,
+  ) {
+    this.onComplete = onComplete;
+    this.order = order;
+    this.remarks = remarks;
+    this.checkOrder = order === undefined ? createOrderCheck(remarks) : undefined;
+  }
+
+  /** @throws HistoryProblem if the event contradicts earlier events */
+  add(event: HistoryEvent, line: number): void {
+    this.checkOrder?.(event, line);
+    if (event.type === "invoke") this.addCall(event, line);
+    else this.addReturn(event, event.type, line);
+  }
+
+  /** Returns the operations that never returned, which are indeterminate. */
+  finish(): RecordedOperation[] {
+    return [...this.openBy.values()];
+  }
+
+  private addCall({ process, f, key, value, timeUs, ttlMs, isFinal }: HistoryEvent, line: number): void {
+    const { bystanders, openBy } = this;
     bystanders.refuseCall(process);
     const open = openBy.get(process);
     if (open !== undefined) {
@@ -57,7 +71,7 @@ export function createPairing(
       input: value,
       output: null,
       result: "indeterminate",
-      callAt: place++,
+      callAt: this.position++,
       returnAt: Number.POSITIVE_INFINITY,
     };
     if (timeUs !== undefined) {
@@ -69,12 +83,13 @@ export function createPairing(
     openBy.set(process, operation);
   }
 
-  function settle(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
+  private addReturn(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
+    const { openBy, bystanders, remarks, order, lastReturns, onComplete } = this;
     const { process, f, key, value, timeUs, hasReason, unread } = event;
     const operation = openBy.get(process);
     if (operation === undefined) {
       if (isTransaction(value)) {
-        settleUncalled(event, type, line);
+        this.addReturnWithoutCall(event, type, line);
         return;
       }
       if (type === "info" && bystanders.accept(event, line)) {
@@ -108,26 +123,27 @@ export function createPairing(
     }
     openBy.delete(process);
     operation.result = RESULTS[type];
-    if (type !== "info") operation.returnAt = place;
-    lastReturns.set(process, place);
-    place++;
+    if (type !== "info") operation.returnAt = this.position;
+    lastReturns.set(process, this.position);
+    this.position++;
     if (type === "ok") operation.output = value;
     if (event.isAbsent === true) operation.isAbsent = true;
     if (event.isFinal === true) operation.isFinal = true;
     if (hasReason === true) operation.hasReason = true;
     if (unread !== undefined) operation.unread = unread;
-    settled(operation);
+    onComplete(operation);
   }
 
   /**
    * Records a transaction that has a response but no invocation, since some tests publish only responses. It is assumed to start
    * right after the process's previous transaction: the earliest possible start cannot cause a false violation.
    */
-  function settleUncalled(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
+  private addReturnWithoutCall(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
+    const { remarks, onComplete, lastReturns } = this;
     const { process, f, key, value, timeUs } = event;
     remarks.uncalledCount++;
-    const returnAt = type === "info" ? Number.POSITIVE_INFINITY : place;
-    settled({
+    const returnAt = type === "info" ? Number.POSITIVE_INFINITY : this.position;
+    onComplete({
       line,
       process,
       f,
@@ -142,17 +158,8 @@ export function createPairing(
         returnUs: type === "info" ? Number.POSITIVE_INFINITY : timeUs,
       }),
     });
-    lastReturns.set(process, place++);
+    lastReturns.set(process, this.position++);
   }
-
-  return {
-    add(event, line) {
-      checkOrder?.(event, line);
-      if (event.type === "invoke") call(event, line);
-      else settle(event, event.type, line);
-    },
-    finish: () => [...openBy.values()],
-  };
 }
 
 /**

@@ -1,7 +1,7 @@
 import { canonicalText } from "../models/call.ts";
 import { ASIDE, type EventParser, type HistoryEvent, UNNAMED } from "./history-event.ts";
 import { HistoryProblem } from "./history-problem.ts";
-import { createPairing } from "./pair-events.ts";
+import { EventPairing } from "./pair-events.ts";
 import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { ReadOptions } from "./remarks.ts";
 import type { Piece } from "./split-lines.ts";
@@ -15,7 +15,7 @@ export async function* pairedEvents(
 ): AsyncGenerator<RecordedOperation> {
   const { remarks, isSorting = false } = options;
   const settled: RecordedOperation[] = [];
-  const pairing = createPairing((operation) => settled.push(operation), options);
+  const pairing = new EventPairing((operation) => settled.push(operation), options);
   const withName = createUnnamedClients();
   const held: { readonly event: HistoryEvent; readonly line: number }[] = [];
   for await (const piece of pieces) {

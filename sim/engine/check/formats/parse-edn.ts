@@ -15,9 +15,7 @@ const FEW_NAMES = 16;
 const SPECIAL: ReadonlySet<string> = new Set('"#()[]{}\\');
 
 /** Character codes. Whitespace and `#` have lower codes than the comma, which allows a fast path when skipping whitespace. */
-const [QUOTE, TAG, COMMENT_OR_TAG, ZERO, SEMICOLON, BACKSLASH] = [
-  0x22, 0x23, 0x2c, 0x30, 0x3b, 0x5c,
-] as const;
+const [QUOTE, TAG, COMMA, ZERO, SEMICOLON, BACKSLASH] = [0x22, 0x23, 0x2c, 0x30, 0x3b, 0x5c] as const;
 const DIGITS_FEW = 9;
 
 const SYMBOLIC_NUMBER = /##(?:-?Inf|NaN)\b/y;
@@ -36,7 +34,7 @@ const PLAIN_TEXT = /"([^"\\\n\r\t]*)"/y;
  * @throws HistoryProblem with line and column
  */
 export function parseEdn(text: string, firstLine: number): Data {
-  const reader = createReader();
+  const reader = new EdnReader();
   reader.begin(text, firstLine);
   const value = reader.form();
   reader.end();
@@ -53,12 +51,12 @@ export interface FirstForm {
 
 /** Creates a reader for the first form of a text. Each call overwrites the previous result, to avoid millions of allocations. */
 export function createFirstReader(): (text: string, firstLine: number) => FirstForm {
-  const reader = createReader();
+  const reader = new EdnReader();
   let written = "";
   const first: FirstForm = {
     value: () => reader.formAt(0),
     rest() {
-      reader.passOverAt(0);
+      reader.skipFormAt(0);
       return written.slice(reader.at).trim();
     },
   };
@@ -88,7 +86,7 @@ export interface Fields {
  * @returns a function that throws a HistoryProblem if its text is not a map
  */
 export function createFieldReader(): (text: string, firstLine: number) => Fields {
-  const reader = createReader();
+  const reader = new EdnReader();
   let written = "";
   /** The keys of the current map. `places` holds the start and end offset of each value. */
   let names: readonly string[] = [];
@@ -115,46 +113,74 @@ export function createFieldReader(): (text: string, firstLine: number) => Fields
   };
 }
 
-function createReader() {
-  let text = "";
-  let firstLine = 1;
-  let at = 0;
+/** A recursive descent parser, which is reused for one text after another. */
+class EdnReader {
+  /** The offset of the next character to read. */
+  at = 0;
+  private text = "";
+  private firstLine = 1;
 
-  function fail(message: string, place = at): never {
-    const before = text.slice(0, place);
-    const line = firstLine + before.split("\n").length - 1;
+  begin(text: string, firstLine: number): void {
+    this.text = text;
+    this.firstLine = firstLine;
+    this.at = 0;
+  }
+
+  skipFormAt(offset: number): void {
+    this.at = offset;
+    this.skipForm();
+  }
+
+  formAt(offset: number): Data {
+    this.at = offset;
+    return this.form();
+  }
+
+  /** Fails if any text remains. */
+  end(): void {
+    this.skipSpace();
+    if (this.at < this.text.length)
+      this.fail(`unexpected ${excerpt(this.text.slice(this.at))} after the value`);
+  }
+
+  private fail(message: string, place = this.at): never {
+    const before = this.text.slice(0, place);
+    const line = this.firstLine + before.split("\n").length - 1;
     throw new HistoryProblem(line, message, place - before.lastIndexOf("\n"));
   }
 
   /** Consumes and returns the match of a sticky regular expression at the current offset. */
-  function match(expression: RegExp): string {
-    const from = at;
-    expression.lastIndex = at;
+  private match(expression: RegExp): string {
+    const { text } = this;
+    const from = this.at;
+    expression.lastIndex = this.at;
     // Unlike `exec`, `test` allocates no result array.
-    if (expression.test(text)) at = expression.lastIndex;
-    return text.slice(from, at);
+    if (expression.test(text)) this.at = expression.lastIndex;
+    return text.slice(from, this.at);
   }
 
-  function skip(): void {
-    const code = text.charCodeAt(at);
-    if (code > COMMENT_OR_TAG && code !== SEMICOLON && code < 128) return;
+  private skipSpace(): void {
+    const { text } = this;
+    const code = text.charCodeAt(this.at);
+    if (code > COMMA && code !== SEMICOLON && code < 128) return;
     for (;;) {
-      SPACE.lastIndex = at;
-      if (SPACE.test(text)) at = SPACE.lastIndex;
-      if (text.charAt(at) === ";") {
-        const end = text.indexOf("\n", at);
-        at = end === -1 ? text.length : end;
-      } else if (text.startsWith("#_", at)) {
-        at += 2;
-        passOver();
+      SPACE.lastIndex = this.at;
+      if (SPACE.test(text)) this.at = SPACE.lastIndex;
+      if (text.charAt(this.at) === ";") {
+        const end = text.indexOf("\n", this.at);
+        this.at = end === -1 ? text.length : end;
+      } else if (text.startsWith("#_", this.at)) {
+        this.at += 2;
+        this.skipForm();
       } else return;
     }
   }
 
   /** The fast path for skipping a form that has only brackets, tokens and plain strings. Returns false for any other form. */
-  function passOverPlain(): boolean {
+  private skipPlainForm(): boolean {
+    const { text } = this;
     let depth = 0;
-    for (let place = at; place < text.length; place++) {
+    for (let place = this.at; place < text.length; place++) {
       const code = text.charCodeAt(place);
       if (code === QUOTE) {
         PLAIN_TEXT.lastIndex = place;
@@ -164,203 +190,185 @@ function createReader() {
       else if (code === 0x5d || code === 0x7d || code === 0x29) depth--;
       else if (code === SEMICOLON || code === TAG || code === BACKSLASH || depth === 0) return false;
       if (depth > 0) continue;
-      at = place + 1;
+      this.at = place + 1;
       return depth === 0;
     }
     return false;
   }
 
   /** Skips one form without parsing it. This works for everything that Clojure prints, even if it is not valid EDN. */
-  function passOver(): void {
-    skip();
-    if (/[[{("]/.test(text.charAt(at)) && passOverPlain()) return;
+  private skipForm(): void {
+    const { text } = this;
+    this.skipSpace();
+    if (/[[{("]/.test(text.charAt(this.at)) && this.skipPlainForm()) return;
     let depth = 0;
     let isTagged = false;
     do {
-      skip();
+      this.skipSpace();
       isTagged = false;
-      const first = text.charAt(at);
-      if (first === "") fail(CUT_OFF);
-      if (!SPECIAL.has(first)) token();
-      else if (first === '"') rawString();
+      const first = text.charAt(this.at);
+      if (first === "") this.fail(CUT_OFF);
+      if (!SPECIAL.has(first)) this.token();
+      else if (first === '"') this.rawString();
       else if (/[[({]/.test(first)) {
         depth++;
-        at++;
+        this.at++;
       } else if (/[\])}]/.test(first)) {
-        if (depth-- === 0) fail(`unexpected ${first}`);
-        at++;
-      } else if (text.startsWith("#<", at)) {
-        const end = text.indexOf(">", at);
-        at = end === -1 ? text.length : end + 1;
+        if (depth-- === 0) this.fail(`unexpected ${first}`);
+        this.at++;
+      } else if (text.startsWith("#<", this.at)) {
+        const end = text.indexOf(">", this.at);
+        this.at = end === -1 ? text.length : end + 1;
       } else if (first === "\\") {
-        at += 2;
-        token();
+        this.at += 2;
+        this.token();
       } else {
         // A tag includes the form that follows it. A var (#'x) or a symbolic number (##Inf) is complete by itself.
-        isTagged = first === "#" && !/^#['#]/.test(text.slice(at, at + 2));
-        at++;
-        token();
+        isTagged = first === "#" && !/^#['#]/.test(text.slice(this.at, this.at + 2));
+        this.at++;
+        this.token();
       }
     } while (depth > 0 || isTagged);
   }
 
-  function form(depth = 0): Data {
-    skip();
-    if (depth > DEPTH_MAX) fail(`nested more than ${DEPTH_MAX} deep`);
-    const first = text.charAt(at);
-    if (first === "") return fail(CUT_OFF);
-    if (first === '"') return string();
-    if (first === "[") return sequence("]", depth);
-    if (first === "(") return sequence(")", depth);
-    if (first === "{") return mapping(depth);
+  form(depth = 0): Data {
+    const { text } = this;
+    this.skipSpace();
+    if (depth > DEPTH_MAX) this.fail(`nested more than ${DEPTH_MAX} deep`);
+    const first = text.charAt(this.at);
+    if (first === "") return this.fail(CUT_OFF);
+    if (first === '"') return this.string();
+    if (first === "[") return this.sequence("]", depth);
+    if (first === "(") return this.sequence(")", depth);
+    if (first === "{") return this.mapping(depth);
     if (first === "#") {
-      const symbolic = match(SYMBOLIC_NUMBER);
+      const symbolic = this.match(SYMBOLIC_NUMBER);
       if (symbolic !== "") return symbolic;
-      const boxed = match(BOXED_NUMBER);
+      const boxed = this.match(BOXED_NUMBER);
       if (boxed !== "")
-        return parseNumber(boxed.split('"')[1] ?? "") ?? fail(`not a number: ${excerpt(boxed)}`);
-      if (/^#(?:object\b|[<'#])/.test(text.slice(at, at + 8)))
-        fail("a printed Clojure object, not an EDN value");
-      at++;
-      if (text.charAt(at) === "{") return sortedMembers(sequence("}", depth));
-      token();
-      return form(depth + 1);
+        return parseNumber(boxed.split('"')[1] ?? "") ?? this.fail(`not a number: ${excerpt(boxed)}`);
+      if (/^#(?:object\b|[<'#])/.test(text.slice(this.at, this.at + 8)))
+        this.fail("a printed Clojure object, not an EDN value");
+      this.at++;
+      if (text.charAt(this.at) === "{") return sortedMembers(this.sequence("}", depth));
+      this.token();
+      return this.form(depth + 1);
     }
-    if (first === ")" || first === "]" || first === "}") return fail(`unexpected ${first}`);
-    return atom();
+    if (first === ")" || first === "]" || first === "}") return this.fail(`unexpected ${first}`);
+    return this.atom();
   }
 
-  function sequence(close: string, depth: number): Data[] {
-    at++;
+  private sequence(close: string, depth: number): Data[] {
+    this.at++;
     const items: Data[] = [];
-    for (skip(); text.charAt(at) !== close; skip()) items.push(form(depth + 1));
-    at++;
+    for (this.skipSpace(); this.text.charAt(this.at) !== close; this.skipSpace())
+      items.push(this.form(depth + 1));
+    this.at++;
     return items;
   }
 
-  function mapping(depth: number): Data {
+  private mapping(depth: number): Data {
     const values: Data[] = [];
-    const names = entries(depth, () => values.push(form(depth + 1)));
+    const names = this.entries(depth, () => values.push(this.form(depth + 1)));
     // Unlike assignment, `fromEntries` is safe for a key named `__proto__`.
     return Object.fromEntries(names.map((name, index) => [name, values[index] ?? null]));
   }
 
   /** Reads a map and returns its keys. Calls `readValue` to consume each value. */
-  function entries(depth: number, readValue: () => void): string[] {
-    const from = at++;
+  private entries(depth: number, readValue: () => void): string[] {
+    const { text } = this;
+    const from = this.at++;
     const names: string[] = [];
     /** The set is built only for large maps, because searching a short array is faster. */
     let known: Set<string> | null = null;
-    for (skip(); text.charAt(at) !== "}"; skip()) {
-      const name = nameOf(form(depth + 1));
-      skip();
-      if (text.charAt(at) === "}") fail(`${excerpt(name)} has no value`);
-      if (known === null ? names.includes(name) : known.has(name)) fail("duplicate key in a map", from);
+    for (this.skipSpace(); text.charAt(this.at) !== "}"; this.skipSpace()) {
+      const name = nameOf(this.form(depth + 1));
+      this.skipSpace();
+      if (text.charAt(this.at) === "}") this.fail(`${excerpt(name)} has no value`);
+      if (known === null ? names.includes(name) : known.has(name)) this.fail("duplicate key in a map", from);
       names.push(name);
       known?.add(name);
       if (names.length === FEW_NAMES) known = new Set(names);
       readValue();
     }
-    at++;
+    this.at++;
     return names;
   }
 
   /** Reads a map and returns its keys. Stores the start and end offset of each value in `places`. */
-  function fields(places: number[]): string[] {
-    skip();
-    if (text.charAt(at) !== "{") fail(`expected a map, got ${excerpt(text)}`);
+  fields(places: number[]): string[] {
+    const { text } = this;
+    this.skipSpace();
+    if (text.charAt(this.at) !== "{") this.fail(`expected a map, got ${excerpt(text)}`);
     places.length = 0;
-    return entries(0, () => {
-      places.push(at);
-      passOver();
-      places.push(at);
+    return this.entries(0, () => {
+      places.push(this.at);
+      this.skipForm();
+      places.push(this.at);
     });
   }
 
-  function rawString(): string {
-    const from = at;
-    for (at++; text.charAt(at) !== '"'; at++) {
-      if (at >= text.length) fail("cut off: unterminated string", from);
-      if (text.charAt(at) === "\\") at++;
+  private rawString(): string {
+    const { text } = this;
+    const from = this.at;
+    for (this.at++; text.charAt(this.at) !== '"'; this.at++) {
+      if (this.at >= text.length) this.fail("cut off: unterminated string", from);
+      if (text.charAt(this.at) === "\\") this.at++;
     }
-    at++;
-    return text.slice(from, at);
+    this.at++;
+    return text.slice(from, this.at);
   }
 
-  function string(): string {
-    const plain = match(PLAIN_TEXT);
+  private string(): string {
+    const plain = this.match(PLAIN_TEXT);
     if (plain !== "") return plain.slice(1, -1);
-    const from = at;
+    const from = this.at;
     // Unlike JSON, an EDN string may contain raw line breaks and tabs.
-    const quoted = rawString().replaceAll("\n", "\\n").replaceAll("\r", "\\r").replaceAll("\t", "\\t");
+    const quoted = this.rawString().replaceAll("\n", "\\n").replaceAll("\r", "\\r").replaceAll("\t", "\\t");
     try {
       return JSON.parse(quoted) as string;
     } catch {
-      return fail(`invalid EDN string: ${excerpt(quoted)}`, from);
+      return this.fail(`invalid EDN string: ${excerpt(quoted)}`, from);
     }
   }
 
-  function token(): string {
-    return match(TOKEN);
+  private token(): string {
+    return this.match(TOKEN);
   }
 
   /** The fast path for a short non-negative integer. Returns -1 for anything else. */
-  function smallNumber(): number {
+  private smallNumber(): number {
+    const { text } = this;
     let number = 0;
-    let place = at;
-    for (; place < at + DIGITS_FEW; place++) {
+    let place = this.at;
+    for (; place < this.at + DIGITS_FEW; place++) {
       const digit = text.charCodeAt(place) - ZERO;
       if (!(digit >= 0 && digit <= 9)) break;
       number = 10 * number + digit;
     }
-    if (place === at || !/[\s\])},]/.test(text.charAt(place))) return -1;
-    at = place;
+    if (place === this.at || !/[\s\])},]/.test(text.charAt(place))) return -1;
+    this.at = place;
     return number;
   }
 
-  function atom(): Data {
-    const small = smallNumber();
+  private atom(): Data {
+    const { text } = this;
+    const small = this.smallNumber();
     if (small !== -1) return small;
-    const from = at;
-    if (text.charAt(at) === "\\") {
-      at += 2;
-      return text.charAt(from + 1) + token();
+    const from = this.at;
+    if (text.charAt(this.at) === "\\") {
+      this.at += 2;
+      return text.charAt(from + 1) + this.token();
     }
-    const word = token();
+    const word = this.token();
     if (word === "nil") return null;
     if (word.charAt(0) === ":" && word.length > 1) return word.slice(1);
     if (word === "true" || word === "false") return word === "true";
     const number = /^[+-]?\d/.test(word) ? parseNumber(word) : undefined;
     if (number !== undefined) return number;
     if (/^[A-Za-z.*+!_?$%&=<>/-][\w.*+!?$%&=<>/:#'-]*$/.test(word)) return word;
-    return fail(`invalid EDN value: ${excerpt(word)}`, from);
+    return this.fail(`invalid EDN value: ${excerpt(word)}`, from);
   }
-
-  return {
-    get at() {
-      return at;
-    },
-    begin(another: string, line: number): void {
-      text = another;
-      firstLine = line;
-      at = 0;
-    },
-    form,
-    fields,
-    passOverAt(place: number): void {
-      at = place;
-      passOver();
-    },
-    formAt(place: number): Data {
-      at = place;
-      return form();
-    },
-    /** Fails if any text remains. */
-    end(): void {
-      skip();
-      if (at < text.length) fail(`unexpected ${excerpt(text.slice(at))} after the value`);
-    },
-  };
 }
 
 const CUT_OFF = "cut off: the value is not complete";

@@ -1,4 +1,4 @@
-import { ILLEGAL } from "./automaton.ts";
+import { type Automaton, ILLEGAL } from "./automaton.ts";
 import { ENTRY_BYTES, OBJECT_BYTES, stringBytes, tableBytes } from "./held-bytes.ts";
 import {
   isOptional,
@@ -36,40 +36,69 @@ interface Event {
  * - Indeterminate operations with the same call are counted instead of being tracked separately.
  * - Among configurations that differ only in those counts, only the minimal ones are kept.
  */
-export function createFrontierSearch({ automaton, operations }: SearchProblem): Search {
-  const events = eventsOf(operations);
-  const { kinds, calls: optionalCalls } = optionalKinds(operations);
-  /** The number of indeterminate operations of each kind that have been called so far. */
-  const offered = optionalCalls.map(() => 0);
-  /** The open operation in each slot, or -1 for a free slot. */
-  const slots: number[] = [];
-  let frontier: Configuration[] = [{ state: automaton.initial, done: 0n, uses: optionalCalls.map(() => 0) }];
-  let next = 0;
-  let steps = 0;
-  let closing: Closing | null = null;
+export function createFrontierSearch(problem: SearchProblem): Search {
+  return new FrontierSearch(problem);
+}
 
-  function step(state: number, call: number): number {
-    steps++;
-    return automaton.step(state, call);
+class FrontierSearch implements Search {
+  steps = 0;
+  private readonly automaton: Automaton;
+  private readonly operations: readonly SearchedOperation[];
+  private readonly events: readonly Event[];
+  private readonly kinds: readonly number[];
+  private readonly optionalCalls: readonly number[];
+  /** The number of indeterminate operations of each kind that have been called so far. */
+  private readonly offered: number[];
+  /** The open operation in each slot, or -1 for a free slot. */
+  private readonly slots: number[] = [];
+  private frontier: Configuration[];
+  private nextEvent = 0;
+  private closing: Closing | null = null;
+
+  constructor({ automaton, operations }: SearchProblem) {
+    const { kinds, calls } = optionalKinds(operations);
+    this.automaton = automaton;
+    this.operations = operations;
+    this.events = eventsOf(operations);
+    this.kinds = kinds;
+    this.optionalCalls = calls;
+    this.offered = calls.map(() => 0);
+    this.frontier = [{ state: automaton.initial, done: 0n, uses: calls.map(() => 0) }];
   }
 
-  function callOf(operation: number): number {
-    return (operations[operation] as SearchedOperation).call;
+  get progress(): Search["progress"] {
+    const size = this.frontier.length + (this.closing?.waitingCount() ?? 0);
+    return { operation: this.events[this.nextEvent]?.operation ?? this.operations.length - 1, size };
+  }
+
+  heldBytes(): number {
+    return this.frontier.length * CONFIGURATION_BYTES + (this.closing?.heldBytes() ?? 0);
+  }
+
+  private step(state: number, call: number): number {
+    this.steps++;
+    return this.automaton.step(state, call);
+  }
+
+  private callOf(operation: number): number {
+    return (this.operations[operation] as SearchedOperation).call;
   }
 
   /** Builds a configuration in which every legal open query has taken effect. */
-  function settle(state: number, done: bigint, uses: Uses): Configuration {
+  private withLegalQueries(state: number, done: bigint, uses: Uses): Configuration {
+    const { slots, automaton } = this;
     let settled = done;
     for (let slot = 0; slot < slots.length; slot++) {
       const operation = slots[slot] as number;
       const bit = 1n << BigInt(slot);
-      if (operation === -1 || (settled & bit) !== 0n || !automaton.isQuery(callOf(operation))) continue;
-      if (step(state, callOf(operation)) !== ILLEGAL) settled |= bit;
+      if (operation === -1 || (settled & bit) !== 0n || !automaton.isQuery(this.callOf(operation))) continue;
+      if (this.step(state, this.callOf(operation)) !== ILLEGAL) settled |= bit;
     }
     return { state, done: settled, uses };
   }
 
-  function call(operation: number): void {
+  private open(operation: number): void {
+    const { kinds, offered, slots, automaton } = this;
     const kind = kinds[operation] as number;
     if (kind >= 0) {
       offered[kind] = (offered[kind] as number) + 1;
@@ -78,76 +107,66 @@ export function createFrontierSearch({ automaton, operations }: SearchProblem): 
     const free = slots.indexOf(-1);
     const slot = free === -1 ? slots.length : free;
     slots[slot] = operation;
-    if (!automaton.isQuery(callOf(operation))) return;
+    if (!automaton.isQuery(this.callOf(operation))) return;
     const bit = 1n << BigInt(slot);
-    frontier = frontier.map((configuration) =>
-      step(configuration.state, callOf(operation)) === ILLEGAL
+    this.frontier = this.frontier.map((configuration) =>
+      this.step(configuration.state, this.callOf(operation)) === ILLEGAL
         ? configuration
         : { ...configuration, done: configuration.done | bit },
     );
   }
 
   /** Adds every successor of a configuration to the search for the current return. */
-  function expand({ state, done, uses }: Configuration, into: Closing): void {
+  private expand({ state, done, uses }: Configuration, into: Closing): void {
+    const { slots, offered, optionalCalls } = this;
     for (let slot = 0; slot < slots.length; slot++) {
       const operation = slots[slot] as number;
       const bit = 1n << BigInt(slot);
       if (operation === -1 || (done & bit) !== 0n) continue;
-      const after = step(state, callOf(operation));
-      if (after !== ILLEGAL) into.add(settle(after, done | bit, uses));
+      const after = this.step(state, this.callOf(operation));
+      if (after !== ILLEGAL) into.add(this.withLegalQueries(after, done | bit, uses));
     }
     for (let kind = 0; kind < offered.length; kind++) {
       const used = uses[kind] as number;
       if (used >= (offered[kind] as number)) continue;
-      const after = step(state, optionalCalls[kind] as number);
+      const after = this.step(state, optionalCalls[kind] as number);
       // An indeterminate operation that changes nothing is never needed.
       if (after === ILLEGAL || after === state) continue;
-      into.add(settle(after, done, uses.with(kind, used + 1)));
+      into.add(this.withLegalQueries(after, done, uses.with(kind, used + 1)));
     }
   }
 
-  function advance(stepsMax: number, isFull?: () => boolean): SearchOutcome | null {
-    const until = steps + stepsMax;
+  advance(stepsMax: number, isFull?: () => boolean): SearchOutcome | null {
+    const { events, slots } = this;
+    const until = this.steps + stepsMax;
     for (;;) {
-      if (steps >= until || isFull?.() === true) return null;
-      const event = events[next];
+      if (this.steps >= until || isFull?.() === true) return null;
+      const event = events[this.nextEvent];
       if (event === undefined) return { kind: "linearizable" };
       if (!event.isReturn) {
-        call(event.operation);
-        next++;
+        this.open(event.operation);
+        this.nextEvent++;
         continue;
       }
       const slot = slots.indexOf(event.operation);
       const bit = 1n << BigInt(slot);
-      if (closing === null) {
-        closing = createClosing(bit);
-        for (const configuration of frontier) closing.add(configuration);
+      if (this.closing === null) {
+        this.closing = createClosing(bit);
+        for (const configuration of this.frontier) this.closing.add(configuration);
       }
-      for (let waiting = closing.take(); waiting !== undefined; waiting = closing.take()) {
-        expand(waiting, closing);
-        if (steps >= until || isFull?.() === true) return null;
+      for (let waiting = this.closing.take(); waiting !== undefined; waiting = this.closing.take()) {
+        this.expand(waiting, this.closing);
+        if (this.steps >= until || isFull?.() === true) return null;
       }
-      if (closing.finished.length === 0) {
-        return { kind: "violation", operation: event.operation, ...closing.states() };
+      if (this.closing.finished.length === 0) {
+        return { kind: "violation", operation: event.operation, ...this.closing.states() };
       }
-      frontier = withoutBit(closing.finished, bit);
+      this.frontier = withoutBit(this.closing.finished, bit);
       slots[slot] = -1;
-      closing = null;
-      next++;
+      this.closing = null;
+      this.nextEvent++;
     }
   }
-
-  return {
-    get steps() {
-      return steps;
-    },
-    get progress() {
-      const size = frontier.length + (closing?.waitingCount() ?? 0);
-      return { operation: events[next]?.operation ?? operations.length - 1, size };
-    },
-    heldBytes: () => frontier.length * CONFIGURATION_BYTES + (closing?.heldBytes() ?? 0),
-    advance,
-  };
 }
 
 /** The estimated size of a configuration, including its `done` bits and its array of counts. */

@@ -2,7 +2,13 @@ import type { DirectFindings } from "./anomalies.ts";
 import { at } from "./columns.ts";
 import { type Evidence, isAborted } from "./evidence.ts";
 import { type FoundList, foundList } from "./found.ts";
-import { APPEND, FOUND_LIST, FOUND_NOTHING, FOUND_OTHER_LIST } from "./transaction-log.ts";
+import {
+  APPEND,
+  FOUND_LIST,
+  FOUND_NOTHING,
+  FOUND_OTHER_LIST,
+  type TransactionLog,
+} from "./transaction-log.ts";
 import { shownData, shownPart, shownKey, shownNumber } from "./shown.ts";
 import { NOBODY } from "./writers.ts";
 
@@ -12,56 +18,79 @@ import { NOBODY } from "./writers.ts";
  * @returns 1 for each read that contradicts its own transaction's writes, and so must not be used to infer dependencies
  */
 export function findListAnomalies(evidence: Evidence, findings: DirectFindings): Uint8Array {
-  const { log, listOrders, previous, isIntermediate, writers } = evidence;
-  const { kinds, keys, owners, values } = log;
-  const isSpoilt = new Uint8Array(kinds.length);
-  for (let part = 0; part < kinds.length; part++) {
-    const kind = at(kinds, part);
-    if (kind === APPEND) {
-      if (previous[part] !== -1) findFutureRead(part);
-      continue;
-    }
-    if (kind !== FOUND_LIST && kind !== FOUND_OTHER_LIST && kind !== FOUND_NOTHING) continue;
-    if (previous[part] !== -1) checkOwnView(part);
-    if (kind === FOUND_NOTHING) continue;
-    const key = at(keys, part);
-    const reader = at(owners, part);
-    const found = foundList(log, part);
-    if (kind === FOUND_OTHER_LIST) findInOtherList(part, found);
-    else findInLongest(part, found.length);
+  const checker = new ListReadChecker(evidence, findings);
+  for (let part = 0; part < evidence.log.kinds.length; part++) checker.check(part);
+  return checker.isSpoilt;
+}
+
+class ListReadChecker {
+  readonly isSpoilt: Uint8Array;
+  private readonly evidence: Evidence;
+  private readonly log: TransactionLog;
+  private readonly findings: DirectFindings;
+
+  constructor(evidence: Evidence, findings: DirectFindings) {
+    this.isSpoilt = new Uint8Array(evidence.log.kinds.length);
+    this.evidence = evidence;
+    this.log = evidence.log;
+    this.findings = findings;
+  }
+
+  check(part: number): void {
+    const kind = at(this.log.kinds, part);
+    const isFirstOnKey = this.evidence.previous[part] === -1;
+    if (kind === APPEND && !isFirstOnKey) this.findFutureRead(part);
+    if (kind !== FOUND_LIST && kind !== FOUND_OTHER_LIST && kind !== FOUND_NOTHING) return;
+    if (!isFirstOnKey) this.checkOwnView(part);
+    if (kind === FOUND_NOTHING) return;
+    const found = foundList(this.log, part);
+    if (kind === FOUND_OTHER_LIST) this.findInOtherList(part, found);
+    else this.findInLongest(part, found.length);
+    this.findIntermediateRead(part, found);
+  }
+
+  private findIntermediateRead(part: number, found: FoundList): void {
+    const { log, writers, isIntermediate } = this.evidence;
+    const key = at(log.keys, part);
+    const reader = at(log.owners, part);
     const last = writers.find(key, found.data[found.length - 1] as number);
-    if (last >= 0 && isIntermediate[last] === 1 && at(owners, last) !== reader) {
-      findings.add(
+    if (last >= 0 && isIntermediate[last] === 1 && at(log.owners, last) !== reader) {
+      this.findings.add(
         "G1b",
         key,
-        [reader, at(owners, last)],
+        [reader, at(log.owners, last)],
         (t1, t2) =>
           `${t1} read ${shownPart(log, part)}, which ends with ${shownNumber(log, last)}: ${t2} appended more to it afterwards, ` +
           "so that this state was never committed",
       );
     }
   }
-  return isSpoilt;
 
-  function findInLongest(part: number, length: number): void {
-    const { abortedAt, unwrittenAt, repeatedAt, writers: parts } = listOrders[at(keys, part)] ?? NO_ORDER;
-    if (abortedAt < length) reportAborted(part, parts[abortedAt] as number, parts.subarray(0, length));
-    if (unwrittenAt < length) reportUnwritten(part, unwrittenAt);
-    if (repeatedAt < length) reportRepeated(part, repeatedAt);
+  private findInLongest(part: number, length: number): void {
+    const {
+      abortedAt,
+      unwrittenAt,
+      repeatedAt,
+      writers: parts,
+    } = this.evidence.listOrders[at(this.log.keys, part)] ?? NO_ORDER;
+    if (abortedAt < length) this.reportAborted(part, parts[abortedAt] as number, parts.subarray(0, length));
+    if (unwrittenAt < length) this.reportUnwritten(part, unwrittenAt);
+    if (repeatedAt < length) this.reportRepeated(part, repeatedAt);
   }
 
-  function findInOtherList(part: number, found: FoundList): void {
-    const key = at(keys, part);
-    const parts = found.data.map((value) => writers.find(key, value));
+  private findInOtherList(part: number, found: FoundList): void {
+    const { evidence, log, findings } = this;
+    const key = at(this.log.keys, part);
+    const parts = found.data.map((value) => this.evidence.writers.find(key, value));
     const aborted = parts.findIndex((each) => isAborted(evidence, each));
-    if (aborted !== -1) reportAborted(part, parts[aborted] as number, parts);
+    if (aborted !== -1) this.reportAborted(part, parts[aborted] as number, parts);
     const unwritten = parts.indexOf(NOBODY);
-    if (unwritten !== -1) reportUnwritten(part, unwritten);
+    if (unwritten !== -1) this.reportUnwritten(part, unwritten);
     const repeated = parts.findIndex((each, place) => each >= 0 && parts.indexOf(each) < place);
-    if (repeated !== -1) reportRepeated(part, repeated);
+    if (repeated !== -1) this.reportRepeated(part, repeated);
     const longest = log.lists[key];
     if (longest === undefined) return;
-    findings.add("incompatible-order", key, [at(owners, part)], (t1) => {
+    findings.add("incompatible-order", key, [at(this.log.owners, part)], (t1) => {
       const other = Array.from(longest.data.subarray(0, longest.length), (value) =>
         log.numbers.valueOf(value),
       );
@@ -72,7 +101,9 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     });
   }
 
-  function reportAborted(part: number, aborted: number, parts: Int32Array): void {
+  private reportAborted(part: number, aborted: number, parts: Int32Array): void {
+    const { findings, log, evidence } = this;
+    const { keys, owners } = this.log;
     const key = at(keys, part);
     const reader = at(owners, part);
     findings.add(
@@ -95,7 +126,9 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     );
   }
 
-  function reportUnwritten(part: number, place: number): void {
+  private reportUnwritten(part: number, place: number): void {
+    const { keys, owners } = this.log;
+    const { log, findings } = this;
     const value = log.numbers.valueOf(foundList(log, part).data[place] as number);
     findings.add(
       "garbage-read",
@@ -106,41 +139,49 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     );
   }
 
-  function reportRepeated(part: number, place: number): void {
+  private reportRepeated(part: number, place: number): void {
+    const { log, findings } = this;
     const value = log.numbers.valueOf(foundList(log, part).data[place] as number);
     findings.add(
       "duplicate-elements",
-      at(keys, part),
-      [at(owners, part)],
+      at(this.log.keys, part),
+      [at(this.log.owners, part)],
       (t1) =>
         `${t1} read ${shownPart(log, part)}, with ${JSON.stringify(value)} twice, which was appended once`,
     );
   }
 
   /** Reports an append whose value its own transaction had already read. */
-  function findFutureRead(append: number): void {
-    for (let part = previous[append] as number; part !== -1; part = previous[part] as number) {
-      if (at(kinds, part) === APPEND || at(kinds, part) === FOUND_NOTHING) continue;
-      const { data, length } = foundList(log, part);
-      const seen = data.lastIndexOf(at(values, append), length - 1);
+  private findFutureRead(append: number): void {
+    for (
+      let part = this.evidence.previous[append] as number;
+      part !== -1;
+      part = this.evidence.previous[part] as number
+    ) {
+      if (at(this.log.kinds, part) === APPEND || at(this.log.kinds, part) === FOUND_NOTHING) continue;
+      const { data, length } = foundList(this.log, part);
+      const seen = data.lastIndexOf(at(this.log.values, append), length - 1);
       if (seen === -1) return;
-      isSpoilt[part] = 1;
-      findings.add(
+      this.isSpoilt[part] = 1;
+      this.findings.add(
         "future-read",
-        at(keys, part),
-        [at(owners, part)],
-        (t1) => `${t1} read ${shownPart(log, part)} before it appended ${shownNumber(log, append)} itself`,
+        at(this.log.keys, part),
+        [at(this.log.owners, part)],
+        (t1) =>
+          `${t1} read ${shownPart(this.log, part)} before it appended ${shownNumber(this.log, append)} itself`,
       );
       return;
     }
   }
 
   /** Checks that a read returns the transaction's previous read of the key, followed by its appends since then. */
-  function checkOwnView(part: number): void {
+  private checkOwnView(part: number): void {
+    const { log, isSpoilt, findings } = this;
+    const { previous } = this.evidence;
     const own: number[] = [];
     let before = previous[part] as number;
-    while (before !== -1 && at(kinds, before) === APPEND) {
-      own.push(at(values, before));
+    while (before !== -1 && at(this.log.kinds, before) === APPEND) {
+      own.push(at(this.log.values, before));
       before = previous[before] as number;
     }
     own.reverse();
@@ -155,9 +196,9 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
         (earlier.data === found.data ||
           earlier.data.subarray(0, from).every((value, place) => found.data[place] === value)));
     if (hasOwn && isSame) return;
-    if (!hasOwn || hasAppended(before)) isSpoilt[part] = 1;
-    const reader = at(owners, part);
-    findings.add("internal", at(keys, part), [reader], (t1) => {
+    if (!hasOwn || this.hasAppended(before)) isSpoilt[part] = 1;
+    const reader = at(this.log.owners, part);
+    findings.add("internal", at(this.log.keys, part), [reader], (t1) => {
       const before = earlier === null ? [] : earlier.data.subarray(0, earlier.length);
       const expected = [...before, ...own].map((value) => log.numbers.valueOf(value));
       const ending = earlier === null ? "it ended with" : "it was";
@@ -165,9 +206,9 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
     });
   }
 
-  function hasAppended(from: number): boolean {
-    for (let part = from; part !== -1; part = previous[part] as number)
-      if (at(kinds, part) === APPEND) return true;
+  private hasAppended(from: number): boolean {
+    for (let part = from; part !== -1; part = this.evidence.previous[part] as number)
+      if (at(this.log.kinds, part) === APPEND) return true;
     return false;
   }
 }

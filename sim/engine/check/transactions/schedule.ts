@@ -2,7 +2,8 @@ import { at } from "./columns.ts";
 import type { Order } from "./cycle.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Moments } from "./place-graph.ts";
-import { createRegisterStore } from "./register-store.ts";
+import { RegisterStore } from "./register-store.ts";
+import type { TransactionLog } from "./transaction-log.ts";
 import type { Versions } from "./versions.ts";
 
 export interface Scheduling {
@@ -43,96 +44,120 @@ interface Wait {
  * overwritten. Among several possible next writers it picks the earliest. On a deadlock it backtracks, and records which
  * transaction must come first. A complete schedule proves the level, in nearly linear time. Getting stuck proves nothing.
  */
-export function schedule(
-  evidence: Evidence,
-  versions: Versions,
-  { moments, order, slack }: Scheduling,
-): Scheduled {
-  const { begins, ends, clients, clientNames, kinds, owners, count } = evidence.log;
-  const inOrder = Array.from({ length: count }, (_, each) => each)
-    .filter((each) => evidence.isCommitted[each] === 1)
-    .sort((a, b) => (begins[a] as number) - (begins[b] as number) || a - b);
-  const store = createRegisterStore(evidence, versions, moments, inOrder);
-  const before = clientOrder();
+export function schedule(evidence: Evidence, versions: Versions, scheduling: Scheduling): Scheduled {
+  return new Scheduler(evidence, versions, scheduling).run();
+}
+
+class Scheduler {
+  private readonly log: TransactionLog;
+  private readonly scheduling: Scheduling;
+  private readonly store: RegisterStore;
+  private readonly previousOfClient: Int32Array;
   /** For each transaction, the transactions that were found to precede it, and whether that was the only option. */
-  const learned = new Map<number, Map<number, boolean>>();
-  const triedCounts = new Map<string, number>();
+  private readonly learned = new Map<number, Map<number, boolean>>();
+  private readonly triedCounts = new Map<string, number>();
   /** The orderings that were guessed since the last progress, and may be wrong. */
-  let uncertain: (readonly [first: number, later: number])[] = [];
-  let least = store.left;
-  /** Counters since the last progress. */
-  let moves = 0;
-  let attempts = 0;
-  let restarts = 0;
+  private uncertain: (readonly [first: number, later: number])[] = [];
+  /** The fewest unfinished transactions so far. Going below it counts as progress, which resets the three counters below. */
+  private leastLeft: number;
+  private moves = 0;
+  private attempts = 0;
+  private restarts = 0;
 
-  while (store.left > 0) {
-    const chosen = choose();
-    if (chosen !== undefined) {
-      store.advance(chosen);
-      moves++;
-      if (store.left < least) noteProgress();
-      continue;
-    }
-    const waits = findCircle();
-    const options = waits.flatMap(({ option }) => (option === null ? [] : [option]));
-    if (options.length === 0 || moves > MOVES_MAX)
-      return { kind: "stuck", circle: waits.map((wait) => wait.for) };
-    const [first, later] = options.reduce((best, option) => (costOf(option) < costOf(best) ? option : best));
-    learn(first, later, options.length === 1);
-    if (++attempts > ATTEMPTS_MAX) restart(++restarts);
+  constructor(evidence: Evidence, versions: Versions, scheduling: Scheduling) {
+    const { log, isCommitted } = evidence;
+    const inOrder = Array.from({ length: log.count }, (_, each) => each)
+      .filter((each) => isCommitted[each] === 1)
+      .sort((a, b) => (log.begins[a] as number) - (log.begins[b] as number) || a - b);
+    this.log = log;
+    this.scheduling = scheduling;
+    this.store = new RegisterStore(evidence, versions, scheduling.moments, inOrder);
+    this.previousOfClient = clientOrder(log, inOrder);
+    this.leastLeft = this.store.left;
   }
-  return { kind: "found" };
 
-  function noteProgress(): void {
-    least = store.left;
-    moves = 0;
-    attempts = 0;
-    restarts = 0;
-    uncertain = [];
+  run(): Scheduled {
+    const { store } = this;
+    while (store.left > 0) {
+      const chosen = this.choose();
+      if (chosen !== undefined) {
+        store.advance(chosen);
+        this.moves++;
+        if (store.left < this.leastLeft) this.noteProgress();
+        continue;
+      }
+      const waits = this.findDeadlock();
+      const options = waits.flatMap(({ option }) => (option === null ? [] : [option]));
+      if (options.length === 0 || this.moves > MOVES_MAX)
+        return { kind: "stuck", circle: waits.map((wait) => wait.for) };
+      const [first, later] = options.reduce((best, option) =>
+        this.costOf(option) < this.costOf(best) ? option : best,
+      );
+      this.learn(first, later, options.length === 1);
+      if (++this.attempts > ATTEMPTS_MAX) this.restart(++this.restarts);
+    }
+    return { kind: "found" };
+  }
+
+  private noteProgress(): void {
+    this.leastLeft = this.store.left;
+    this.moves = 0;
+    this.attempts = 0;
+    this.restarts = 0;
+    this.uncertain = [];
   }
 
   /** How implausible an ordering is, judging by start times and by how often it has been tried. */
-  function costOf([first, later]: readonly [number, number]): number {
-    const tried = triedCounts.get(`${first} ${later}`) ?? 0;
-    const chance = restarts === 0 ? 0 : hashOf(first, later, restarts) % (CHANCE_COST * restarts);
+  private costOf([first, later]: readonly [number, number]): number {
+    const { begins } = this.log;
+    const tried = this.triedCounts.get(`${first} ${later}`) ?? 0;
+    const chance =
+      this.restarts === 0 ? 0 : hashOf(first, later, this.restarts) % (CHANCE_COST * this.restarts);
     return (begins[first] as number) - (begins[later] as number) + TRIED_COST * tried + chance;
   }
 
   /** Forgets the guessed orderings and backtracks. Each further restart goes back further, and adds more noise to the costs. */
-  function restart(number: number): void {
-    attempts = 0;
-    const until = Math.max(0, store.doneCount - BACK * number);
-    while (store.doneCount > until) store.takeBack();
+  private restart(number: number): void {
+    const { store, triedCounts, learned } = this;
+    this.attempts = 0;
+    const until = Math.max(0, store.undoLength - BACK * number);
+    while (store.undoLength > until) store.takeBack();
     triedCounts.clear();
-    for (const [first, later] of uncertain) learned.get(later)?.delete(first);
-    uncertain = [];
+    for (const [first, later] of this.uncertain) learned.get(later)?.delete(first);
+    this.uncertain = [];
   }
 
   /** Records that `first` precedes `later`, and backtracks until `later` has not started. */
-  function learn(first: number, later: number, isCertain: boolean): void {
+  private learn(first: number, later: number, isCertain: boolean): void {
+    const { triedCounts, learned, store } = this;
     const name = `${first} ${later}`;
     triedCounts.set(name, (triedCounts.get(name) ?? 0) + 1);
     learned.get(first)?.delete(later);
-    if (!isCertain) uncertain.push([first, later]);
+    if (!isCertain) this.uncertain.push([first, later]);
     learned.set(later, (learned.get(later) ?? new Map<number, boolean>()).set(first, isCertain));
     while (!store.isWaiting(later)) store.takeBack();
   }
 
   /** The next transaction to schedule. It prefers one that rules out no order by proceeding at once. */
-  function choose(): number | undefined {
+  private choose(): number | undefined {
+    const { store } = this;
     let whole: number | undefined;
     /** A transaction that could do its reads now, but not yet its writes. */
     let half: number | undefined;
     let seen = 0;
     let firstEnd = Number.POSITIVE_INFINITY;
     for (let each = store.first(); each !== -1; each = store.after(each)) {
-      if ((begins[each] as number) > firstEnd + slack || (whole !== undefined && ++seen > LOOKED_MAX)) break;
-      firstEnd = Math.min(firstEnd, ends[each] as number);
+      if (
+        (this.log.begins[each] as number) > firstEnd + this.scheduling.slack ||
+        (whole !== undefined && ++seen > LOOKED_MAX)
+      )
+        break;
+      firstEnd = Math.min(firstEnd, this.log.ends[each] as number);
       if (!store.isWaiting(each)) {
         if (store.canWrite(each)) return each;
-      } else if (isFree(each) && store.canRead(each)) {
+      } else if (this.isFree(each) && store.canRead(each)) {
         if (!store.writesBlindly(each)) return each;
-        if (moments === "one" || store.canWrite(each)) whole ??= each;
+        if (this.scheduling.moments === "one" || store.canWrite(each)) whole ??= each;
         else half ??= each;
       }
     }
@@ -140,21 +165,22 @@ export function schedule(
   }
 
   /** Whether all predecessors of a transaction are done, both in session order and in the learned orderings. */
-  function isFree(each: number): boolean {
-    const earlier = before[each] as number;
-    if (order !== "none" && earlier !== -1 && !store.isDone(earlier)) return false;
+  private isFree(each: number): boolean {
+    const { previousOfClient, store, learned } = this;
+    const earlier = previousOfClient[each] as number;
+    if (this.scheduling.order !== "none" && earlier !== -1 && !store.isDone(earlier)) return false;
     for (const first of learned.get(each)?.keys() ?? []) if (!store.isDone(first)) return false;
     return true;
   }
 
   /** Follows the wait-for edges until they form a cycle. */
-  function findCircle(): Wait[] {
+  private findDeadlock(): Wait[] {
     const waits: Wait[] = [];
     const places = new Map<number, number>();
-    let each = store.first();
+    let each = this.store.first();
     while (!places.has(each)) {
       places.set(each, waits.length);
-      const wait = waitOf(each);
+      const wait = this.waitOf(each);
       if (wait === null) return waits;
       waits.push(wait);
       each = wait.for;
@@ -162,55 +188,63 @@ export function schedule(
     return waits.slice(places.get(each));
   }
 
-  function waitOf(each: number): Wait | null {
-    const earlier = before[each] as number;
+  private waitOf(each: number): Wait | null {
+    const { begins, owners, kinds } = this.log;
+    const { previousOfClient, store, learned } = this;
+    const earlier = previousOfClient[each] as number;
     if (store.isWaiting(each)) {
-      if (order !== "none" && earlier !== -1 && !store.isDone(earlier)) return { for: earlier, option: null };
+      if (this.scheduling.order !== "none" && earlier !== -1 && !store.isDone(earlier))
+        return { for: earlier, option: null };
       for (const [other, isCertain] of learned.get(each) ?? []) {
         if (!store.isDone(other)) return { for: other, option: isCertain ? null : [each, other] };
       }
-      const first = firstToEnd(begins[each] as number);
+      const first = this.firstToEnd(begins[each] as number);
       if (first !== -1) return { for: first, option: null };
       // No version is overwritten before all its readers have run, so an absent version has not been written yet.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
-      const holder = moments === "two" ? store.holderFor(each) : -1;
+      const holder = this.scheduling.moments === "two" ? store.holderFor(each) : -1;
       if (holder !== -1) return { for: holder, option: [each, holder] };
     }
     const missed = store.missedVersion(each);
     if (missed === null) return null;
     const { version, reader } = missed;
     const isFirst =
-      version >= kinds.length || store.hasRead(each, version) || comesBefore(at(owners, version), each);
+      version >= kinds.length || store.hasRead(each, version) || this.comesBefore(at(owners, version), each);
     return { for: reader, option: isFirst ? null : [each, at(owners, version)] };
   }
 
   /** An unfinished transaction that ended more than `slack` before `begin`, or -1. */
-  function firstToEnd(begin: number): number {
+  private firstToEnd(begin: number): number {
+    const { store } = this;
     for (let each = store.first(); each !== -1; each = store.after(each)) {
-      if ((begins[each] as number) >= begin) return -1;
-      if ((ends[each] as number) + slack < begin) return each;
+      if ((this.log.begins[each] as number) >= begin) return -1;
+      if ((this.log.ends[each] as number) + this.scheduling.slack < begin) return each;
     }
     return -1;
   }
 
-  function comesBefore(one: number, other: number): boolean {
+  private comesBefore(one: number, other: number): boolean {
     return (
-      (ends[one] as number) + slack < (begins[other] as number) || (order !== "none" && before[other] === one)
+      (this.log.ends[one] as number) + this.scheduling.slack < (this.log.begins[other] as number) ||
+      (this.scheduling.order !== "none" && this.previousOfClient[other] === one)
     );
   }
+}
 
-  /** For each transaction, the previous completed transaction of its client, or -1. */
-  function clientOrder(): Int32Array {
-    const latest = new Int32Array(clientNames.length).fill(-1);
-    const found = new Int32Array(count).fill(-1);
-    for (const each of inOrder) {
-      const client = clients[each] as number;
-      found[each] = latest[client] as number;
-      if (ends[each] !== Number.POSITIVE_INFINITY) latest[client] = each;
-    }
-    return found;
+/** For each transaction, the previous completed transaction of its client, or -1. */
+function clientOrder(
+  { clientNames, clients, ends, count }: TransactionLog,
+  inOrder: readonly number[],
+): Int32Array {
+  const latest = new Int32Array(clientNames.length).fill(-1);
+  const found = new Int32Array(count).fill(-1);
+  for (const each of inOrder) {
+    const client = clients[each] as number;
+    found[each] = latest[client] as number;
+    if (ends[each] !== Number.POSITIVE_INFINITY) latest[client] = each;
   }
+  return found;
 }
 
 /** A deterministic hash of three integers, used as pseudo-random noise. */

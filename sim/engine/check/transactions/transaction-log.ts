@@ -57,27 +57,46 @@ export interface TransactionLogWriter {
 }
 
 export function createTransactionLog(initial: Data = null): TransactionLogWriter {
-  const results: ResultKind[] = [];
-  const clients: number[] = [];
-  const begins: number[] = [];
-  const ends: number[] = [];
-  const beginsUs: number[] = [];
-  const endsUs: number[] = [];
-  const lines: number[] = [];
-  const clientNames: string[] = [];
-  const clientNumbers = new Map<string, number>();
-  const partsFrom = createColumn();
-  const [kinds, keys, values, owners] = [createColumn(), createColumn(), createColumn(), createColumn()];
-  const keyNames: Data[] = [];
-  const keyNumbers = new Map<Data, number>();
-  const lists: (Column | undefined)[] = [];
-  const otherLists: Int32Array[] = [];
-  const otherListKeys: number[] = [];
-  const numbers = createValueNumbers();
-  const initialNumber = numbers.numberOf(initial);
-  push(partsFrom, 0);
+  const log = new GrowingLog(initial);
+  return { add: (operation, transaction) => log.add(operation, transaction), log };
+}
 
-  function keyNumber(key: Data): number {
+class GrowingLog implements TransactionLog {
+  readonly results: ResultKind[] = [];
+  readonly clients: number[] = [];
+  readonly begins: number[] = [];
+  readonly ends: number[] = [];
+  readonly beginsUs: number[] = [];
+  readonly endsUs: number[] = [];
+  readonly lines: number[] = [];
+  readonly clientNames: string[] = [];
+  readonly partsFrom = createColumn();
+  readonly kinds = createColumn();
+  readonly keys = createColumn();
+  readonly values = createColumn();
+  readonly owners = createColumn();
+  readonly keyNames: Data[] = [];
+  readonly lists: (Column | undefined)[] = [];
+  readonly otherLists: Int32Array[] = [];
+  readonly otherListKeys: number[] = [];
+  readonly numbers = createValueNumbers();
+  readonly initial: Data;
+  private readonly initialNumber: number;
+  private readonly clientNumbers = new Map<string, number>();
+  private readonly keyNumbers = new Map<Data, number>();
+
+  constructor(initial: Data) {
+    this.initial = initial;
+    this.initialNumber = this.numbers.numberOf(initial);
+    push(this.partsFrom, 0);
+  }
+
+  get count(): number {
+    return this.results.length;
+  }
+
+  private keyNumber(key: Data): number {
+    const { keyNumbers, keyNames, lists } = this;
     const name = typeof key === "object" && key !== null ? JSON.stringify(key) : key;
     const known = keyNumbers.get(name);
     if (known !== undefined) return known;
@@ -86,22 +105,24 @@ export function createTransactionLog(initial: Data = null): TransactionLogWriter
     return keyNames.push(key) - 1;
   }
 
-  function clientNumber(name: string): number {
+  private clientNumber(name: string): number {
+    const { clientNumbers, clientNames } = this;
     const known = clientNumbers.get(name);
     if (known !== undefined) return known;
     clientNumbers.set(name, clientNames.length);
     return clientNames.push(name) - 1;
   }
 
-  function addPart(kind: number, key: number, value: number): void {
-    push(kinds, kind);
-    push(keys, key);
-    push(values, value);
-    push(owners, results.length - 1);
+  private addPart(kind: number, key: number, value: number): void {
+    push(this.kinds, kind);
+    push(this.keys, key);
+    push(this.values, value);
+    push(this.owners, this.results.length - 1);
   }
 
-  function addList(key: number, list: readonly Data[]): void {
-    if (list.length === 0) return addPart(FOUND_NOTHING, key, 0);
+  private addList(key: number, list: readonly Data[]): void {
+    const { lists, numbers, otherListKeys, otherLists } = this;
+    if (list.length === 0) return this.addPart(FOUND_NOTHING, key, 0);
     const longest = (lists[key] ??= createColumn(8));
     const { length } = longest;
     for (let place = 0; place < list.length; place++) {
@@ -110,22 +131,24 @@ export function createTransactionLog(initial: Data = null): TransactionLogWriter
       else if (at(longest, place) !== value) {
         const other = Int32Array.from(list, (each) => numbers.numberOf(each));
         otherListKeys.push(key);
-        return addPart(FOUND_OTHER_LIST, key, otherLists.push(other) - 1);
+        return this.addPart(FOUND_OTHER_LIST, key, otherLists.push(other) - 1);
       }
     }
-    addPart(FOUND_LIST, key, list.length);
+    this.addPart(FOUND_LIST, key, list.length);
   }
 
-  function addValue(key: number, value: number): void {
-    if (value === initialNumber) addPart(FOUND_NOTHING, key, 0);
-    else addPart(FOUND_VALUE, key, value);
+  private addValue(key: number, value: number): void {
+    if (value === this.initialNumber) this.addPart(FOUND_NOTHING, key, 0);
+    else this.addPart(FOUND_VALUE, key, value);
   }
 
-  function add(operation: RecordedOperation, { group, parts }: TransactionValue): void {
+  add(operation: RecordedOperation, { group, parts }: TransactionValue): void {
+    const { results, clients, begins, ends, beginsUs, endsUs, lines, initial, numbers, partsFrom, kinds } =
+      this;
     const { result, process, callAt, returnAt, callUs, returnUs, line } = operation;
     const isByTime = operation.callAt === operation.returnAt && callUs !== undefined;
     results.push(result);
-    clients.push(clientNumber(group === null ? process : `${process} on ${JSON.stringify(group)}`));
+    clients.push(this.clientNumber(group === null ? process : `${process} on ${JSON.stringify(group)}`));
     begins.push(isByTime ? callUs : callAt);
     ends.push(
       result === "indeterminate"
@@ -143,48 +166,20 @@ export function createTransactionLog(initial: Data = null): TransactionLogWriter
     }
     lines.push(line);
     for (const { f, key: name, value } of parts) {
-      const key = keyNumber(group === null ? name : [group, name]);
+      const key = this.keyNumber(group === null ? name : [group, name]);
       if (f !== "read") {
         if (value === undefined) throw new HistoryProblem(line, `the ${f} has no value`);
         if (f === "write" && Array.isArray(value)) throw new HistoryProblem(line, WHOLE_LIST);
         if (f === "append" && initial !== null) throw new HistoryProblem(line, INITIAL_LIST);
-        addPart(f === "append" ? APPEND : WRITE, key, numbers.numberOf(value));
+        this.addPart(f === "append" ? APPEND : WRITE, key, numbers.numberOf(value));
       } else if (result === "ok" && value !== undefined) {
         // Reads are recorded only for successful transactions.
-        if (Array.isArray(value)) addList(key, value);
-        else addValue(key, numbers.numberOf(value));
+        if (Array.isArray(value)) this.addList(key, value);
+        else this.addValue(key, numbers.numberOf(value));
       }
     }
     push(partsFrom, kinds.length);
   }
-
-  return {
-    add,
-    log: {
-      get count() {
-        return results.length;
-      },
-      results,
-      clients,
-      begins,
-      ends,
-      beginsUs,
-      endsUs,
-      lines,
-      clientNames,
-      partsFrom,
-      kinds,
-      keys,
-      values,
-      owners,
-      keyNames,
-      lists,
-      otherLists,
-      otherListKeys,
-      numbers,
-      initial,
-    },
-  };
 }
 
 const WHOLE_LIST =

@@ -2,7 +2,7 @@ import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 import { countUpTo } from "../register/sorted-search.ts";
-import { pushTo } from "../../kernel/collections.ts";
+import { memoized, pushTo } from "../../kernel/collections.ts";
 import { type LogPart, type Message, readLogOperation } from "./read-log-operation.ts";
 import { createFindings, type Findings, type Guarantee } from "./workload.ts";
 
@@ -24,51 +24,16 @@ export function checkLogs(
   initial?: Data,
 ): ReturnType<Findings["report"]> {
   const findings = createFindings(ONE_LOG, ({ input, output }) => JSON.stringify(output ?? input));
-  const report = findings.forbid;
-  const logs = new Map<string, Log>();
-  const logOf = (key: string): Log => {
-    const log = logs.get(key) ?? {
-      senders: new Map(),
-      failedSenders: new Map(),
-      atOffset: new Map(),
-      placesOf: new Map(),
-      polledSomewhere: new Set(),
-    };
-    logs.set(key, log);
-    return log;
-  };
   const all = (initial ?? null) === null ? operations : [sentBefore(initial as Data), ...operations];
   const read = all.map((operation) => ({ operation, parts: readLogOperation(operation) }));
-  for (const { operation, parts } of read) {
-    for (const { key, value } of parts.flatMap((part) => (part.isSend ? part.messages : []))) {
-      const { senders, failedSenders } = logOf(key);
-      const text = canonicalText(value);
-      if (operation.result === "fail") failedSenders.set(text, operation);
-      else pushTo(senders, text, operation);
-    }
-  }
-  for (const { operation, parts } of read) {
-    for (const part of parts) for (const message of part.messages) place(operation, part, message);
-  }
-  const offsetsOf = new Map(
-    Array.from(logs, ([key, { atOffset }]) => [key, [...atOffset.keys()].sort((a, b) => a - b)]),
-  );
-  /** The last offset that each client sent and polled, by client and then by key. */
-  const positions = {
-    send: new Map<string, Map<string, Position>>(),
-    poll: new Map<string, Map<string, Position>>(),
-  };
   const names = new Set(operations.map(({ f }) => f));
   // A consumer that subscribes may be moved to another offset between any two polls.
   const keepsPosition = names.has("assign") && !names.has("subscribe");
-  for (const { operation, parts } of read) {
-    const { f, process, result } = operation;
-    if (!keepsPosition || result !== "ok" || f === "assign" || f === "crash") positions.poll.delete(process);
-    if (result !== "ok") continue;
-    checkOrder(operation, parts, "send");
-    checkOrder(operation, parts, "poll");
-  }
-  for (const [key, log] of logs) checkLost(key, log);
+  const checker = new LogChecker(findings);
+  checker.recordSenders(read);
+  checker.recordOffsets(read);
+  checker.checkClientOrder(read, keepsPosition);
+  checker.checkLosses();
   if (!read.some(({ parts }) => parts.some(({ isSend, messages }) => !isSend && messages.length > 0))) {
     findings.leaveUndecided("no poll returned a message");
   }
@@ -77,9 +42,83 @@ export function checkLogs(
     read.filter(({ operation, parts }) => operation.line > 0 && parts.length > 1).length,
   );
   return findings.report();
+}
 
-  function place(operation: RecordedOperation, { isSend }: LogPart, { key, offset, value }: Message): void {
-    const { senders, failedSenders, atOffset, placesOf, polledSomewhere } = logOf(key);
+interface LogOperation {
+  readonly operation: RecordedOperation;
+  readonly parts: readonly LogPart[];
+}
+
+/** Reconstructs the log of each key from the operations, and reports contradictions. Call its public methods in their order. */
+class LogChecker {
+  private readonly findings: Findings;
+  private readonly logs = new Map<string, Log>();
+  /** The known offsets of each key, in ascending order. */
+  private readonly offsetsOf = new Map<string, readonly number[]>();
+  /** The last offset that each client sent and polled, by client and then by key. */
+  private readonly positions = {
+    send: new Map<string, Map<string, Position>>(),
+    poll: new Map<string, Map<string, Position>>(),
+  };
+
+  constructor(findings: Findings) {
+    this.findings = findings;
+  }
+
+  recordSenders(operations: readonly LogOperation[]): void {
+    for (const { operation, parts } of operations) {
+      for (const { key, value } of parts.flatMap((part) => (part.isSend ? part.messages : []))) {
+        const { senders, failedSenders } = this.logOf(key);
+        const text = canonicalText(value);
+        if (operation.result === "fail") failedSenders.set(text, operation);
+        else pushTo(senders, text, operation);
+      }
+    }
+  }
+
+  recordOffsets(operations: readonly LogOperation[]): void {
+    for (const { operation, parts } of operations) {
+      for (const part of parts)
+        for (const message of part.messages) this.recordMessage(operation, part, message);
+    }
+    for (const [key, { atOffset }] of this.logs) {
+      const ascending = [...atOffset.keys()].sort((a, b) => a - b);
+      this.offsetsOf.set(key, ascending);
+    }
+  }
+
+  /** @param keepsPosition whether a client's poll must continue where its previous poll ended */
+  checkClientOrder(operations: readonly LogOperation[], keepsPosition: boolean): void {
+    for (const { operation, parts } of operations) {
+      const { f, process, result } = operation;
+      if (!keepsPosition || result !== "ok" || f === "assign" || f === "crash")
+        this.positions.poll.delete(process);
+      if (result !== "ok") continue;
+      this.checkOrder(operation, parts, "send");
+      this.checkOrder(operation, parts, "poll");
+    }
+  }
+
+  checkLosses(): void {
+    for (const [key, log] of this.logs) this.checkLost(key, log);
+  }
+
+  private logOf(key: string): Log {
+    return memoized(this.logs, key, () => ({
+      senders: new Map(),
+      failedSenders: new Map(),
+      atOffset: new Map(),
+      placesOf: new Map(),
+      polledSomewhere: new Set(),
+    }));
+  }
+
+  private recordMessage(
+    operation: RecordedOperation,
+    { isSend }: LogPart,
+    { key, offset, value }: Message,
+  ): void {
+    const { senders, failedSenders, atOffset, placesOf, polledSomewhere } = this.logOf(key);
     const text = canonicalText(value);
     const sent = senders.get(text) ?? [];
     if (!isSend) {
@@ -88,17 +127,18 @@ export function checkLogs(
       const found = `T1 polled ${text} from key ${key}`;
       if (sent.length > 0) {
         if (sent.every((sender) => sender === operation))
-          report("precommitted-read", `${found}, which it was sending itself`, [operation]);
+          this.findings.forbid("precommitted-read", `${found}, which it was sending itself`, [operation]);
       } else if (failed === undefined)
-        report("unexpected-message", `${found}, which nobody had sent`, [operation]);
-      else report("aborted-read", `${found}, but T2 had failed to send it`, [operation, failed]);
+        this.findings.forbid("unexpected-message", `${found}, which nobody had sent`, [operation]);
+      else
+        this.findings.forbid("aborted-read", `${found}, but T2 had failed to send it`, [operation, failed]);
     }
     if (offset === null) return;
     const there = atOffset.get(offset);
     if (there === undefined) atOffset.set(offset, { text, operation });
     else if (there.text !== text) {
       const summary = `offset ${offset} of key ${key} has ${there.text} for T1 and ${text} for T2`;
-      report("inconsistent-offsets", summary, [there.operation, operation]);
+      this.findings.forbid("inconsistent-offsets", summary, [there.operation, operation]);
     }
     const places = placesOf.get(text) ?? new Map<number, Place>();
     placesOf.set(text, places);
@@ -110,12 +150,13 @@ export function checkLogs(
     else if (known.offset === offset && operation.result === "ok") known.sender = operation;
     if (known.offset !== offset) {
       const summary = `${text} is in the log of key ${key} at offset ${known.offset} for T1, and at ${offset} for T2`;
-      report("duplicate", summary, [known.operation, operation]);
+      this.findings.forbid("duplicate", summary, [known.operation, operation]);
     }
   }
 
   /** Checks that a client's sends or polls advance through the log, and that its polls skip no message. */
-  function checkOrder(operation: RecordedOperation, parts: readonly LogPart[], f: "send" | "poll"): void {
+  private checkOrder(operation: RecordedOperation, parts: readonly LogPart[], f: "send" | "poll"): void {
+    const { positions, offsetsOf } = this;
     const latest = positions[f].get(operation.process) ?? new Map<string, Position>();
     positions[f].set(operation.process, latest);
     for (const { key, offset } of parts
@@ -129,15 +170,20 @@ export function checkLogs(
       const who = shown.length === 1 ? "T1" : "between T1 and T2 a client";
       const moved = `from offset ${before.offset} to ${offset} of key ${key}`;
       const offsets = offsetsOf.get(key) ?? [];
-      if (offset <= before.offset) report(`nonmonotonic-${f}`, `${who} went back ${moved}`, shown);
+      if (offset <= before.offset)
+        this.findings.forbid(`nonmonotonic-${f}`, `${who} went back ${moved}`, shown);
       else if (f === "poll" && (offsets[countUpTo(offsets, before.offset)] as number) < offset) {
-        report("poll-skip", `${who} went ${moved}, and skipped the messages between them`, shown);
+        this.findings.forbid(
+          "poll-skip",
+          `${who} went ${moved}, and skipped the messages between them`,
+          shown,
+        );
       }
     }
   }
 
   /** Reports acknowledged messages that nobody polled, although a higher offset was polled. */
-  function checkLost(key: string, { placesOf, polledSomewhere }: Log): void {
+  private checkLost(key: string, { placesOf, polledSomewhere }: Log): void {
     const placed = [...placesOf].flatMap(([text, places]) =>
       Array.from(places.values(), (each) => ({
         ...each,
@@ -152,11 +198,11 @@ export function checkLogs(
     for (const { text, offset, isPolled, sender } of placed) {
       if (isPolled || sender === undefined) continue;
       if (offset > highest) {
-        findings.count("acknowledged messages after the last one that was polled, which may be lost", 1);
+        this.findings.count("acknowledged messages after the last one that was polled, which may be lost", 1);
         continue;
       }
       const summary = `T1 sent ${text} to offset ${offset} of key ${key}; others polled up to offset ${highest}, and nobody got it`;
-      report("lost-write", summary, [sender]);
+      this.findings.forbid("lost-write", summary, [sender]);
     }
   }
 }

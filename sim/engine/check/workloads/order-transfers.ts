@@ -78,47 +78,84 @@ const STATES_KEPT = 100_000;
 const COST_KEPT = 400;
 const STATE_BYTES = 400;
 
-export function orderTransfers({ initial, transfers, reads }: Ledger, budget: OrderBudget): Ordering {
-  const certain = transfers
-    .filter(({ returnAt }) => returnAt < Infinity)
-    .sort((a, b) => a.returnAt - b.returnAt);
-  const optional = transfers.filter(({ returnAt }) => returnAt === Infinity);
-  const [openReads, openTransfers] = [createOpenFinder(reads), createOpenFinder(certain)];
-  const stateBytes = STATE_BYTES + 8 * (reads[0]?.balances.length ?? 0) + optional.length / 2;
-  const statesMax = (budget.bytesMax ?? SEARCH_BYTES_USUAL) / stateBytes;
-  const byCost = new Map<number, State[]>();
-  const seen = new Set<string>();
-  let [cheapest, waitingCount, steps, stuck, stuckSince] = [0, 0, 0, 0, 0];
-  let isComplete = true;
+export function orderTransfers(ledger: Ledger, budget: OrderBudget): Ordering {
+  return new TransferSearch(ledger).run(budget);
+}
 
-  const start = { first: 0, placed: [], read: -1, ended: 0, early: [], used: 0n, usedCount: 0, pickCount: 0 };
-  offer({ ...start, balances: initial, deferred: -1 });
-  while (waitingCount > 0) {
-    const state = byCost.get(cheapest)?.pop();
-    if (state === undefined) {
-      byCost.delete(cheapest++);
-      continue;
-    }
-    waitingCount--;
-    if (state.first === reads.length) return { kind: "found", stuck: reads.length };
-    if (state.first > stuck) [stuck, stuckSince] = [state.first, steps];
-    if (steps > budget.stepsMax || steps - stuckSince > budget.stallMax) return { kind: "unknown", stuck };
-    if (seen.size > STATES_KEPT && steps === stuckSince) dropExpensive();
-    if (Math.max(seen.size, waitingCount) > statesMax) return { kind: "unknown", stuck };
-    if (state.read === -1) chooseRead(state);
-    else if (state.deferred === -1) pickCertain(state);
-    else pickOptional(state);
+class TransferSearch {
+  private readonly ledger: Ledger;
+  /** The acknowledged transfers, in return order. */
+  private readonly certain: readonly Transfer[];
+  /** The indeterminate transfers, in call order. */
+  private readonly optional: readonly Transfer[];
+  private readonly openReads: OpenFinder;
+  private readonly openTransfers: OpenFinder;
+  /** The states that wait to be expanded, by their cost. */
+  private readonly byCost = new Map<number, State[]>();
+  private readonly seen = new Set<string>();
+  private cheapest = 0;
+  private waitingCount = 0;
+  private steps = 0;
+  /** False once states have been dropped, so that finding no order proves nothing. */
+  private isComplete = true;
+
+  constructor(ledger: Ledger) {
+    const { transfers, reads } = ledger;
+    this.ledger = ledger;
+    this.certain = transfers
+      .filter(({ returnAt }) => returnAt < Infinity)
+      .sort((a, b) => a.returnAt - b.returnAt);
+    this.optional = transfers.filter(({ returnAt }) => returnAt === Infinity);
+    this.openReads = createOpenFinder(reads);
+    this.openTransfers = createOpenFinder(this.certain);
   }
-  return { kind: isComplete ? "none" : "unknown", stuck };
 
-  function offer(offered: State): void {
-    steps++;
-    const wrongCount = wrongAccounts(offered).length;
+  run({ stepsMax, stallMax, bytesMax }: OrderBudget): Ordering {
+    const { byCost, seen } = this;
+    const { initial, reads } = this.ledger;
+    const stateBytes = STATE_BYTES + 8 * (reads[0]?.balances.length ?? 0) + this.optional.length / 2;
+    const statesMax = (bytesMax ?? SEARCH_BYTES_USUAL) / stateBytes;
+    let [stuck, stuckSince] = [0, 0];
+    const start = {
+      first: 0,
+      placed: [],
+      read: -1,
+      ended: 0,
+      early: [],
+      used: 0n,
+      usedCount: 0,
+      pickCount: 0,
+    };
+    this.offer({ ...start, balances: initial, deferred: -1 });
+    while (this.waitingCount > 0) {
+      const state = byCost.get(this.cheapest)?.pop();
+      if (state === undefined) {
+        byCost.delete(this.cheapest++);
+        continue;
+      }
+      this.waitingCount--;
+      const { steps } = this;
+      if (state.first === reads.length) return { kind: "found", stuck: reads.length };
+      if (state.first > stuck) [stuck, stuckSince] = [state.first, steps];
+      if (steps > stepsMax || steps - stuckSince > stallMax) return { kind: "unknown", stuck };
+      if (seen.size > STATES_KEPT && steps === stuckSince) this.dropExpensive();
+      if (Math.max(seen.size, this.waitingCount) > statesMax) return { kind: "unknown", stuck };
+      if (state.read === -1) this.chooseRead(state);
+      else if (state.deferred === -1) this.pickCertain(state);
+      else this.pickOptional(state);
+    }
+    return { kind: this.isComplete ? "none" : "unknown", stuck };
+  }
+
+  private offer(offered: State): void {
+    const { seen, byCost } = this;
+    this.steps++;
+    const wrongCount = this.wrongAccounts(offered).length;
     const isMatched = offered.read !== -1 && offered.balances !== null && wrongCount === 0;
-    const state = isMatched ? withReadPlaced(offered) : offered;
+    const state = isMatched ? this.withReadPlaced(offered) : offered;
     const { first, placed, read, ended, early, used, usedCount, pickCount, balances, deferred } = state;
     // With unknown initial balances, the same transfers can lead to different balances, so the key must include them.
-    const origin = initial === null ? balances?.join() : "";
+    const origin = this.ledger.initial === null ? balances?.join() : "";
     const key = `${first} ${placed.join()} ${read} ${ended} ${early.join()} ${used.toString(32)} ${deferred} ${origin}`;
     if (seen.has(key)) return;
     seen.add(key);
@@ -128,78 +165,83 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
       COST.wrongBalance * wrongCount +
       COST.indeterminate * (usedCount + Number(deferred !== -1));
     pushTo(byCost, cost, state);
-    cheapest = Math.min(cheapest, cost);
-    waitingCount++;
+    this.cheapest = Math.min(this.cheapest, cost);
+    this.waitingCount++;
   }
 
-  function dropExpensive(): void {
+  private dropExpensive(): void {
+    const { seen, byCost } = this;
     seen.clear();
     for (const [cost, states] of byCost) {
-      if (cost <= cheapest + COST_KEPT) continue;
+      if (cost <= this.cheapest + COST_KEPT) continue;
       byCost.delete(cost);
-      waitingCount -= states.length;
-      isComplete = false;
+      this.waitingCount -= states.length;
+      this.isComplete = false;
     }
   }
 
   /** The return of the first unordered read. No operation called after it can be ordered next. */
-  function horizon({ first }: State): number {
-    return (reads[first] as Read).returnAt;
+  private horizon({ first }: State): number {
+    return (this.ledger.reads[first] as Read).returnAt;
   }
 
-  function wrongAccounts({ read, balances }: State): number[] {
+  private wrongAccounts({ read, balances }: State): number[] {
     const wrong: number[] = [];
     if (read === -1 || balances === null) return wrong;
-    const wanted = (reads[read] as Read).balances;
+    const wanted = (this.ledger.reads[read] as Read).balances;
     for (let account = 0; account < wanted.length; account++) {
       if (balances[account] !== wanted[account]) wrong.push(account);
     }
     return wrong;
   }
 
-  function chooseRead(state: State): void {
-    const choices = openReads(state.first, horizon(state))
+  private chooseRead(state: State): void {
+    const choices = this.openReads(state.first, this.horizon(state))
       .filter((read) => !state.placed.includes(read))
-      .map((read) => advanced({ ...state, read }, (reads[read] as Read).callAt));
+      .map((read) => this.advanced({ ...state, read }, (this.ledger.reads[read] as Read).callAt));
     // A read that matches the current balances can always go first, so the other choices need not be tried.
     const free = choices.find(
       (each) =>
-        each.balances !== null && each.balances === state.balances && wrongAccounts(each).length === 0,
+        each.balances !== null && each.balances === state.balances && this.wrongAccounts(each).length === 0,
     );
-    for (const choice of free === undefined ? choices.reverse() : [free]) offer(choice);
+    for (const choice of free === undefined ? choices.reverse() : [free]) this.offer(choice);
   }
 
-  function pickCertain(state: State): void {
-    const open = openTransfers(state.ended, horizon(state)).filter((index) => !state.early.includes(index));
+  private pickCertain(state: State): void {
+    const { openTransfers, certain, optional } = this;
+    const open = openTransfers(state.ended, this.horizon(state)).filter(
+      (index) => !state.early.includes(index),
+    );
     let picks = open;
-    if (state.balances === null) offer(withReadPlaced(state));
+    if (state.balances === null) this.offer(this.withReadPlaced(state));
     else {
-      const choices = wrongAccounts(state).map((account) => ({
+      const choices = this.wrongAccounts(state).map((account) => ({
         account,
-        helping: open.filter((index) => helps(certain[index] as Transfer, state, account)),
+        helping: open.filter((index) => this.helps(certain[index] as Transfer, state, account)),
       }));
       const { account, helping } = choices.reduce((a, b) => (b.helping.length < a.helping.length ? b : a));
-      if ((optional[0]?.callAt ?? Infinity) < horizon(state)) offer({ ...state, deferred: account });
+      if ((optional[0]?.callAt ?? Infinity) < this.horizon(state))
+        this.offer({ ...state, deferred: account });
       picks = helping;
     }
     for (const index of picks.reverse()) {
       const early = [...state.early, index].sort((a, b) => a - b);
-      offer(withTransfer({ ...state, early }, certain[index] as Transfer));
+      this.offer(this.withTransfer({ ...state, early }, certain[index] as Transfer));
     }
   }
 
-  function pickOptional(state: State): void {
+  private pickOptional(state: State): void {
     const tried = new Set<string>();
-    for (const [index, transfer] of optional.entries()) {
-      if (transfer.callAt >= horizon(state)) break;
-      if (!helps(transfer, state, state.deferred)) continue;
+    for (const [index, transfer] of this.optional.entries()) {
+      if (transfer.callAt >= this.horizon(state)) break;
+      if (!this.helps(transfer, state, state.deferred)) continue;
       const bit = 1n << BigInt(index);
       // Among equal transfers only the earliest is tried, since it can replace any later one.
       const kind = `${transfer.from} ${transfer.to} ${transfer.amount}`;
       if ((state.used & bit) !== 0n || tried.has(kind)) continue;
       tried.add(kind);
-      offer(
-        withTransfer(
+      this.offer(
+        this.withTransfer(
           { ...state, used: state.used | bit, usedCount: state.usedCount + 1, deferred: -1 },
           transfer,
         ),
@@ -207,18 +249,20 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     }
   }
 
-  function helps({ from, to }: Transfer, { read, balances }: State, account: number): boolean {
-    const isShort = (balances?.[account] as number) < ((reads[read] as Read).balances[account] as number);
+  private helps({ from, to }: Transfer, { read, balances }: State, account: number): boolean {
+    const isShort =
+      (balances?.[account] as number) < ((this.ledger.reads[read] as Read).balances[account] as number);
     return account === (isShort ? to : from);
   }
 
-  function withTransfer(state: State, transfer: Transfer): State {
+  private withTransfer(state: State, transfer: Transfer): State {
     const balances = state.balances === null ? null : apply([...state.balances], transfer);
-    return advanced({ ...state, balances, pickCount: state.pickCount + 1 }, transfer.callAt);
+    return this.advanced({ ...state, balances, pickCount: state.pickCount + 1 }, transfer.callAt);
   }
 
   /** Applies the acknowledged transfers that had ended before `at`. */
-  function advanced(state: State, at: number): State {
+  private advanced(state: State, at: number): State {
+    const { certain } = this;
     let { ended, balances } = state;
     for (; (certain[ended]?.returnAt ?? Infinity) < at; ended++) {
       if (balances === null || state.early.includes(ended)) continue;
@@ -231,7 +275,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
     return { ...state, ended, balances, early: state.early.filter((index) => index >= ended) };
   }
 
-  function withReadPlaced(state: State): State {
+  private withReadPlaced(state: State): State {
     const placed = [...state.placed, state.read].sort((a, b) => a - b);
     let { first } = state;
     for (; placed[0] === first; first++) placed.shift();
@@ -241,7 +285,7 @@ export function orderTransfers({ initial, transfers, reads }: Ledger, budget: Or
       placed,
       read: -1,
       pickCount: 0,
-      balances: (reads[state.read] as Read).balances,
+      balances: (this.ledger.reads[state.read] as Read).balances,
     };
   }
 }
@@ -252,8 +296,10 @@ function apply(balances: number[], { from, to, amount }: Transfer): number[] {
   return balances;
 }
 
-/** Creates a function that lists the intervals from an index on that begin before a time, without scanning all the others. */
-function createOpenFinder(intervals: readonly Interval[]): (from: number, before: number) => number[] {
+/** Lists the intervals from an index on that begin before a time, without scanning all the others. */
+type OpenFinder = (from: number, before: number) => number[];
+
+function createOpenFinder(intervals: readonly Interval[]): OpenFinder {
   const callAt = (index: number): number => (intervals[index] as Interval).callAt;
   /** For each interval, the index of the next one that begins earlier. */
   const earlier = new Int32Array(intervals.length);

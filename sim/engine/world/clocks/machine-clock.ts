@@ -63,6 +63,21 @@ class MachineTimer implements RingLink {
     this.fire = fire;
     this.scheduled = null;
   }
+
+  /** Inserts this timer into a circular list, just before `next`. */
+  linkBefore(next: RingLink): void {
+    this.before = next.before;
+    this.after = next;
+    next.before.after = this;
+    next.before = this;
+  }
+
+  unlink(): void {
+    this.before.after = this.after;
+    this.after.before = this.before;
+    this.before = this;
+    this.after = this;
+  }
 }
 
 /**
@@ -109,38 +124,20 @@ export function createMachineTimers(
     return isStill(us) ? stillFromUs + STILL_US : us;
   }
 
-  /**
-   * The tie-breaker for a due time. One machine's timers then fire in the order in which they were set, and machines in random
-   * order.
-   */
-  function tieAt(us: number): number {
-    return mixInt(lane, us);
-  }
-
   function arm(timer: MachineTimer): void {
     // The timers of an incarnation that has ended never fire.
     if (!owner.isAlive) {
       owner.countGhost();
       return;
     }
-    timer.before = waiting.before;
-    timer.after = waiting;
-    waiting.before.after = timer;
-    waiting.before = timer;
+    timer.linkBefore(waiting);
     const us = dueUs(timer);
     const cause = kernel.cause.afterTimer(lane);
-    timer.scheduled = kernel.schedule(us, tieAt(us), lane, cause, timer.fire);
-  }
-
-  function unlink(timer: MachineTimer): void {
-    timer.before.after = timer.after;
-    timer.after.before = timer.before;
-    timer.before = timer;
-    timer.after = timer;
+    timer.scheduled = kernel.schedule(us, tieAt(lane, us), lane, cause, timer.fire);
   }
 
   function fire(timer: MachineTimer, ring: () => void): void {
-    unlink(timer);
+    timer.unlink();
     if (processor.isFree) ring();
     else timer.scheduled = processor.enter(ring) ?? timer.scheduled;
   }
@@ -151,7 +148,7 @@ export function createMachineTimers(
     for (let link = waiting.after; link !== waiting; link = link.after) {
       const timer = link as MachineTimer;
       const us = dueUs(timer);
-      kernel.reschedule(timer.scheduled as Scheduled, us, tieAt(us));
+      kernel.reschedule(timer.scheduled as Scheduled, us, tieAt(lane, us));
     }
   }
 
@@ -177,10 +174,15 @@ export function createMachineTimers(
       arm(timer);
     },
     stop(timer) {
-      unlink(timer);
+      timer.unlink();
       if (timer.scheduled !== null) processor.cancel(timer.scheduled);
     },
   };
+}
+
+/** The tie-breaker for a due time. One machine's timers fire in the order in which they were set, and machines in random order. */
+function tieAt(lane: number, us: number): number {
+  return mixInt(lane, us);
 }
 
 /**

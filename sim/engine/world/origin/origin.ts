@@ -2,8 +2,8 @@
 import type { Cause } from "../../kernel/cause.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
-import { latencySampler } from "../network/latency.ts";
-import { createFullTraffic, type OriginSampling } from "./full-traffic.ts";
+import { type LatencySampler, latencySampler } from "../network/latency.ts";
+import { createFullTraffic, type FullTraffic, type OriginSampling } from "./full-traffic.ts";
 import type { OriginSettings } from "./origin-settings.ts";
 
 export type OriginFailure = "origin-overloaded" | "origin-down";
@@ -65,52 +65,116 @@ export function createOrigin(
   draw: Draw,
   sampling?: OriginSampling,
 ): Origin {
-  const traffic = sampling && createFullTraffic(settings, sampling, draw);
-  let poll: Scheduled | null = null;
-  const { concurrency, queueMax = Infinity, abandoned } = settings;
-  const serviceMs = latencySampler(settings.serviceTime);
-  const running = new Set<Job>();
-  const queued = new Set<Job>();
-  // A set's iterator also sees later additions. Keeping it avoids a scan over deleted entries for each query.
-  const oldest = queued.values();
-  const impairments = new Map<object, Impairment>();
-  const arrivalsUs: number[] = [];
-  const waits: QueueWait[] = [];
-  let slowdown = 1;
-  let isDown = false;
+  return new SimulatedOrigin(kernel, settings, draw, sampling);
+}
 
-  function end({ query }: Job, failure: OriginFailure | null): void {
+class SimulatedOrigin implements Origin {
+  readonly arrivalsUs: number[] = [];
+  readonly waits: QueueWait[] = [];
+  private readonly kernel: Kernel;
+  private readonly settings: OriginSettings;
+  private readonly draw: Draw;
+  private readonly samplingFactor: number;
+  /** The unsampled traffic that the queries of a sampled run compete with. */
+  private readonly traffic: FullTraffic | undefined;
+  private readonly serviceMs: LatencySampler;
+  private readonly running = new Set<Job>();
+  private readonly queued = new Set<Job>();
+  // A set's iterator also sees later additions. Keeping it avoids a scan over deleted entries for each query.
+  private readonly oldest = this.queued.values();
+  private readonly impairments = new Map<object, Impairment>();
+  private poll: Scheduled | null = null;
+  private slowdown = 1;
+  private isDown = false;
+
+  constructor(kernel: Kernel, settings: OriginSettings, draw: Draw, sampling: OriginSampling | undefined) {
+    this.kernel = kernel;
+    this.settings = settings;
+    this.draw = draw;
+    this.samplingFactor = sampling?.factor ?? 1;
+    this.traffic = sampling && createFullTraffic(settings, sampling, draw);
+    this.serviceMs = latencySampler(settings.serviceTime);
+  }
+
+  submit(query: Query): () => void {
+    const { kernel, traffic, running, queued } = this;
+    const { concurrency, queueMax = Infinity } = this.settings;
+    const weight = query.weight ?? this.samplingFactor;
+    for (let copy = 0; copy < weight; copy++) this.arrivalsUs.push(kernel.nowUs);
+    traffic?.note(kernel.nowUs, weight, query.patienceUs);
+    const queue = traffic?.queueAt(kernel.nowUs);
+    if (kernel.isTracing) kernel.trace("origin.query", null, { id: query.id, queued: queued.size });
+    const leftUs = 1000 * this.serviceMs(this.draw.at(query.id).uniform("service"));
+    const wait = { fromUs: kernel.nowUs, untilUs: Infinity, isRejected: false };
+    this.waits.push(wait);
+    const job: Job = {
+      query,
+      wait,
+      cause: kernel.cause,
+      position: queue?.enteredCount ?? 0,
+      leftUs,
+      sinceUs: 0,
+      end: null,
+    };
+    if (this.isDown) this.fail(job, "origin-down");
+    else if (queue?.isFull() ?? running.size + queued.size >= concurrency + queueMax)
+      this.fail(job, "origin-overloaded");
+    else queued.add(job);
+    this.startQueued();
+    return () => this.abandon(job);
+  }
+
+  impose(fault: object, impairment: Impairment): void {
+    this.impairments.set(fault, impairment);
+    this.applyImpairments();
+  }
+
+  lift(fault: object): void {
+    if (this.impairments.delete(fault)) this.applyImpairments();
+  }
+
+  levels(): { readonly running: number; readonly queued: number } {
+    const { kernel, traffic, running, queued } = this;
+    return traffic?.queueAt(kernel.nowUs).levels() ?? { running: running.size, queued: queued.size };
+  }
+
+  private end({ query }: Job, failure: OriginFailure | null): void {
+    const { kernel } = this;
     if (kernel.isTracing) kernel.trace("origin.response", null, { id: query.id, failure });
     query.onEnd(failure);
   }
 
-  function fail(job: Job, failure: OriginFailure): void {
+  private fail(job: Job, failure: OriginFailure): void {
+    const { kernel } = this;
     job.wait.untilUs = Math.min(job.wait.untilUs, kernel.nowUs);
     job.wait.isRejected = failure === "origin-overloaded";
-    kernel.schedule(kernel.nowUs, job.cause.hash, WORLD_LANE, job.cause, () => end(job, failure));
+    kernel.schedule(kernel.nowUs, job.cause.hash, WORLD_LANE, job.cause, () => this.end(job, failure));
   }
 
-  function resume(job: Job): void {
+  private resume(job: Job): void {
+    const { kernel, running } = this;
     job.sinceUs = kernel.nowUs;
-    if (slowdown === Infinity) return;
-    const endUs = kernel.nowUs + Math.round(job.leftUs * slowdown);
+    if (this.slowdown === Infinity) return;
+    const endUs = kernel.nowUs + Math.round(job.leftUs * this.slowdown);
     // Use the lowest tie, so that a worker that finishes now is free for a query that arrives now.
     job.end = kernel.schedule(endUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, job.cause, () => {
       running.delete(job);
-      end(job, null);
-      startQueued();
+      this.end(job, null);
+      this.startQueued();
     });
   }
 
-  function suspend(job: Job): void {
+  private suspend(job: Job): void {
+    const { kernel } = this;
     if (job.end !== null) kernel.cancel(job.end);
     job.end = null;
-    job.leftUs -= (kernel.nowUs - job.sinceUs) / slowdown;
+    job.leftUs -= (kernel.nowUs - job.sinceUs) / this.slowdown;
   }
 
   /** Whether the oldest waiting query gets a worker now. If it waits behind the full traffic, this schedules the next check. */
-  function hasWorker(): boolean {
-    if (traffic === undefined) return running.size < concurrency;
+  private hasWorker(): boolean {
+    const { traffic, running, kernel, queued } = this;
+    if (traffic === undefined) return running.size < this.settings.concurrency;
     const { nowUs } = kernel;
     const queue = traffic.queueAt(nowUs);
     const { position, wait, cause } = queued.values().next().value as Job;
@@ -119,83 +183,47 @@ export function createOrigin(
       POLL_US_MAX,
       Math.max(queue.nextEndUs() - nowUs, LATENESS_SHARE * (nowUs - wait.fromUs)),
     );
-    if (poll !== null) kernel.cancel(poll);
-    poll = kernel.schedule(nowUs + Math.ceil(delayUs), 0, WORLD_LANE, cause, () => {
-      poll = null;
-      startQueued();
+    if (this.poll !== null) kernel.cancel(this.poll);
+    this.poll = kernel.schedule(nowUs + Math.ceil(delayUs), 0, WORLD_LANE, cause, () => {
+      this.poll = null;
+      this.startQueued();
     });
     return false;
   }
 
-  function startQueued(): void {
-    while (queued.size > 0 && hasWorker()) {
-      const job = oldest.next().value as Job;
-      queued.delete(job);
-      running.add(job);
-      job.wait.untilUs = kernel.nowUs;
+  private startQueued(): void {
+    while (this.queued.size > 0 && this.hasWorker()) {
+      const job = this.oldest.next().value as Job;
+      this.queued.delete(job);
+      this.running.add(job);
+      job.wait.untilUs = this.kernel.nowUs;
       job.query.onStart?.();
-      resume(job);
+      this.resume(job);
     }
   }
 
-  function abandon(job: Job): void {
-    if (abandoned !== "finish" && queued.delete(job)) job.wait.untilUs = kernel.nowUs;
-    if (abandoned !== "cancel" || !running.delete(job)) return;
-    suspend(job);
-    startQueued();
+  private abandon(job: Job): void {
+    const { abandoned } = this.settings;
+    if (abandoned !== "finish" && this.queued.delete(job)) job.wait.untilUs = this.kernel.nowUs;
+    if (abandoned !== "cancel" || !this.running.delete(job)) return;
+    this.suspend(job);
+    this.startQueued();
   }
 
-  function applyImpairments(): void {
-    for (const job of running) suspend(job);
+  private applyImpairments(): void {
+    const { running, impairments, traffic, kernel, queued } = this;
+    for (const job of running) this.suspend(job);
     const all = [...impairments.values()];
-    isDown = all.includes("down");
-    slowdown = all.filter((each) => each !== "down").reduce((product, factor) => product * factor, 1);
+    this.isDown = all.includes("down");
+    this.slowdown = all.filter((each) => each !== "down").reduce((product, factor) => product * factor, 1);
     const queue = traffic?.queueAt(kernel.nowUs);
-    queue?.setSlowdown(slowdown);
-    queue?.setDown(isDown);
-    if (isDown) {
-      for (const job of [...running, ...queued]) fail(job, "origin-down");
+    queue?.setSlowdown(this.slowdown);
+    queue?.setDown(this.isDown);
+    if (this.isDown) {
+      for (const job of [...running, ...queued]) this.fail(job, "origin-down");
       running.clear();
       queued.clear();
     }
-    for (const job of running) resume(job);
+    for (const job of running) this.resume(job);
   }
-
-  return {
-    submit(query) {
-      const weight = query.weight ?? sampling?.factor ?? 1;
-      for (let copy = 0; copy < weight; copy++) arrivalsUs.push(kernel.nowUs);
-      traffic?.note(kernel.nowUs, weight, query.patienceUs);
-      const queue = traffic?.queueAt(kernel.nowUs);
-      if (kernel.isTracing) kernel.trace("origin.query", null, { id: query.id, queued: queued.size });
-      const leftUs = 1000 * serviceMs(draw.at(query.id).uniform("service"));
-      const wait = { fromUs: kernel.nowUs, untilUs: Infinity, isRejected: false };
-      waits.push(wait);
-      const job: Job = {
-        query,
-        wait,
-        cause: kernel.cause,
-        position: queue?.enteredCount ?? 0,
-        leftUs,
-        sinceUs: 0,
-        end: null,
-      };
-      if (isDown) fail(job, "origin-down");
-      else if (queue?.isFull() ?? running.size + queued.size >= concurrency + queueMax)
-        fail(job, "origin-overloaded");
-      else queued.add(job);
-      startQueued();
-      return () => abandon(job);
-    },
-    impose(fault, impairment) {
-      impairments.set(fault, impairment);
-      applyImpairments();
-    },
-    lift(fault) {
-      if (impairments.delete(fault)) applyImpairments();
-    },
-    arrivalsUs,
-    waits,
-    levels: () => traffic?.queueAt(kernel.nowUs).levels() ?? { running: running.size, queued: queued.size },
-  };
 }
