@@ -124,7 +124,7 @@ export function toChecked(
   remarks: Remarks,
   options: CheckBytesOptions,
 ): CheckedHistory {
-  const { asideCount, strangeNames } = remarks;
+  const { nemesisEventCount, ignoredFields } = remarks;
   const automaton = model.start(options.initial);
   const isEmpty = report.verdict === "linearizable" && !report.hasAnswers;
   return {
@@ -138,12 +138,12 @@ export function toChecked(
       keys,
       order: format.isTimed === true ? "times" : (options.order ?? "lines"),
       initial: automaton.describe(automaton.initial),
-      nemesisEventCount: asideCount,
+      nemesisEventCount,
       ...reading,
     },
     notes: [
       ...notes,
-      ...strangeNotes([...strangeNames]),
+      ...ignoredFieldNotes([...ignoredFields]),
       ...(isEmpty ? [NOTHING_READ] : []),
       ...(report.verdict === "linearizable" ? leniencyNotes(report, options) : []),
     ],
@@ -163,7 +163,7 @@ function leniencyNotes({ hasTtls }: HistoryReport, { misses = "strict" }: CheckB
 const NAMES_SHOWN_MAX = 8;
 
 /** Returns a note that lists the ignored fields, if there are any. */
-export function strangeNotes(names: readonly string[]): string[] {
+export function ignoredFieldNotes(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   const more = names.length > NAMES_SHOWN_MAX ? ", ..." : "";
   return [

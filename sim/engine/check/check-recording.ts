@@ -1,6 +1,6 @@
 import type { Loaded } from "../plan/load/load-problem.ts";
 import { type CheckedHistory, checkRead, NOTHING_READ, NOTHING_SUCCEEDED } from "./check-bytes.ts";
-import { checkSeveral, checkWorkload } from "./check-several.ts";
+import { checkMultiObject, checkWorkload } from "./check-several.ts";
 import { nameOfExpectation } from "./expectation.ts";
 import { findKind } from "./find-kind.ts";
 import { HistoryProblem, toProblems } from "./formats/history-problem.ts";
@@ -36,7 +36,7 @@ export async function checkRecording(
     const isNamed = options.model !== undefined && kind !== "transactions";
     const isEventualSet = kind === "written-values" && options.expect === "eventual";
     if (kind !== "objects" && !isNamed && !isEventualSet) {
-      return { ok: true, value: await checkSeveral(kind, opened, options) };
+      return { ok: true, value: await checkMultiObject(kind, opened, options) };
     }
     if (spill === null) return await checkHeld(opened, file, options);
     if (options.expect === "eventual") {

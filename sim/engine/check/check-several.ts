@@ -1,5 +1,5 @@
 import type { CheckedRecording, CheckRecordingOptions, RecordedReport } from "./checked-recording.ts";
-import { NOTHING_READ, NOTHING_SUCCEEDED, strangeNotes } from "./check-bytes.ts";
+import { NOTHING_READ, NOTHING_SUCCEEDED, ignoredFieldNotes } from "./check-bytes.ts";
 import { byObject } from "./check-history.ts";
 import type { Drawing } from "./drawing.ts";
 import { nameOfExpectation } from "./expectation.ts";
@@ -31,7 +31,7 @@ import { checkLogs } from "./workloads/check-logs.ts";
 import { logWrittenValues } from "./workloads/log-written-values.ts";
 import { createFindings, type Workload } from "./workloads/workload.ts";
 
-type SeveralKind = Exclude<HistoryKind, "objects">;
+type MultiObjectKind = Exclude<HistoryKind, "objects">;
 
 interface Found {
   readonly transactions: TransactionReport;
@@ -54,7 +54,7 @@ const KEY_NOTE =
 const UNSEEN_NOTE =
   "the history has no writes: each value that was read counts as written by a transaction of its own.";
 
-const KINDS: Readonly<Record<SeveralKind, { readonly name: string; readonly flags: readonly Flag[] }>> = {
+const KINDS: Readonly<Record<MultiObjectKind, { readonly name: string; readonly flags: readonly Flag[] }>> = {
   transactions: { name: "transactions", flags: ["--initial", "--steps"] },
   accounts: {
     name: "accounts, whose balances must add up",
@@ -72,8 +72,8 @@ const KINDS: Readonly<Record<SeveralKind, { readonly name: string; readonly flag
  *
  * @throws HistoryProblem
  */
-export async function checkSeveral(
-  kind: SeveralKind,
+export async function checkMultiObject(
+  kind: MultiObjectKind,
   opened: OpenedHistory,
   options: CheckRecordingOptions,
 ): Promise<CheckedRecording> {
@@ -132,7 +132,7 @@ function levelOf({ expect = strictSerializable }: CheckRecordingOptions): Isolat
 
 function toRecording(
   checked: Checked,
-  { name, flags }: (typeof KINDS)[SeveralKind],
+  { name, flags }: (typeof KINDS)[MultiObjectKind],
   format: HistoryFormat,
   remarks: Remarks,
   options: CheckRecordingOptions,
@@ -150,7 +150,7 @@ function toRecording(
       keys: "fields",
       order: format.isTimed === true ? "times" : (options.order ?? "lines"),
       initial: shownData(options.initial ?? null),
-      nemesisEventCount: remarks.asideCount,
+      nemesisEventCount: remarks.nemesisEventCount,
     },
     notes: [...checked.notes, ...remarkNotes(remarks), ...unusedOptionNotes(options, flags)],
     transactions,
@@ -166,9 +166,9 @@ function withoutSuccess(report: TransactionReport): TransactionReport {
   return { ...report, levels, undecided: NOTHING_SUCCEEDED };
 }
 
-function remarkNotes({ uncalledCount, strangeNames }: Remarks): string[] {
+function remarkNotes({ uncalledCount, ignoredFields }: Remarks): string[] {
   return [
-    ...strangeNotes([...strangeNames]),
+    ...ignoredFieldNotes([...ignoredFields]),
     ...(uncalledCount === 0
       ? []
       : [
@@ -221,7 +221,7 @@ async function checkStream(
 }
 
 async function checkAll(
-  kind: Exclude<SeveralKind, "transactions">,
+  kind: Exclude<MultiObjectKind, "transactions">,
   { chosen, text }: OpenedHistory,
   options: CheckRecordingOptions,
   remarks: Remarks,

@@ -24,7 +24,7 @@ export interface Spill {
 }
 
 /** Facts about the whole history, collected while it is split into parts. */
-interface Dealt extends Pick<Reading, "clientCount" | "keys"> {
+interface SplitSummary extends Pick<Reading, "clientCount" | "keys"> {
   readonly clockSkewMs: number | undefined;
   readonly hasTimes: boolean;
   readonly guess: ModelGuess;
@@ -35,18 +35,18 @@ interface Dealt extends Pick<Reading, "clientCount" | "keys"> {
  *
  * @throws HistoryProblem
  */
-export async function dealOut(
+export async function splitByKey(
   format: HistoryFormat,
   text: AsyncIterable<string>,
   spill: Spill,
   { order, keys: givenKeys, model }: CheckBytesOptions,
   remarks: Remarks,
-): Promise<Dealt> {
+): Promise<SplitSummary> {
   const sizes = Array.from({ length: spill.partCount }, () => 0);
   /** One model guess for the operations as written, and one in case their values turn out to be [key, value] pairs. */
   const guesses = { plain: createModelGuess(), keyed: createModelGuess() };
   const keyNotes = createKeyNotes();
-  const refuseOverlap = createOverlapCheck();
+  const checkOverlap = createOverlapCheck();
   const clients = new Set<string>();
   const mayHavePairs = givenKeys !== "none";
   let clockSkewMs: number | undefined;
@@ -62,7 +62,7 @@ export async function dealOut(
     }
     const { key, line, process, callUs } = item;
     if (firstLine === 0) firstLine = line;
-    if (format.name === "jsonl") refuseOverlap(item);
+    if (format.name === "jsonl") checkOverlap(item);
     if (key === null) isLackingKeys = true;
     else hasKeys = true;
     if (callUs === undefined) hasTimes = false;

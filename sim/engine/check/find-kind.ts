@@ -1,4 +1,4 @@
-import { isStrange } from "./formats/bystanders.ts";
+import { mayBeNemesis } from "./formats/bystanders.ts";
 import { isNumeric } from "./formats/exact-number.ts";
 import { HistoryProblem } from "./formats/history-problem.ts";
 import type { HistoryFormat } from "./formats/history-format.ts";
@@ -57,7 +57,7 @@ async function kindOf(
       const isKeyed = isPair(input) && (output === null || isPair(output));
       if (isTransaction(input) || isTransaction(output)) return "transactions";
       if (isLogValue(input) || isLogValue(output)) return "logs";
-      if (!isStrange(item, undefined)) names.add(f);
+      if (!mayBeNemesis(item, undefined)) names.add(f);
       if (f === "transfer" && isTransfer(isKeyed ? input[1] : input)) return "accounts";
       if (f === "read" && isBalances(output)) hasBalances = true;
       if (f === "read" && isNumeric(isKeyed && isPair(output) ? output[1] : output)) hasCounts = true;

@@ -3,7 +3,7 @@ import { sumOf } from "../kernel/collections.ts";
 import { type CheckBytesOptions, type CheckedHistory, givenModel, toChecked } from "./check-bytes.ts";
 import { checkHistory, type HistoryReport } from "./check-history.ts";
 import type { HistoryFinding } from "./history-finding.ts";
-import { dealOut, readPart, type Spill } from "./deal-out.ts";
+import { splitByKey, readPart, type Spill } from "./deal-out.ts";
 import { toProblems } from "./formats/history-problem.ts";
 import { placeByTime } from "./formats/place-by-time.ts";
 import type { OpenedHistory } from "./formats/read-history.ts";
@@ -22,7 +22,7 @@ export async function checkLargeOpened(
 ): Promise<Loaded<CheckedHistory>> {
   const remarks = createRemarks();
   try {
-    const dealt = await dealOut(chosen, text, spill, options, remarks);
+    const dealt = await splitByKey(chosen, text, spill, options, remarks);
     const model = dealt.guess.choose(givenModel(chosen, options));
     const dialect = { ...chosen.dialect, ...options.dialect };
     const clockSkewMs = options.clockSkewMs ?? dealt.clockSkewMs;

@@ -98,10 +98,10 @@ export function guardUse(owner: object | null, property: string, what: string): 
   return guardProperty(owner, property, (original) => {
     if ("value" in original) {
       const value = original.value as object;
-      return { ...original, value: standIn(what, value, () => value) };
+      return { ...original, value: guardProxy(what, value, () => value) };
     }
     // Node loads some globals lazily through a getter. Guarding them must not trigger the load.
-    const value = standIn(
+    const value = guardProxy(
       what,
       function lazy() {},
       () => unguarded(() => read(original, globalThis) as object),
@@ -142,7 +142,7 @@ export function guardModule(name: string, forbidden: RegExp): Guard {
       return typeof value === "function" && writable === true && forbidden.test(property);
     })
     .map(([property]) => property);
-  const standIns: object[] = [];
+  const proxies: object[] = [];
   const originals: unknown[] = [];
   return {
     install() {
@@ -150,14 +150,14 @@ export function guardModule(name: string, forbidden: RegExp): Guard {
         const original = module[property] as object;
         if (original !== originals[index]) {
           originals[index] = original;
-          standIns[index] = standIn(`${name}.${property}`, original, () => original, true);
+          proxies[index] = guardProxy(`${name}.${property}`, original, () => original, true);
         }
-        module[property] = standIns[index];
+        module[property] = proxies[index];
       });
     },
     remove() {
       names.forEach((property, index) => {
-        if (module[property] === standIns[index]) module[property] = originals[index];
+        if (module[property] === proxies[index]) module[property] = originals[index];
       });
     },
   };
@@ -239,7 +239,7 @@ const HARMLESS: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
  * @param target the original, or a value of the same type
  * @param resolve returns the original
  */
-function standIn(what: string, target: object, resolve: () => object, isModule = false): object {
+function guardProxy(what: string, target: object, resolve: () => object, isModule = false): object {
   const proxy: object = new Proxy(target, {
     apply(_target, self, args) {
       const substitute = activeSubstitutes()?.functions[what];
@@ -261,7 +261,7 @@ function standIn(what: string, target: object, resolve: () => object, isModule =
       const member = `${what}.${String(property)}`;
       if (Object.hasOwn(PURE_USES, member) || activeSubstitutes()?.functions[member] !== undefined) {
         const method = Reflect.get(original, property, original) as object;
-        return standIn(member, method, () => method);
+        return guardProxy(member, method, () => method);
       }
       if (!HARMLESS.has(property) && activeSubstitutes()?.functions[what] === undefined)
         raise(member, isModule);

@@ -55,7 +55,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
   };
 
   const randomFillSync = <T extends ArrayBufferView>(view: T, offset?: number, size?: number): T => {
-    refuseRange(view, offset, size);
+    validateRange(view, offset, size);
     fill(view, offset, size);
     return view;
   };
@@ -63,7 +63,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
   const randomFill = <T extends ArrayBufferView>(view: T, ...rest: readonly unknown[]): void => {
     const [offset, size] = rest.filter((each) => typeof each === "number");
     if (typeof rest.at(-1) !== "function") crypto.randomFill(view as never, rest.at(-1) as never);
-    refuseRange(view, rest[0] === rest.at(-1) ? undefined : rest[0], rest.length < 3 ? undefined : rest[1]);
+    validateRange(view, rest[0] === rest.at(-1) ? undefined : rest[0], rest.length < 3 ? undefined : rest[1]);
     fill(view, offset, size);
     deliver(view, rest.at(-1) as Callback<T>);
   };
@@ -115,7 +115,7 @@ export function createRandomBytes({ random, wallMs, later, nextTick }: RandomSou
 const BYTES_MAX = 2_147_483_647;
 
 /** Lets Node validate the arguments of `randomFill`, by filling a copy of the buffer. */
-function refuseRange(view: unknown, offset: unknown, size: unknown): void {
+function validateRange(view: unknown, offset: unknown, size: unknown): void {
   if (offset === undefined && size === undefined && ArrayBuffer.isView(view)) return;
   const copy = ArrayBuffer.isView(view) || view instanceof ArrayBuffer ? structuredClone(view) : view;
   crypto.randomFillSync(copy as Uint8Array, offset as number, size as number);

@@ -44,7 +44,7 @@ export function createTimerPromises(timers: Timers): TimerPromises {
       });
       function abort(): void {
         end(waiting);
-        resolve(abortion(signal));
+        resolve(abortError(signal));
       }
       if (!ref) waiting.unref();
       signal?.addEventListener("abort", abort, { once: true });
@@ -81,7 +81,7 @@ export function createTimerPromises(timers: Timers): TimerPromises {
     signal?.addEventListener("abort", abort, { once: true });
     try {
       for (;;) {
-        if (signal?.aborted === true) await abortion(signal);
+        if (signal?.aborted === true) await abortError(signal);
         for (; ticks > 0; ticks--) yield value as T;
         if (signal?.aborted !== true) await new Promise<void>((resolve) => (wake = resolve));
       }
@@ -114,6 +114,6 @@ function isUsual(options: WaitOptions, delayMs?: number): boolean {
 }
 
 /** Rejects with the error that Node gives for an aborted signal. */
-function abortion(signal: AbortSignal | undefined): Promise<never> {
+function abortError(signal: AbortSignal | undefined): Promise<never> {
   return real.setImmediate(undefined, signal === undefined ? {} : { signal }) as Promise<never>;
 }

@@ -14,11 +14,11 @@ export function withoutBystanders(
   remarks: Remarks | undefined,
 ): RecordedOperation[] {
   const clients = new Set(
-    operations.filter((operation) => !isStrange(operation, model)).map(({ process }) => process),
+    operations.filter((operation) => !mayBeNemesis(operation, model)).map(({ process }) => process),
   );
   const left = operations.filter(({ process }) => clients.has(process));
   if (left.length === 0 || left.length === operations.length) return operations;
-  if (remarks !== undefined) remarks.asideCount += 2 * (operations.length - left.length);
+  if (remarks !== undefined) remarks.nemesisEventCount += 2 * (operations.length - left.length);
   return left;
 }
 
@@ -33,7 +33,7 @@ export async function* streamWithoutBystanders(
   for await (const item of items) {
     if (!("clockSkewMs" in item) && !clients.has(item.process)) {
       const held = heldOf.get(item.process) ?? [];
-      if (isStrange(item, model)) {
+      if (mayBeNemesis(item, model)) {
         held.push(item);
         heldOf.set(item.process, held);
         continue;
@@ -46,11 +46,11 @@ export async function* streamWithoutBystanders(
   }
   const left = [...heldOf.values()].flat();
   if (clients.size === 0) yield* left;
-  else remarks.asideCount += 2 * left.length;
+  else remarks.nemesisEventCount += 2 * left.length;
 }
 
 /** Whether an operation may come from a nemesis: it is indeterminate, unknown to the model, and its process is not a number. */
-export function isStrange({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
+export function mayBeNemesis({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
   if (result !== "indeterminate" || /^\d+$/.test(process)) return false;
   return !(model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f));
 }

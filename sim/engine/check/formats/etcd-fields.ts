@@ -4,10 +4,10 @@ import type { Data } from "./recorded-history.ts";
 
 /** A request or response from etcd's robustness tests, as JSON with the field names of the Go structs. */
 
-export type Fields = Readonly<Record<string, Data>>;
+export type EtcdFields = Readonly<Record<string, Data>>;
 
 /** Parses a request. Returns null for defragmentation and compaction, which do not affect the checked state. */
-export function requestIn(input: Fields, line: number): EtcdRequest | null {
+export function requestIn(input: EtcdFields, line: number): EtcdRequest | null {
   const type = textOf(input["Type"]);
   if (type === "defragment" || type === "compact") return null;
   if (type === "range") {
@@ -36,13 +36,13 @@ export function requestIn(input: Fields, line: number): EtcdRequest | null {
   );
 }
 
-function conditionOf(condition: Fields): EtcdCondition {
+function conditionOf(condition: EtcdFields): EtcdCondition {
   const key = textOf(condition["Key"]);
   const version = numberOf(condition["ExpectedVersion"]);
   return version > 0 ? { key, version } : { key, revision: numberOf(condition["ExpectedRevision"]) };
 }
 
-function stepOf(operation: Fields, line: number): EtcdStep {
+function stepOf(operation: EtcdFields, line: number): EtcdStep {
   const type = textOf(operation["Type"]).replace(/-operation$/, "");
   // Older reports put the fields of range, put and delete directly in the operation.
   if (type === "range") return getOf(fieldsOf(operation["Range"] ?? operation));
@@ -63,7 +63,7 @@ function stepOf(operation: Fields, line: number): EtcdStep {
   );
 }
 
-function getOf(range: Fields): EtcdStep {
+function getOf(range: EtcdFields): EtcdStep {
   const key = textOf(range["Start"] ?? range["Key"]);
   const end = range["WithPrefix"] === true ? afterPrefix(key) : textOf(range["End"]);
   const limit = numberOf(range["Limit"]);
@@ -78,7 +78,7 @@ function afterPrefix(prefix: string): string {
   return prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
 }
 
-export function responseIn(output: Fields): EtcdResponse {
+export function responseIn(output: EtcdFields): EtcdResponse {
   const { Range: range, Txn: txn } = output;
   const isPartial = ["Persisted", "PartialResponse", "ResultUnknown"].some((name) => output[name] === true);
   const revision = Math.max(numberOf(output["Revision"]), numberOf(output["PersistedRevision"]));
@@ -93,7 +93,7 @@ export function responseIn(output: Fields): EtcdResponse {
 }
 
 /** Returns the pairs that a read found, or the number of deleted keys. A put yields 0, like a delete that found nothing. */
-function foundOf({ KVs: pairs, Deleted: deleted }: Fields): EtcdResult {
+function foundOf({ KVs: pairs, Deleted: deleted }: EtcdFields): EtcdResult {
   if (!Array.isArray(pairs)) return numberOf(deleted);
   return pairs.map((pair) => {
     const { Key: key, Value: value, ModRevision: revision } = fieldsOf(pair);
@@ -119,11 +119,11 @@ function fnv1a(bytes: Uint8Array): number {
   return hash >>> 0;
 }
 
-function isFields(value: Data | undefined): value is Fields {
+function isFields(value: Data | undefined): value is EtcdFields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-export function fieldsOf(value: Data | undefined): Fields {
+export function fieldsOf(value: Data | undefined): EtcdFields {
   return isFields(value) ? value : {};
 }
 

@@ -1,6 +1,6 @@
 import { fieldsOf, isText, listOf, numberOf, requestIn, responseIn, textOf, valueOf } from "./etcd-fields.ts";
 import { type EtcdChange, type EtcdOperation, isEtcdRead, shownRequest } from "./etcd-request.ts";
-import { settleUnanswered } from "./etcd-unanswered.ts";
+import { resolveIndeterminate } from "./etcd-unanswered.ts";
 import { type ExactFields, parseExactJson } from "./exact-json.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data, RecordedOperation } from "./recorded-history.ts";
@@ -23,7 +23,7 @@ export async function* etcdOperations(pieces: AsyncIterable<Piece>): AsyncGenera
     const operation = operationOf(fields, line);
     if (operation !== null) operations.push(operation);
   }
-  for (const { request, response, ...operation } of settleUnanswered(operations, changes)) {
+  for (const { request, response, ...operation } of resolveIndeterminate(operations, changes)) {
     yield { ...operation, ...shownRequest(request), output: response as Data };
   }
 }

@@ -15,7 +15,7 @@ const UNREAD = "a value that nobody read";
  *
  * @param changes the changes that watchers observed
  */
-export function settleUnanswered(
+export function resolveIndeterminate(
   operations: readonly EtcdOperation[],
   changes: readonly EtcdChange[],
 ): EtcdOperation[] {

@@ -44,7 +44,7 @@ export function otherValueName({ names }: EventFields): string | undefined {
 }
 
 /** The names of ignored fields that might matter to the verdict. */
-export function strangeNames({ names }: EventFields): readonly string[] {
+export function ignoredFields({ names }: EventFields): readonly string[] {
   return names.every((name) => PLAIN_NAMES.has(name)) ? NONE : names.filter((name) => !PLAIN_NAMES.has(name));
 }
 

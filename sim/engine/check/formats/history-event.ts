@@ -1,7 +1,7 @@
 import { canonicalText } from "../models/call.ts";
 import { isKnownOperation } from "../models/index.ts";
 import type { Mutable } from "../../kernel/collections.ts";
-import { type EventFields, keyOf, otherValueName, strangeNames } from "./event-fields.ts";
+import { type EventFields, keyOf, otherValueName, ignoredFields } from "./event-fields.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data, UnreadValue } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
@@ -24,17 +24,17 @@ export interface HistoryEvent {
   readonly hasReason?: boolean;
   readonly unread?: UnreadValue;
   /** The names of ignored fields that might matter to the verdict. */
-  readonly strangeNames?: readonly string[];
+  readonly ignoredFields?: readonly string[];
 }
 
 /** Returned in place of an event that comes from the nemesis (the fault injector) and not from a client. */
-export const ASIDE = "aside";
+export const NEMESIS_EVENT = "aside";
 
 /** The placeholder for an event without a process; see `createUnnamedClients`. */
 export const UNNAMED = "";
 
 /** Parses one piece of a history, and returns null if it is not an event. A parser may keep state between pieces. */
-export type EventParser = (piece: Piece) => HistoryEvent | typeof ASIDE | null;
+export type EventParser = (piece: Piece) => HistoryEvent | typeof NEMESIS_EVENT | null;
 
 /** A call, and the three ways it can end. `info` means that it is unknown whether the operation took effect. */
 export type EventType = "invoke" | "ok" | "fail" | "info";
@@ -48,14 +48,14 @@ export function isEventType(text: unknown): text is EventType {
 /**
  * Converts a map from Jepsen, Knossos, Elle or Porcupine to an event. Reads `:process`, `:type`, `:f`, `:value`, `:key`, `:time`
  * (in nanoseconds), `:index`, `:error` and `:final?`, and our own `:ttl-ms` and `:found false` (a read that found nothing). Other
- * fields are ignored, and a nemesis event yields `ASIDE`.
+ * fields are ignored, and a nemesis event yields `NEMESIS_EVENT`.
  *
  * @throws HistoryProblem if the map is not a valid event
  */
-export function eventOf(fields: EventFields, line: number): HistoryEvent | typeof ASIDE {
+export function eventOf(fields: EventFields, line: number): HistoryEvent | typeof NEMESIS_EVENT {
   const process = processOf(fields.value("process"));
   const name = withoutColon(fields.value("f"));
-  if (process !== null && isNemesis(process, name)) return ASIDE;
+  if (process !== null && isNemesis(process, name)) return NEMESIS_EVENT;
   const given = withoutColon(fields.value("type"));
   const type = typeof given === "string" ? given.toLowerCase() : given;
   if (type === null) {
@@ -74,7 +74,8 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   const called = name ?? (transactionOf(value) === null ? null : "txn");
   if (typeof called !== "string") throw new HistoryProblem(line, "no :f field (the name of the operation)");
   // An event without a process, whose function no client calls, comes from a nemesis.
-  if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value)) return ASIDE;
+  if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value))
+    return NEMESIS_EVENT;
 
   const otherName = otherValueName(fields);
   if (otherName !== undefined) {
@@ -104,8 +105,8 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   if (type !== "invoke" && fields.value("found") === false) event.isAbsent = true;
   if (fields.has("final?") && fields.value("final?") !== false) event.isFinal = true;
   if (type === "fail" && fields.has("error")) event.hasReason = true;
-  const strange = strangeNames(fields);
-  if (strange.length > 0) event.strangeNames = strange;
+  const strange = ignoredFields(fields);
+  if (strange.length > 0) event.ignoredFields = strange;
   return event;
 }
 

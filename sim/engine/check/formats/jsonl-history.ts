@@ -136,7 +136,7 @@ function toData(value: unknown, line: number): Data {
 }
 
 /** Rejects integers that JSON.parse would round, because two different values could then compare as equal. */
-function refuseInexact({ text, line }: Piece): void {
+function rejectUnsafeIntegers({ text, line }: Piece): void {
   if (!/\d{16}/.test(text)) return;
   const numbers = text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""').match(/-?\d[\d.eE+-]*/g) ?? [];
   const inexact = numbers.find((number) => /^-?\d+$/.test(number) && !Number.isSafeInteger(Number(number)));
@@ -147,7 +147,7 @@ function refuseInexact({ text, line }: Piece): void {
 
 function parseLine(piece: Piece): unknown {
   const { text, line, isUnended } = piece;
-  refuseInexact(piece);
+  rejectUnsafeIntegers(piece);
   try {
     return JSON.parse(text) as unknown;
   } catch (error) {

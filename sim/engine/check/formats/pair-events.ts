@@ -54,7 +54,7 @@ export class EventPairing {
 
   private addCall({ process, f, key, value, timeUs, ttlMs, isFinal }: HistoryEvent, line: number): void {
     const { bystanders, openBy } = this;
-    bystanders.refuseCall(process);
+    bystanders.noteCall(process);
     const open = openBy.get(process);
     if (open !== undefined) {
       throw new HistoryProblem(
@@ -93,7 +93,7 @@ export class EventPairing {
         return;
       }
       if (type === "info" && bystanders.accept(event, line)) {
-        remarks.asideCount++;
+        remarks.nemesisEventCount++;
         return;
       }
       const advice =
@@ -175,7 +175,7 @@ function createBystanders() {
       if (!remarkedBy.has(process)) remarkedBy.set(process, { f, line });
       return true;
     },
-    refuseCall(process: string): void {
+    noteCall(process: string): void {
       if (/^\d+$/.test(process) || callers.has(process)) return;
       callers.add(process);
       const remarked = remarkedBy.get(process);

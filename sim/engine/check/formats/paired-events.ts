@@ -1,5 +1,5 @@
 import { canonicalText } from "../models/call.ts";
-import { ASIDE, type EventParser, type HistoryEvent, UNNAMED } from "./history-event.ts";
+import { NEMESIS_EVENT, type EventParser, type HistoryEvent, UNNAMED } from "./history-event.ts";
 import { HistoryProblem } from "./history-problem.ts";
 import { EventPairing } from "./pair-events.ts";
 import type { Data, RecordedOperation } from "./recorded-history.ts";
@@ -21,16 +21,16 @@ export async function* pairedEvents(
   for await (const piece of pieces) {
     const parsed = parse(piece);
     if (parsed === null) continue;
-    const isUnnamed = parsed !== ASIDE && parsed.process === UNNAMED;
+    const isUnnamed = parsed !== NEMESIS_EVENT && parsed.process === UNNAMED;
     if (isUnnamed && options.allowsUnnamed !== true && !isTransaction(parsed.value)) {
       throw new HistoryProblem(piece.line, "no :process field (the number or name of the client)");
     }
     const event = isUnnamed ? withName(parsed) : parsed;
-    if (event === ASIDE) {
-      if (remarks !== undefined) remarks.asideCount++;
+    if (event === NEMESIS_EVENT) {
+      if (remarks !== undefined) remarks.nemesisEventCount++;
       continue;
     }
-    for (const name of event.strangeNames ?? []) remarks?.strangeNames.add(name);
+    for (const name of event.ignoredFields ?? []) remarks?.ignoredFields.add(name);
     if (isSorting) held.push({ event, line: piece.line });
     else pairing.add(event, piece.line);
     if (settled.length > 0) yield* settled.splice(0);

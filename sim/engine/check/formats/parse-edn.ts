@@ -68,7 +68,7 @@ export function createFirstReader(): (text: string, firstLine: number) => FirstF
 }
 
 /** An EDN map whose values are parsed lazily, so that unused fields may contain anything that Clojure prints. */
-export interface Fields {
+export interface EdnFields {
   readonly names: readonly string[];
   /**
    * Returns null for a missing field.
@@ -85,13 +85,13 @@ export interface Fields {
  *
  * @returns a function that throws a HistoryProblem if its text is not a map
  */
-export function createFieldReader(): (text: string, firstLine: number) => Fields {
+export function createFieldReader(): (text: string, firstLine: number) => EdnFields {
   const reader = new EdnReader();
   let written = "";
   /** The keys of the current map. `places` holds the start and end offset of each value. */
   let names: readonly string[] = [];
   const places: number[] = [];
-  const fields: Fields = {
+  const fields: EdnFields = {
     get names() {
       return names;
     },

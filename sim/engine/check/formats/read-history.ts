@@ -56,8 +56,9 @@ function withLikelyFormat(
   return new HistoryProblem(line, `${message}; it looks like --format ${likely.name}`, column);
 }
 
-export function noOperation({ asideCount }: Remarks): HistoryProblem {
-  const others = asideCount === 0 ? "" : `, only ${counted(asideCount, "event")} of the nemesis`;
+export function noOperation({ nemesisEventCount }: Remarks): HistoryProblem {
+  const others =
+    nemesisEventCount === 0 ? "" : `, only ${counted(nemesisEventCount, "event")} of the nemesis`;
   return new HistoryProblem(1, `the history has no operations${others}`);
 }
 

@@ -1,13 +1,13 @@
 /** Observations that parsers collect about a history while they read it. */
 export interface Remarks {
   /** The number of nemesis events. */
-  asideCount: number;
+  nemesisEventCount: number;
   /** The number of transactions that have a response but no invocation. */
   uncalledCount: number;
   /** Where the timestamps contradict the line order, or null if they never do. */
   disorder: Disorder | null;
   /** The names of ignored fields that might matter to the verdict. */
-  readonly strangeNames: Set<string>;
+  readonly ignoredFields: Set<string>;
 }
 
 export interface Disorder {
@@ -19,7 +19,7 @@ export interface Disorder {
 }
 
 export function createRemarks(): Remarks {
-  return { asideCount: 0, uncalledCount: 0, disorder: null, strangeNames: new Set() };
+  return { nemesisEventCount: 0, uncalledCount: 0, disorder: null, ignoredFields: new Set() };
 }
 
 /** Whether events are ordered by their lines or by their timestamps. */

@@ -23,7 +23,7 @@ export const STEPS_USUAL = 2_000_000;
 
 const FIRST_TURN_STEPS = 1000;
 /** The number of steps between checks of the memory budget. */
-const STEPS_A_LOOK = 64;
+const STEPS_PER_MEMORY_CHECK = 64;
 
 /** Limits on the steps and the memory of a search. */
 export interface SearchBudget {
@@ -51,7 +51,7 @@ export function decide(
   const steps = (): number => searches.reduce((sum, search) => sum + search.steps, endedSteps);
   const heldBytes = (): number =>
     searches.reduce((sum, search) => sum + search.heldBytes(), problem.automaton.heldBytes());
-  const isFull = (): boolean => ++lookCount % STEPS_A_LOOK === 0 && heldBytes() > bytesMax;
+  const isFull = (): boolean => ++lookCount % STEPS_PER_MEMORY_CHECK === 0 && heldBytes() > bytesMax;
   const unknown = (lacks: "steps" | "memory"): Decision => {
     const { operation, size } = progress;
     return { kind: "unknown", lacks, operation, frontierSize: size, steps: steps() };

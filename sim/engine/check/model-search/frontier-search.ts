@@ -15,7 +15,7 @@ interface Configuration {
   readonly state: number;
   /** A bit for each slot, set if the open operation in that slot has taken effect. */
   readonly done: bigint;
-  readonly uses: Uses;
+  readonly uses: OptionalCounts;
 }
 
 interface Event {
@@ -53,7 +53,7 @@ class FrontierSearch implements Search {
   private readonly slots: number[] = [];
   private frontier: Configuration[];
   private nextEvent = 0;
-  private closing: Closing | null = null;
+  private workList: WorkList | null = null;
 
   constructor({ automaton, operations }: SearchProblem) {
     const { kinds, calls } = optionalKinds(operations);
@@ -67,12 +67,12 @@ class FrontierSearch implements Search {
   }
 
   get progress(): Search["progress"] {
-    const size = this.frontier.length + (this.closing?.waitingCount() ?? 0);
+    const size = this.frontier.length + (this.workList?.waitingCount() ?? 0);
     return { operation: this.events[this.nextEvent]?.operation ?? this.operations.length - 1, size };
   }
 
   heldBytes(): number {
-    return this.frontier.length * CONFIGURATION_BYTES + (this.closing?.heldBytes() ?? 0);
+    return this.frontier.length * CONFIGURATION_BYTES + (this.workList?.heldBytes() ?? 0);
   }
 
   private step(state: number, call: number): number {
@@ -85,7 +85,7 @@ class FrontierSearch implements Search {
   }
 
   /** Builds a configuration in which every legal open query has taken effect. */
-  private withLegalQueries(state: number, done: bigint, uses: Uses): Configuration {
+  private withLegalQueries(state: number, done: bigint, uses: OptionalCounts): Configuration {
     const { slots, automaton } = this;
     let settled = done;
     for (let slot = 0; slot < slots.length; slot++) {
@@ -117,7 +117,7 @@ class FrontierSearch implements Search {
   }
 
   /** Adds every successor of a configuration to the search for the current return. */
-  private expand({ state, done, uses }: Configuration, into: Closing): void {
+  private expand({ state, done, uses }: Configuration, into: WorkList): void {
     const { slots, offered, optionalCalls } = this;
     for (let slot = 0; slot < slots.length; slot++) {
       const operation = slots[slot] as number;
@@ -150,20 +150,20 @@ class FrontierSearch implements Search {
       }
       const slot = slots.indexOf(event.operation);
       const bit = 1n << BigInt(slot);
-      if (this.closing === null) {
-        this.closing = createClosing(bit);
-        for (const configuration of this.frontier) this.closing.add(configuration);
+      if (this.workList === null) {
+        this.workList = createWorkList(bit);
+        for (const configuration of this.frontier) this.workList.add(configuration);
       }
-      for (let waiting = this.closing.take(); waiting !== undefined; waiting = this.closing.take()) {
-        this.expand(waiting, this.closing);
+      for (let waiting = this.workList.take(); waiting !== undefined; waiting = this.workList.take()) {
+        this.expand(waiting, this.workList);
         if (this.steps >= until || isFull?.() === true) return null;
       }
-      if (this.closing.finished.length === 0) {
-        return { kind: "violation", operation: event.operation, ...this.closing.states() };
+      if (this.workList.finished.length === 0) {
+        return { kind: "violation", operation: event.operation, ...this.workList.states() };
       }
-      this.frontier = withoutBit(this.closing.finished, bit);
+      this.frontier = withoutBit(this.workList.finished, bit);
       slots[slot] = -1;
-      this.closing = null;
+      this.workList = null;
       this.nextEvent++;
     }
   }
@@ -182,7 +182,7 @@ function eventsOf(operations: readonly SearchedOperation[]): Event[] {
 }
 
 /** The work list for one return event: it expands configurations until the returning operation has taken effect. */
-interface Closing {
+interface WorkList {
   add(configuration: Configuration): void;
   /** Removes a configuration that still needs expanding, preferring those that used the fewest indeterminate operations. */
   take(): Configuration | undefined;
@@ -194,8 +194,8 @@ interface Closing {
   states(): { readonly states: readonly number[]; readonly stateCount: number };
 }
 
-function createClosing(bit: bigint): Closing {
-  const known: MinimalUses = createMinimalUses();
+function createWorkList(bit: bigint): WorkList {
+  const known: MinimalCounts = createMinimalCounts();
   const finished: Configuration[] = [];
   const waitingByUse: Configuration[][] = [];
   const seen = new Set<number>();
@@ -233,32 +233,32 @@ function createClosing(bit: bigint): Closing {
 /** Clears the slot of a returned operation in each configuration, and drops those that become redundant. */
 function withoutBit(configurations: readonly Configuration[], bit: bigint): Configuration[] {
   const byUse = [...configurations].sort((a, b) => total(a.uses) - total(b.uses));
-  const kept = createMinimalUses();
+  const kept = createMinimalCounts();
   return byUse.flatMap(({ state, done, uses }) => {
     const rest = done & ~bit;
     return kept.add(`${state} ${rest}`, uses) ? [{ state, done: rest, uses }] : [];
   });
 }
 
-function total(uses: Uses): number {
+function total(uses: OptionalCounts): number {
   return uses.reduce((sum, count) => sum + count, 0);
 }
 
 /** How many indeterminate operations of each kind a configuration has linearized. */
-export type Uses = readonly number[];
+export type OptionalCounts = readonly number[];
 
 /**
  * Filters configurations that differ only in how many indeterminate operations they used. One that used no more of any kind can
  * do everything that the other can, so only the minimal ones are kept.
  */
-export interface MinimalUses {
+export interface MinimalCounts {
   /** Records the counts for a configuration's key. Returns false if counts at least as low are already known. */
-  add(name: string, uses: Uses): boolean;
+  add(name: string, uses: OptionalCounts): boolean;
   heldBytes(): number;
 }
 
-function createMinimalUses(): MinimalUses {
-  const known = new Map<string, Uses[]>();
+function createMinimalCounts(): MinimalCounts {
+  const known = new Map<string, OptionalCounts[]>();
   let bytes = 0;
   return {
     heldBytes: () => tableBytes(known.size, bytes),
@@ -279,7 +279,7 @@ function createMinimalUses(): MinimalUses {
 }
 
 /** Whether every count in `a` is at most the corresponding count in `b`. */
-function isWithin(a: Uses, b: Uses): boolean {
+function isWithin(a: OptionalCounts, b: OptionalCounts): boolean {
   for (let kind = 0; kind < a.length; kind++) {
     if ((a[kind] as number) > (b[kind] ?? 0)) return false;
   }

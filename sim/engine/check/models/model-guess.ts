@@ -32,7 +32,7 @@ export function createModelGuess(): ModelGuess {
   let candidates = models;
   const noted: RecordedOperation[] = [];
   const odd = createOddOperations();
-  const reads = createStrangeReads();
+  const reads = createUnwrittenShapes();
 
   /** Drops the candidate models that do not fit the buffered operations, and empties the buffer. */
   function sift(): void {
@@ -105,7 +105,7 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
 }
 
 /** Detects reads that return a list or map that nobody writes, which suggests that the object is not a register. */
-export interface StrangeReads {
+export interface UnwrittenShapes {
   note(operation: RecordedOperation): void;
   /**
    * @param initial the initial value of the object
@@ -119,7 +119,7 @@ type Shape = "list" | "single" | `map ${string}`;
 
 const READS: ReadonlySet<string> = new Set(["read", "get"]);
 
-function createStrangeReads(): StrangeReads {
+function createUnwrittenShapes(): UnwrittenShapes {
   const written = new Set<Shape>();
   /** The line of the first read that returned each shape. */
   const read = new Map<Shape, number>();
@@ -136,8 +136,8 @@ function createStrangeReads(): StrangeReads {
     problemFor({ isRegister }, initial) {
       if (!isRegister) return null;
       for (const [shape, line] of read) {
-        const isStrange = shape !== "single" && !written.has(shape) && shapeOf(initial ?? null) !== shape;
-        if (isStrange) return shape === "list" ? listProblem(line) : mapProblem(line);
+        const isUnwritten = shape !== "single" && !written.has(shape) && shapeOf(initial ?? null) !== shape;
+        if (isUnwritten) return shape === "list" ? listProblem(line) : mapProblem(line);
       }
       return null;
     },

@@ -20,17 +20,17 @@ import { NOBODY } from "./writers.ts";
 export function findListAnomalies(evidence: Evidence, findings: DirectFindings): Uint8Array {
   const checker = new ListReadChecker(evidence, findings);
   for (let part = 0; part < evidence.log.kinds.length; part++) checker.check(part);
-  return checker.isSpoilt;
+  return checker.isUnusableRead;
 }
 
 class ListReadChecker {
-  readonly isSpoilt: Uint8Array;
+  readonly isUnusableRead: Uint8Array;
   private readonly evidence: Evidence;
   private readonly log: TransactionLog;
   private readonly findings: DirectFindings;
 
   constructor(evidence: Evidence, findings: DirectFindings) {
-    this.isSpoilt = new Uint8Array(evidence.log.kinds.length);
+    this.isUnusableRead = new Uint8Array(evidence.log.kinds.length);
     this.evidence = evidence;
     this.log = evidence.log;
     this.findings = findings;
@@ -162,7 +162,7 @@ class ListReadChecker {
       const { data, length } = foundList(this.log, part);
       const seen = data.lastIndexOf(at(this.log.values, append), length - 1);
       if (seen === -1) return;
-      this.isSpoilt[part] = 1;
+      this.isUnusableRead[part] = 1;
       this.findings.add(
         "future-read",
         at(this.log.keys, part),
@@ -176,7 +176,7 @@ class ListReadChecker {
 
   /** Checks that a read returns the transaction's previous read of the key, followed by its appends since then. */
   private checkOwnView(part: number): void {
-    const { log, isSpoilt, findings } = this;
+    const { log, isUnusableRead, findings } = this;
     const { previous } = this.evidence;
     const own: number[] = [];
     let before = previous[part] as number;
@@ -187,7 +187,7 @@ class ListReadChecker {
     own.reverse();
     const found = foundList(log, part);
     const earlier = before === -1 ? null : foundList(log, before);
-    if (before !== -1 && isSpoilt[before] === 1) isSpoilt[part] = 1;
+    if (before !== -1 && isUnusableRead[before] === 1) isUnusableRead[part] = 1;
     const from = found.length - own.length;
     const hasOwn = from >= 0 && own.every((value, place) => found.data[from + place] === value);
     const isSame =
@@ -196,7 +196,7 @@ class ListReadChecker {
         (earlier.data === found.data ||
           earlier.data.subarray(0, from).every((value, place) => found.data[place] === value)));
     if (hasOwn && isSame) return;
-    if (!hasOwn || this.hasAppended(before)) isSpoilt[part] = 1;
+    if (!hasOwn || this.hasAppended(before)) isUnusableRead[part] = 1;
     const reader = at(this.log.owners, part);
     findings.add("internal", at(this.log.keys, part), [reader], (t1) => {
       const before = earlier === null ? [] : earlier.data.subarray(0, earlier.length);

@@ -14,18 +14,18 @@ export type UnseenAppends = ReadonlyMap<number, readonly number[]>;
  * Adds the dependencies that list operations reveal. Each append precedes the next one (ww) and the reads that end with it (wr),
  * and follows the reads that end just before it (rw). Appends that no read returned follow all the others.
  *
- * @param isSpoilt 1 for each read that must not be used to infer dependencies
+ * @param isUnusableRead 1 for each read that must not be used to infer dependencies
  * @returns the appends whose relative order is unknown
  */
 export function linkLists(
   graph: DependencyGraph,
   evidence: Evidence,
-  isSpoilt: Uint8Array,
+  isUnusableRead: Uint8Array,
   findings: DirectFindings,
 ): UnseenAppends {
   const { log, listOrders, isCommitted, isIntermediate } = evidence;
   const { kinds, keys, owners } = log;
-  const linker = new ListLinker(graph, evidence, isSpoilt, findings);
+  const linker = new ListLinker(graph, evidence, isUnusableRead, findings);
   const isSeen = seenAppends(evidence);
   const unseenWriters: (Column | undefined)[] = listOrders.map(() => undefined);
   for (let part = 0; part < kinds.length; part++) {
@@ -35,7 +35,7 @@ export function linkLists(
     if (kind === APPEND) {
       const isUnseen = isSeen[part] === 0 && isIntermediate[part] === 0 && isCommitted[owner] === 1;
       if (isUnseen) push((unseenWriters[key] ??= createColumn(4)), owner);
-    } else if ((kind === FOUND_LIST || kind === FOUND_NOTHING) && isSpoilt[part] === 0)
+    } else if ((kind === FOUND_LIST || kind === FOUND_NOTHING) && isUnusableRead[part] === 0)
       linker.linkRead(part, key, owner);
   }
   const unseenAppends = new Map<number, readonly number[]>();
@@ -66,19 +66,24 @@ class ListLinker {
   private readonly graph: DependencyGraph;
   private readonly evidence: Evidence;
   private readonly log: TransactionLog;
-  private readonly isSpoilt: Uint8Array;
+  private readonly isUnusableRead: Uint8Array;
   private readonly findings: DirectFindings;
   /** For each key and list index, the committed transaction that appended that element, or else the next such element. */
   private readonly nextOwners: readonly Int32Array[];
   /** For each key, the transactions that read its whole list. */
   private readonly lastReaders: (Column | undefined)[];
 
-  constructor(graph: DependencyGraph, evidence: Evidence, isSpoilt: Uint8Array, findings: DirectFindings) {
+  constructor(
+    graph: DependencyGraph,
+    evidence: Evidence,
+    isUnusableRead: Uint8Array,
+    findings: DirectFindings,
+  ) {
     const { log, listOrders } = evidence;
     this.graph = graph;
     this.evidence = evidence;
     this.log = log;
-    this.isSpoilt = isSpoilt;
+    this.isUnusableRead = isUnusableRead;
     this.findings = findings;
     this.nextOwners = listOrders.map((order, key) =>
       this.linkAppends(key, order?.writers ?? new Int32Array()),
@@ -158,7 +163,7 @@ class ListLinker {
         isListRead &&
         at(this.log.keys, part) === key &&
         at(this.log.values, part) === length &&
-        this.isSpoilt[part] === 0
+        this.isUnusableRead[part] === 0
       );
     });
   }

@@ -1,6 +1,6 @@
 import { type Order, ORDERS } from "./cycle.ts";
 import type { Evidence } from "./evidence.ts";
-import type { Moments } from "./place-graph.ts";
+import type { Instants } from "./place-graph.ts";
 import type { RegisterReads } from "./register-reads.ts";
 import { schedule } from "./schedule.ts";
 import { createTransactionLog, FOUND_NOTHING, type TransactionLog, WRITE } from "./transaction-log.ts";
@@ -21,7 +21,7 @@ const SLACKS = [0, 256];
 
 /** Whether the scheduler finds a serial order in which each transaction takes effect between its call and its return. */
 export function isStrict(evidence: Evidence, reads: RegisterReads): boolean {
-  const scheduling = { moments: "one", order: "realtime", slack: 0 } as const;
+  const scheduling = { instants: "one", order: "realtime", slack: 0 } as const;
   return schedule(evidence, gatherVersions(evidence, reads), scheduling).kind === "found";
 }
 
@@ -43,14 +43,14 @@ export function orderBySchedule(
   const undecided: Level[] = [];
   const looked = new Set<number>();
   for (const order of ORDERS.toReversed()) {
-    for (const moments of ["one", "two"] as const) {
-      const level: Level = { anomaly: MILDEST[moments], order };
+    for (const instants of ["one", "two"] as const) {
+      const level: Level = { anomaly: MILDEST[instants], order };
       const isDecided = (): boolean =>
         isBroken(level) ||
         kept.some((stronger) => isImplied(level, stronger)) ||
         flaws.some((flaw) => isImplied(flaw, level));
       if (isDecided()) continue;
-      if (isKept(moments, order)) kept.push(level);
+      if (isKept(instants, order)) kept.push(level);
       else if (!isDecided()) undecided.push(level);
     }
   }
@@ -63,9 +63,9 @@ export function orderBySchedule(
     undecided: undecided.filter((level) => !flaws.some((flaw) => isImplied(flaw, level))),
   };
 
-  function isKept(moments: Moments, order: Order): boolean {
+  function isKept(instants: Instants, order: Order): boolean {
     for (const slack of order === "realtime" ? [0] : SLACKS) {
-      const result = schedule(evidence, versions, { moments, order, slack });
+      const result = schedule(evidence, versions, { instants, order, slack });
       if (result.kind === "found") return true;
       const [first] = result.circle;
       if (first === undefined || looked.has(first)) continue;

@@ -12,11 +12,11 @@ import type { Component } from "./split-components.ts";
  * lead from a write instant to a read instant, and anti-dependencies from a read instant to a write instant. So a cycle among
  * instants is one without two adjacent anti-dependencies (Cerone and Gotsman 2018).
  */
-export type Moments = "one" | "two";
+export type Instants = "one" | "two";
 
 /** The dependency graph with one node ("place") for each instant at which a transaction reads or writes. */
 export interface PlaceGraph extends Edges {
-  readonly moments: Moments;
+  readonly instants: Instants;
   readonly readPlace: (transaction: number) => number;
   readonly writePlace: (transaction: number) => number;
   /** For each edge, its index in the dependency graph, or -1 for the edge from a transaction's reads to its writes. */
@@ -25,11 +25,11 @@ export interface PlaceGraph extends Edges {
 }
 
 /** @returns null if the dependencies already have a cycle */
-export function createPlaceGraph(component: Component, moments: Moments, order: Order): PlaceGraph | null {
+export function createPlaceGraph(component: Component, instants: Instants, order: Order): PlaceGraph | null {
   const { transactions, nodeCount, origins } = component;
   const count = transactions.length;
   const kinds = bit(WW) | bit(WR) | bit(RW) | bit(ON) | ORDER_KINDS[order];
-  const perTransaction = moments === "one" ? 1 : 2;
+  const perTransaction = instants === "one" ? 1 : 2;
   const junctionsFrom = perTransaction * count;
   const places = {
     nodeCount: junctionsFrom + nodeCount - count,
@@ -48,7 +48,7 @@ export function createPlaceGraph(component: Component, moments: Moments, order: 
     if (node >= count) return junctionsFrom + node - count;
     return perTransaction * node + (isWrite ? perTransaction - 1 : 0);
   };
-  if (moments === "two") for (let each = 0; each < count; each++) add(2 * each, 2 * each + 1, ON, -1);
+  if (instants === "two") for (let each = 0; each < count; each++) add(2 * each, 2 * each + 1, ON, -1);
   for (let edge = 0; edge < component.from.length; edge++) {
     const kind = at(component.kind, edge);
     if ((bit(kind) & kinds) === 0) continue;
@@ -67,7 +67,7 @@ export function createPlaceGraph(component: Component, moments: Moments, order: 
   const numberOf = (transaction: number): number => numbers.get(transaction) as number;
   return {
     ...places,
-    moments,
+    instants,
     readPlace: (transaction) => placeOf(numberOf(transaction), false),
     writePlace: (transaction) => placeOf(numberOf(transaction), true),
     reachability,

@@ -1,5 +1,5 @@
 import type { Evidence } from "./evidence.ts";
-import type { Moments } from "./place-graph.ts";
+import type { Instants } from "./place-graph.ts";
 import type { Rows, Versions } from "./versions.ts";
 
 const WAITING = 0;
@@ -11,7 +11,7 @@ export class RegisterStore {
   /** The number of transactions that are not done. */
   left: number;
   private readonly versions: Versions;
-  private readonly moments: Moments;
+  private readonly instants: Instants;
   private readonly phase: Uint8Array;
   /** The current version of each key. */
   private readonly current: Int32Array;
@@ -27,19 +27,19 @@ export class RegisterStore {
   private readonly undo: number[] = [];
 
   /**
-   * @param moments whether a transaction reads and writes at one instant, or reads first and locks its keys until it writes
+   * @param instants whether a transaction reads and writes at one instant, or reads first and locks its keys until it writes
    * @param inOrder the committed transactions, in the order in which they began
    */
   constructor(
     { log: { count, keyNames } }: Evidence,
     versions: Versions,
-    moments: Moments,
+    instants: Instants,
     inOrder: readonly number[],
   ) {
     const { readers, initialOf } = versions;
     this.left = inOrder.length;
     this.versions = versions;
-    this.moments = moments;
+    this.instants = instants;
     this.phase = new Uint8Array(count);
     this.current = Int32Array.from(keyNames, (_, key) => initialOf(key));
     this.missing = Int32Array.from({ length: readers.from.length - 1 }, (_, version) =>
@@ -83,7 +83,7 @@ export class RegisterStore {
   /** Whether all versions that a transaction read are current, and nothing blocks it from starting. */
   canRead(each: number): boolean {
     if (this.absentVersion(each) !== -1) return false;
-    return this.moments === "one" ? this.canWrite(each) : this.holderFor(each) === -1;
+    return this.instants === "one" ? this.canWrite(each) : this.holderFor(each) === -1;
   }
 
   /** Whether all other readers have read the versions that a transaction would overwrite. */
@@ -151,11 +151,11 @@ export class RegisterStore {
 
   advance(each: number): void {
     const { written, keyOf } = this.versions;
-    const { phase, moments, undo, current, next, previous } = this;
+    const { phase, instants, undo, current, next, previous } = this;
     const isWaiting = phase[each] === WAITING;
     if (isWaiting) {
       this.countReads(each, -1);
-      if (moments === "two" && sizeOf(written, each) > 0) {
+      if (instants === "two" && sizeOf(written, each) > 0) {
         this.hold(each, each);
         phase[each] = HAS_READ;
         undo.push(each);

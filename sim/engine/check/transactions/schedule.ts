@@ -1,19 +1,19 @@
 import { at } from "./columns.ts";
 import type { Order } from "./cycle.ts";
 import type { Evidence } from "./evidence.ts";
-import type { Moments } from "./place-graph.ts";
+import type { Instants } from "./place-graph.ts";
 import { RegisterStore } from "./register-store.ts";
 import type { TransactionLog } from "./transaction-log.ts";
 import type { Versions } from "./versions.ts";
 
 export interface Scheduling {
-  readonly moments: Moments;
+  readonly instants: Instants;
   readonly order: Order;
   /** How far transactions may depart from real-time order, in history positions. Must be 0 if the level requires that order. */
   readonly slack: number;
 }
 
-export type Scheduled =
+export type ScheduleResult =
   | { readonly kind: "found" }
   /** A deadlock: each transaction in `circle` waits for the next one. */
   | { readonly kind: "stuck"; readonly circle: readonly number[] };
@@ -44,7 +44,7 @@ interface Wait {
  * overwritten. Among several possible next writers it picks the earliest. On a deadlock it backtracks, and records which
  * transaction must come first. A complete schedule proves the level, in nearly linear time. Getting stuck proves nothing.
  */
-export function schedule(evidence: Evidence, versions: Versions, scheduling: Scheduling): Scheduled {
+export function schedule(evidence: Evidence, versions: Versions, scheduling: Scheduling): ScheduleResult {
   return new Scheduler(evidence, versions, scheduling).run();
 }
 
@@ -71,12 +71,12 @@ class Scheduler {
       .sort((a, b) => (log.begins[a] as number) - (log.begins[b] as number) || a - b);
     this.log = log;
     this.scheduling = scheduling;
-    this.store = new RegisterStore(evidence, versions, scheduling.moments, inOrder);
+    this.store = new RegisterStore(evidence, versions, scheduling.instants, inOrder);
     this.previousOfClient = clientOrder(log, inOrder);
     this.leastLeft = this.store.left;
   }
 
-  run(): Scheduled {
+  run(): ScheduleResult {
     const { store } = this;
     while (store.left > 0) {
       const chosen = this.choose();
@@ -157,7 +157,7 @@ class Scheduler {
         if (store.canWrite(each)) return each;
       } else if (this.isFree(each) && store.canRead(each)) {
         if (!store.writesBlindly(each)) return each;
-        if (this.scheduling.moments === "one" || store.canWrite(each)) whole ??= each;
+        if (this.scheduling.instants === "one" || store.canWrite(each)) whole ??= each;
         else half ??= each;
       }
     }
@@ -203,7 +203,7 @@ class Scheduler {
       // No version is overwritten before all its readers have run, so an absent version has not been written yet.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
-      const holder = this.scheduling.moments === "two" ? store.holderFor(each) : -1;
+      const holder = this.scheduling.instants === "two" ? store.holderFor(each) : -1;
       if (holder !== -1) return { for: holder, option: [each, holder] };
     }
     const missed = store.missedVersion(each);

@@ -4,7 +4,7 @@ import { type Cycle, type CycleAnomaly, type Order, ORDERS } from "./cycle.ts";
 import { addEdge, ALL_KINDS, type DependencyGraph, RW, WW } from "./dependency-graph.ts";
 import { type Choice, type ChoiceEdge, edgesOf, orderWrites } from "./order-writes.ts";
 import { createPathFinder } from "./path-finder.ts";
-import { createPlaceGraph, type Moments, type PlaceGraph } from "./place-graph.ts";
+import { createPlaceGraph, type Instants, type PlaceGraph } from "./place-graph.ts";
 import type { Component } from "./split-components.ts";
 import type { WritePair } from "./write-pairs.ts";
 import type { Evidence } from "./evidence.ts";
@@ -37,7 +37,10 @@ export interface WriteOrderFlaws {
   readonly undecided: readonly Level[];
 }
 
-export const MILDEST: Readonly<Record<Moments, CycleAnomaly>> = { one: "G2-item", two: "G-nonadjacent-item" };
+export const MILDEST: Readonly<Record<Instants, CycleAnomaly>> = {
+  one: "G2-item",
+  two: "G-nonadjacent-item",
+};
 /** The branch budget of a search. It shrinks with the number of pairs, since each branch takes time in proportion to them. */
 const branchesMax = (pairCount: number): number =>
   Math.max(10, Math.min(1000, Math.floor(40_000 / (pairCount + 1))));
@@ -63,10 +66,10 @@ export function findWriteOrderFlaws(
   if (strictest !== null && orderWrites(strictest, pairs, branchesMax(pairs.length)).kind === "possible")
     return { flaws, undecided };
   for (const order of ORDERS) {
-    for (const moments of ["two", "one"] as const) {
-      const level = { anomaly: MILDEST[moments], order };
+    for (const instants of ["two", "one"] as const) {
+      const level = { anomaly: MILDEST[instants], order };
       if (isBroken(level) || flaws.some((flaw) => isImplied(flaw, level))) continue;
-      const places = createPlaceGraph(component, moments, order);
+      const places = createPlaceGraph(component, instants, order);
       if (places === null) continue;
       const result = orderWrites(places, pairs, branchesMax(pairs.length));
       if (result.kind === "unknown") undecided.push(level);
@@ -114,8 +117,8 @@ function explainFlaw(
   forced: readonly Choice[],
   conflict: WritePair | null,
 ): WriteOrderFlaw {
-  const { moments } = places;
-  if (conflict === null) return { anomaly: MILDEST[moments], order, cases: [], inferences: [] };
+  const { instants } = places;
+  if (conflict === null) return { anomaly: MILDEST[instants], order, cases: [], inferences: [] };
   /** The number of edges before each forced choice. `choices` maps each added edge to the choice that added it. */
   const lengths: number[] = [];
   const choices = new Map<number, number>();
@@ -155,7 +158,7 @@ function explainFlaw(
   const all = [...cases, ...inferences.values()];
   const isSingle = all.every(({ edges }) => edges.filter((edge) => at(graph.kind, edge) === RW).length <= 1);
   return {
-    anomaly: moments === "two" && isSingle ? "G-single-item" : MILDEST[moments],
+    anomaly: instants === "two" && isSingle ? "G-single-item" : MILDEST[instants],
     order,
     cases,
     inferences: [...inferences].sort(([a], [b]) => a - b).map(([, inference]) => inference),

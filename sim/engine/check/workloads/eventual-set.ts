@@ -7,7 +7,7 @@ import {
   finalReads,
   IN_THE_BEGINNING,
   initialList,
-  listAnswerOf,
+  listOutputOf,
   type Workload,
 } from "./workload.ts";
 import { memoized } from "../../kernel/collections.ts";
@@ -57,7 +57,7 @@ export const eventualSet: Workload = {
     /** For each read, how many of its elements were known to be in the set when it began. */
     const knownCounts = reads.map((read) => {
       let knownCount = 0;
-      for (const value of listAnswerOf(read)) {
+      for (const value of listOutputOf(read)) {
         const element = elementOf(value);
         if (element.addedAt < read.returnAt && element.listedBy !== read) {
           element.listedBy = read;
@@ -84,7 +84,7 @@ export const eventualSet: Workload = {
       .sort((a, b) => a - b);
     const stale = reads.filter(({ callAt }, index) => knownCounts[index] !== countBelow(knownAts, callAt));
     for (const read of stale.filter((each) => finals.has(each))) {
-      const listed = new Set(listAnswerOf(read).map(elementOf));
+      const listed = new Set(listOutputOf(read).map(elementOf));
       for (const element of elements.values()) {
         const { known, value } = element;
         if (known === undefined || known.returnAt >= read.callAt || listed.has(element) || lost.has(element))

@@ -6,7 +6,7 @@ import {
   type Findings,
   IN_THE_BEGINNING,
   initialList,
-  listAnswerOf,
+  listOutputOf,
   type Workload,
 } from "./workload.ts";
 import { memoized } from "../../kernel/collections.ts";
@@ -46,7 +46,7 @@ export const totalQueue: Workload = {
       if (f === "enqueue") entryOf(input).enqueues.push(operation);
       else if (result === "indeterminate") unansweredMax += f === "drain" ? Infinity : 1;
       else if (result === "ok" && f === "drain") {
-        for (const value of listAnswerOf(operation)) entryOf(value).takers.push(operation);
+        for (const value of listOutputOf(operation)) entryOf(value).takers.push(operation);
         drain = operation;
       } else if (result === "ok" && answerOf(operation) !== null)
         entryOf(operation.output).takers.push(operation);

@@ -117,7 +117,7 @@ export function answerOf({ output, unread }: RecordedOperation): Data {
  *
  * @throws HistoryProblem
  */
-export function listAnswerOf(operation: RecordedOperation): readonly Data[] {
+export function listOutputOf(operation: RecordedOperation): readonly Data[] {
   const answer = answerOf(operation) ?? [];
   if (Array.isArray(answer)) return answer;
   throw new HistoryProblem(

@@ -34,28 +34,28 @@ export interface ClockError {
 }
 
 /** A period in which the clock runs at a constant rate. It lasts until the next period begins. */
-interface Run {
+interface RatePeriod {
   readonly fromUs: number;
   readonly monoUs: number;
   readonly ppm: number;
 }
 
-interface Active extends ClockError {
+interface ImposedError extends ClockError {
   readonly sinceUs: number;
 }
 
 /** @param uptimeUs what the monotonic track shows at the start of the run */
 export function createHardwareClock(kernel: Kernel, uptimeUs = 0): HardwareClock {
-  const runs: Run[] = [{ fromUs: 0, monoUs: uptimeUs, ppm: 0 }];
-  const errors = new Map<object, Active>();
+  const runs: RatePeriod[] = [{ fromUs: 0, monoUs: uptimeUs, ppm: 0 }];
+  const errors = new Map<object, ImposedError>();
   /** The wall track minus the monotonic one. */
   let differenceUs = -uptimeUs;
 
-  const last = (): Run => runs.at(-1) as Run;
+  const last = (): RatePeriod => runs.at(-1) as RatePeriod;
 
   function monoUsAt(us: number): number {
     let run = last();
-    for (let i = runs.length - 2; us < run.fromUs && i >= 0; i--) run = runs[i] as Run;
+    for (let i = runs.length - 2; us < run.fromUs && i >= 0; i--) run = runs[i] as RatePeriod;
     return shown(run, us);
   }
 
@@ -119,7 +119,7 @@ const MILLION = 1_000_000;
 const FAR_US = 3_155_760_000_000_000;
 
 /** The monotonic reading at a virtual time within a period. It is rounded down, and never decreases with time. */
-function shown({ fromUs, monoUs, ppm }: Run, us: number): number {
+function shown({ fromUs, monoUs, ppm }: RatePeriod, us: number): number {
   const elapsedUs = us - fromUs;
   return monoUs + elapsedUs + Math.floor((elapsedUs * ppm) / MILLION);
 }

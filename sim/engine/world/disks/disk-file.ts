@@ -5,7 +5,7 @@ export class DiskFile {
   safeLength = 0;
   protected bytes: Uint8Array = new Uint8Array(0);
   /** Set after a failed sync. Until the file is replaced, no further bytes become durable, even if later syncs succeed. */
-  private isDoubtful = false;
+  private hasFailedSync = false;
   private fresh: NewFile | null = null;
 
   get isReplacing(): boolean {
@@ -29,11 +29,11 @@ export class DiskFile {
   }
 
   makeSafe(length: number): void {
-    if (!this.isDoubtful) this.safeLength = Math.max(this.safeLength, length);
+    if (!this.hasFailedSync) this.safeLength = Math.max(this.safeLength, length);
   }
 
   doubt(): void {
-    this.isDoubtful = true;
+    this.hasFailedSync = true;
   }
 
   /** @param count the number of parts to write immediately; the rest are pulled from the iterator when the replacement ends */
@@ -59,14 +59,14 @@ export class DiskFile {
     this.bytes = Buffer.concat(fresh.written);
     this.length = this.bytes.length;
     this.safeLength = this.length;
-    this.isDoubtful = false;
+    this.hasFailedSync = false;
   }
 
   /** Drops the last `count` bytes, as a crash does. The rest becomes durable. */
   loseEnd(count: number): void {
     this.length -= count;
     this.safeLength = this.length;
-    this.isDoubtful = false;
+    this.hasFailedSync = false;
   }
 
   flip(bit: number): void {
@@ -78,7 +78,7 @@ export class DiskFile {
     this.bytes = new Uint8Array(0);
     this.length = 0;
     this.safeLength = 0;
-    this.isDoubtful = false;
+    this.hasFailedSync = false;
     this.fresh = null;
   }
 }

@@ -62,13 +62,13 @@ export interface HookBoard {
    * Makes the machine crash when it reaches the crash point for the n-th time from now, unless disarmed
    * before.
    */
-  arm(owner: object, trap: Ambush): void;
+  arm(owner: object, trap: ArmedCrashPoint): void;
   disarm(owner: object): void;
   /** Whether this owner has armed a crash point that has not crashed its machine. */
   isUnreached(owner: object): boolean;
 }
 
-export interface Ambush {
+export interface ArmedCrashPoint {
   readonly machine: string;
   readonly point: string;
   readonly hits: number;
@@ -76,7 +76,7 @@ export interface Ambush {
 }
 
 interface Trap {
-  readonly ambush: Ambush;
+  readonly ambush: ArmedCrashPoint;
   hitsLeft: number;
 }
 
@@ -99,8 +99,8 @@ export function createHookBoard(
   const traps = new Map<object, Trap>();
   const unreached = new Set<object>();
 
-  function sprungAt(machine: string, point: string): Ambush | null {
-    let sprung: Ambush | null = null;
+  function sprungAt(machine: string, point: string): ArmedCrashPoint | null {
+    let sprung: ArmedCrashPoint | null = null;
     for (const [owner, trap] of traps) {
       const { ambush } = trap;
       if (ambush.machine === machine && ambush.point === point && --trap.hitsLeft === 0) {

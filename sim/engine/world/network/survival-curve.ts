@@ -2,7 +2,7 @@ import { logNormalParameters, type SimpleLatency } from "./latency-distribution.
 import { normalDensity, normalTail } from "./normal.ts";
 
 /** A simple model within a mixture. */
-export interface MixturePart {
+export interface NormalizedPart {
   /** The probability of this part. The weights of all parts add up to 1. */
   readonly weight: number;
   readonly model: SimpleLatency;
@@ -56,7 +56,7 @@ export class SurvivalCurve {
   private readonly needsLog: boolean;
   private lastDensity = 0;
 
-  constructor(parts: readonly MixturePart[]) {
+  constructor(parts: readonly NormalizedPart[]) {
     const stepWeights = new Map<number, number>();
     const uniforms: Uniform[] = [];
     const exponentials: Exponential[] = [];

@@ -31,7 +31,7 @@ export interface SocketOptions {
 }
 
 /** How many bytes both operating systems buffer in one direction before the sender has to wait. */
-export const ROOM_BYTES = 131_072;
+export const WINDOW_BYTES = 131_072;
 
 /** One side of a connection: the buffers of its operating system, and the calls to its program. */
 export class SimulatedSocket implements Socket, FlowEnd {
@@ -235,12 +235,12 @@ export class SimulatedSocket implements Socket, FlowEnd {
     if (out === null) return;
     for (
       let [first] = this.waiting;
-      first !== undefined && this.takenBytes < ROOM_BYTES;
+      first !== undefined && this.takenBytes < WINDOW_BYTES;
       [first] = this.waiting
     ) {
       const { bytes, cause } = first;
-      const roomBytes = ROOM_BYTES - this.takenBytes;
-      const taken = bytes.length <= roomBytes ? bytes : bytes.subarray(0, roomBytes);
+      const freeBytes = WINDOW_BYTES - this.takenBytes;
+      const taken = bytes.length <= freeBytes ? bytes : bytes.subarray(0, freeBytes);
       if (taken.length === bytes.length) this.waiting.shift();
       else this.waiting[0] = { bytes: bytes.subarray(taken.length), cause };
       this.takenBytes += taken.length;
@@ -289,10 +289,10 @@ export class SimulatedSocket implements Socket, FlowEnd {
         this.sendWindowUpdate(bytes, Math.min(2 * againUs, RESEND_US_MAX)),
       );
     };
-    wire.send(link, { cause, ordinal, size: 0, arrive: () => peer.gainRoom(bytes), lose });
+    wire.send(link, { cause, ordinal, size: 0, arrive: () => peer.openWindow(bytes), lose });
   }
 
-  private gainRoom(bytes: number): void {
+  private openWindow(bytes: number): void {
     this.takenBytes -= bytes;
     if (this.waiting.length === 0 || !this.isKnown) return;
     this.pump();

@@ -148,7 +148,7 @@ export class WorldSockets {
     const answer = (problem: SocketProblem | null): void => {
       if (isAnswered) return;
       isAnswered = true;
-      stopKnocking();
+      stopRetrying();
       if (!client.isKnown) {
         // The client has given up meanwhile.
         server?.reset();
@@ -164,7 +164,7 @@ export class WorldSockets {
       else notify();
     };
 
-    const knock = (): void => {
+    const sendRequest = (): void => {
       if (machine === null) {
         if (!this.names.isTaken(to.address)) return;
         const refuse = (): void => answer("ECONNREFUSED");
@@ -181,11 +181,11 @@ export class WorldSockets {
       });
     };
 
-    const stopKnocking = keepKnocking(
+    const stopRetrying = retryConnect(
       kernel,
       endpoint.lane,
       () => client.isKnown,
-      knock,
+      sendRequest,
       () => answer("ETIMEDOUT"),
     );
     return client;
@@ -261,7 +261,7 @@ export class WorldSockets {
     return this.names.machineAt(remote.address, host.endpoint)?.id ?? remote.address;
   }
 
-  /** Sends a handshake packet. If it is lost, `keepKnocking` repeats the connection request. */
+  /** Sends a handshake packet. If it is lost, `retryConnect` repeats the connection request. */
   private send(from: Endpoint, to: Endpoint, arrive: () => void): void {
     const link = this.routes.between(from, to.id);
     const { cause } = this.kernel;
@@ -274,8 +274,8 @@ export class WorldSockets {
 }
 
 /** Linux retries a connection request after one second, doubles the interval each time, and gives up after 127 seconds. */
-const KNOCK_US = 1_000_000;
-const KNOCKING_US = 127_000_000;
+const CONNECT_RETRY_US = 1_000_000;
+const CONNECT_TIMEOUT_US = 127_000_000;
 
 /**
  * Sends a connection request now, and retries it until there is a response.
@@ -284,29 +284,29 @@ const KNOCKING_US = 127_000_000;
  * @param isWanted returns false once the program has given up
  * @returns a function to call on the first response
  */
-function keepKnocking(
+function retryConnect(
   kernel: Kernel,
   lane: number,
   isWanted: () => boolean,
-  knock: () => void,
+  sendRequest: () => void,
   giveUp: () => void,
 ): () => void {
   const { cause, nowUs: begunUs } = kernel;
-  let waitUs = KNOCK_US;
-  let again = kernel.schedule(begunUs + waitUs, 0, lane, cause, knockAgain);
+  let waitUs = CONNECT_RETRY_US;
+  let again = kernel.schedule(begunUs + waitUs, 0, lane, cause, retry);
 
-  function knockAgain(): void {
+  function retry(): void {
     if (!isWanted()) return;
-    if (kernel.nowUs - begunUs >= KNOCKING_US) {
+    if (kernel.nowUs - begunUs >= CONNECT_TIMEOUT_US) {
       giveUp();
       return;
     }
     waitUs *= 2;
-    const dueUs = Math.min(kernel.nowUs + waitUs, begunUs + KNOCKING_US);
-    again = kernel.schedule(dueUs, 0, lane, cause, knockAgain);
-    knock();
+    const dueUs = Math.min(kernel.nowUs + waitUs, begunUs + CONNECT_TIMEOUT_US);
+    again = kernel.schedule(dueUs, 0, lane, cause, retry);
+    sendRequest();
   }
 
-  knock();
+  sendRequest();
   return () => void kernel.cancel(again);
 }

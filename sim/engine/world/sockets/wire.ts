@@ -21,10 +21,10 @@ export interface Packet {
   /** When the packet was first sent. */
   sentUs?: number;
   /** The packet's random choices, which are drawn when it is first sent and kept for retransmissions. */
-  luck?: Luck;
+  choices?: PacketChoices;
 }
 
-interface Luck {
+interface PacketChoices {
   /** The quantile of the link's latency. */
   readonly quantile: number;
   /** The extra delay from jitter. */
@@ -70,15 +70,15 @@ export class Wire {
       return null;
     }
     const isNarrow = link.bytesPerSecond !== Infinity && size > 0;
-    const luck = (packet.luck ??= {
+    const choices = (packet.choices ??= {
       quantile: chooser.quantile(link.delaySite, cause, ordinal),
       lateUs: jitterUsOf(link, chooser, cause, ordinal),
       losses: 0,
       lossShare: 1,
     });
     const tie = mixInt(mixInt(link.delaySite.hash, cause.hash), ordinal);
-    if (this.isLost(link, packet, luck)) {
-      const dueUs = nowUs + RESEND_US * (1 << luck.losses++);
+    if (this.isLost(link, packet, choices)) {
+      const dueUs = nowUs + RESEND_US * (1 << choices.losses++);
       const repeat = packet.repeat ?? (() => void this.send(link, packet));
       this.kernel.schedule(dueUs, tie, link.from.lane + ARRIVALS, cause, repeat);
       return null;
@@ -87,9 +87,9 @@ export class Wire {
     const blockedUs =
       size === 0 ? 0 : Math.max(nowUs, link.from.blockedUntilUs ?? 0, packet.heldUntilUs ?? 0) - nowUs;
     const arrival = transit.depart(link, {
-      quantile: luck.quantile,
+      quantile: choices.quantile,
       sample: link.settings.sample,
-      extraUs: awayUs + (luck.lateUs + blockedUs) / link.delayFactor,
+      extraUs: awayUs + (choices.lateUs + blockedUs) / link.delayFactor,
       isOrdered: false,
       tie,
       leavesUs: isNarrow ? transit.enqueue(link, size, Infinity) : 0,
@@ -101,11 +101,11 @@ export class Wire {
     return arrival;
   }
 
-  private isLost(link: Link, { cause, ordinal }: Packet, luck: Luck): boolean {
-    if (link.loss <= 0 || luck.losses === LOSSES_MAX) return false;
-    luck.lossShare *= link.loss;
-    luck.lossQuantile ??= this.kernel.chooser.quantile(otherSitesOf(link).loss, cause, ordinal);
-    return luck.lossQuantile >= 1 - luck.lossShare;
+  private isLost(link: Link, { cause, ordinal }: Packet, choices: PacketChoices): boolean {
+    if (link.loss <= 0 || choices.losses === LOSSES_MAX) return false;
+    choices.lossShare *= link.loss;
+    choices.lossQuantile ??= this.kernel.chooser.quantile(otherSitesOf(link).loss, cause, ordinal);
+    return choices.lossQuantile >= 1 - choices.lossShare;
   }
 
   private arrive(link: Link, packet: Packet): void {
