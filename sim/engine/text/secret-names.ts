@@ -47,7 +47,7 @@ export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy
   return Math.min(Math.max(least, outer), most) as Secrecy;
 }
 
-/** Caches the secrecy bounds of each name, because a system's messages repeat the same few names. */
+/** Memoizes the secrecy bounds of each name, because a system's messages repeat the same few names. */
 const bounds = new Map<string, readonly [least: Secrecy, most: Secrecy]>();
 const NAMES_MAX = 1000;
 

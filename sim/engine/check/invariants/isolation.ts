@@ -17,7 +17,7 @@ import { UndecidedError } from "./linearizable-by-model.ts";
  * @param initial the initial value of each register; null by default
  */
 export function createIsolation(levels: readonly IsolationLevel[], initial: Data = null): Invariant[] {
-  /** Caches the analysis of a run, which all the levels share. */
+  /** Memoizes the analysis of a run, which all the levels share. */
   const judgedRuns = new WeakMap<History, JudgedTransactions>();
   return levels.map((level) => ({
     name: level.name,

@@ -47,7 +47,7 @@ function recoveryUs(outcome: Outcome): number | null {
   const periods = recoveryPeriods(outcome, dueUsOf(last));
   const healUs = outcome.plan.faults.length > 0 ? healUsOf(outcome) : periods[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
-  // A successful last request may be just a cache hit, so with an origin `neverRecovers` is checked too.
+  // A successful last request may be just a hit, so with an origin `neverRecovers` is checked too.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts
     .filter((each) => !isAnswered(each))

@@ -28,7 +28,7 @@ export interface DepthFirstSearch extends Search {
 
 /**
  * Linearizes one operation after another while that is legal, and backtracks when it reaches the return of an operation that is
- * not linearized yet. This is Wing and Gong's search (JPDC 17, 1993) with Lowe's cache of visited configurations (Concurrency and
+ * not linearized yet. This is Wing and Gong's search (JPDC 17, 1993) with Lowe's table of visited configurations (Concurrency and
  * Computation 29(4), 2017), as Porcupine implements it. It is fast if many orders are valid, but exhaustive if none is.
  */
 export function createDepthFirstSearch({ automaton, operations }: SearchProblem): DepthFirstSearch {
@@ -161,7 +161,7 @@ function link(entry: Entry): void {
 const BITS_PER_CHARACTER = 16;
 
 /**
- * Tracks the set of linearized operations, and caches the visited pairs of set and state. A set is encoded as the bits between
+ * Tracks the set of linearized operations, and stores the visited pairs of set and state. A set is encoded as the bits between
  * the first unlinearized and the last linearized operation, which stays short even in a long history.
  */
 function createMemory(operations: readonly SearchedOperation[], kindCount: number) {
@@ -200,7 +200,7 @@ function createMemory(operations: readonly SearchedOperation[], kindCount: numbe
       if (operation < first) first = operation;
       while (last >= 0 && isDone[last] === 0) last--;
     },
-    /** The extra steps charged for caching a set, whose encoding grows while an early operation stays unlinearized. */
+    /** The extra steps charged for storing a set, whose encoding grows while an early operation stays unlinearized. */
     cost: (): number => Math.max(0, last - first) >>> 8,
     isNew(state: number): boolean {
       let bits = "";

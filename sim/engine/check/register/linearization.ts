@@ -6,7 +6,7 @@ import type { RegisterOperation } from "./register-operation.ts";
  * A possible order of the operations on one register, for display: a full linearization, or else the longest prefix of one and
  * the operations that cannot follow it. The verdict comes from `linearizable`, so this search is bounded and may be inconclusive.
  *
- * The algorithm is that of J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993, with the state cache
+ * The algorithm is that of J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993, with the state table
  * of G. Lowe, "Testing for linearizability", 2017. An operation may come next if no remaining one ended before it was called, and
  * takes effect at the earliest possible time.
  *
