@@ -30,7 +30,7 @@ export function createLineWriter(): (event: TraceEvent) => string {
 export type LinePiece = string | number;
 
 /**
- * How many serialized messages are cached. A message is usually received within this many others, and a larger cache would waste
+ * How many serialized messages are kept. A message is usually received within this many others, and keeping more would waste
  * memory.
  */
 const MESSAGES_KEPT = 256;
