@@ -93,10 +93,17 @@ function tracked<Result>(call: Promise<Result>): Promise<Result> {
 
 async function openTracked(path: string, flags: string): Promise<OpenFile> {
   const file: OpenFile = await open(path, flags, FILE_MODE);
-  const [write, datasync] = [file.write.bind(file), file.datasync.bind(file)];
-  file.write = (bytes, offset, length, position) => tracked(write(bytes, offset, length, position));
-  file.datasync = () => tracked(datasync());
-  return file;
+  return {
+    fd: file.fd,
+    read: (into, offset, length, position) => file.read(into, offset, length, position),
+    write: (bytes, offset, length, position) => tracked(file.write(bytes, offset, length, position)),
+    writeFile: (data) => file.writeFile(data),
+    truncate: (length) => file.truncate(length),
+    stat: () => file.stat(),
+    sync: () => file.sync(),
+    datasync: () => tracked(file.datasync()),
+    close: () => file.close(),
+  };
 }
 
 export const COMPUTER: Computer = {
