@@ -41,6 +41,7 @@ export class InputBuffers {
   readonly bytesMax: number;
   private readonly ceilingBytes: number;
   private readonly clock: Clock;
+  /** The counted bytes of each client. The client that has finished nothing for the longest time comes first. */
   private readonly held = new Map<InputClient, number>();
   /** The throttled clients, in order of arrival. Only the first one may read. */
   private readonly queue = new Set<InputClient>();
@@ -66,8 +67,8 @@ export class InputBuffers {
     const first = this.first;
     const counted = bytes > UNCOUNTED_BYTES_MAX ? bytes + (client.isDisconnected ? 0 : READ_AHEAD_BYTES) : 0;
     this.bytes += counted - (this.held.get(client) ?? 0);
-    if (counted === 0) this.held.delete(client);
-    else this.held.set(client, counted);
+    if (counted === 0 || hasFinished) this.held.delete(client);
+    if (counted > 0) this.held.set(client, counted);
     if (client === first && hasFinished) this.evictionsMax = 1;
     if (this.bytesMax === 0 || this.bytes <= this.bytesMax) return this.resumeAll();
 
@@ -119,8 +120,10 @@ export class InputBuffers {
     if (hasAdvanced || first?.isBeingServed === true) return this.noteProgress();
     // A single client delays nobody, so it may take its time.
     if (++this.idleTicks < IDLE_TICKS_MAX || this.held.size === 1) return;
-    const others = this.largestFirst().filter((client) => client !== first && !client.isBeingServed);
-    const victims = (first === undefined ? others : [first, ...others]).slice(0, this.evictionsMax);
+    // A paused upload may or may not have stalled. The oldest ones go first, because a healthy one soon becomes the largest.
+    const uploads = [...this.held.keys()].filter((client) => client.isUploading && !client.isDisconnected);
+    const suspects = new Set([...(first === undefined ? [] : [first, ...uploads]), ...this.largestFirst()]);
+    const victims = [...suspects].filter((client) => !client.isBeingServed).slice(0, this.evictionsMax);
     this.evictionsMax = Math.min(this.held.size, this.evictionsMax * ESCALATION);
     // Stalled uploads that were paused would fill a small gap again at once.
     this.evict(victims, first === undefined ? this.bytesMax : this.bytesMax / 2);

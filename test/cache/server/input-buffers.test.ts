@@ -135,6 +135,20 @@ test("stalled uploads do not delay a short command, and are disconnected in favo
   expect(peakBytes()).toBeLessThan(CEILING);
 });
 
+test("an upload that has grown larger than the stalled ones outlasts them", async () => {
+  const { connect, pass } = await start({ inputBytesMax: 4 * LIMIT });
+  const stalled = times(12, () => connect(unfinished(400_000).subarray(0, 10_000)));
+  await pass(100);
+  const healthy = connect(unfinished(900_000));
+  await pass(100);
+  for (const client of stalled) client.unsent = Buffer.alloc(300_000, "v");
+  await pass(4500);
+  healthy.unsent = setOf(900_000).subarray(-10);
+  await pass(8000);
+  expect(healthy.received).toBe("+OK\r\n");
+  expect(stalled.filter(({ isDestroyed }) => isDestroyed).length).toBeGreaterThan(1);
+});
+
 test("a single client may exceed the limit for as long as its upload takes", async () => {
   const { connect, pass } = await start();
   const client = connect(unfinished(900_000));
