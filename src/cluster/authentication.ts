@@ -1,5 +1,13 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 
+/** The cluster's secret, or the two secrets that a node knows during a rotation. */
+export type Secret = string | { readonly current: string; readonly previous: string };
+
+/** The previous secret comes first, because every node knows it until the rotation ends. */
+export function secretsOf(secret: Secret): readonly [string] | readonly [string, string] {
+  return typeof secret === "string" ? [secret] : [secret.previous, secret.current];
+}
+
 /**
  * Shows that its maker knows the secret, to whoever knows it too, and does not reveal it: HMAC-SHA-256 (RFC 2104) of the role and of
  * everything that both sides have said. Each side has put a number into that which was never used before, so a proof that was

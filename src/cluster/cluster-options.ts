@@ -6,6 +6,7 @@ import { invalid, requireDurability, resolveOptions } from "../node/resolve-opti
 import { resolveParameters } from "../base/policy-parameters.ts";
 import { paxos } from "../policies/paxos.ts";
 import { type CacheSetup, completeOptions, SETUP_OPTIONS } from "../node/setup.ts";
+import type { Secret } from "./authentication.ts";
 import { isLoopback, readEndpoint } from "./endpoints.ts";
 import { drawUnguessable, machineName, warn } from "./machine.ts";
 import type { MemberOptions } from "./member.ts";
@@ -29,8 +30,13 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   readonly members?: string | readonly string[] | undefined;
   /** Only nodes that know it belong to the cluster. Without one a node listens on loopback only. */
   readonly secret?: string | undefined;
-  /** TLS between nodes, with a certificate that each shows to the others. */
-  readonly tls?: TlsIdentity | undefined;
+  /** The old secret, while `secret` is being rotated. The node connects to peers that know either one. */
+  readonly previousSecret?: string | undefined;
+  /**
+   * TLS between nodes, with a certificate that each shows to the others. A function is called for each new connection: return another
+   * object from it to renew the certificate.
+   */
+  readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /**
    * How many nodes begin the cluster together when it is first started. By default as many as `members` lists, up to three;
    * three where it is one address or name; one without `members`.
@@ -55,6 +61,8 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   readonly removeAfterMs?: number | undefined;
   /** Notified of what keeps this node apart from others. By default that becomes a warning of the process. */
   readonly onProblem?: ((problem: Problem) => void) | undefined;
+  /** Receives the address at which this node listens for others, before it has joined them. */
+  readonly onListening?: ((endpoint: Endpoint) => void) | undefined;
   /** Ends the start: the node leaves again what it has joined, and `joinCluster` rejects with the reason. Later it does nothing. */
   readonly signal?: AbortSignal | undefined;
   /** Connections; those of the machine by default. */
@@ -67,6 +75,7 @@ const OWN = Object.keys({
   listen: true,
   members: true,
   secret: true,
+  previousSecret: true,
   tls: true,
   expect: true,
   name: true,
@@ -77,11 +86,14 @@ const OWN = Object.keys({
   folder: true,
   removeAfterMs: true,
   onProblem: true,
+  onListening: true,
   signal: true,
   sockets: true,
 } satisfies Record<OwnOption, true>);
 
 const REMOVE_AFTER_MS = 300_000;
+/** How many connections to the peer port may be open before their callers have proved that they know the secret. */
+export const PENDING_PEERS_MAX = 64;
 const COUNT_MAX = 1000;
 const TIME_MS_MAX = 2_147_483_647;
 
@@ -108,15 +120,16 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
     folder: _,
     ...others
   } = options;
-  const { secret, tls, removeAfterMs, onProblem, signal, sockets, ...setup } = others;
-  requireText("secret", secret);
+  const { secret, previousSecret, tls, removeAfterMs, onProblem, onListening, signal, sockets, ...setup } =
+    others;
   requireText("name", name);
   requireText("zone", zone);
   requireText("cluster", cluster);
   requireWhole("removeAfterMs", removeAfterMs, TIME_MS_MAX);
-  if (onProblem !== undefined && typeof onProblem !== "function") {
-    throw invalid("onProblem", describe(onProblem), "a function");
-  }
+  requireFunction("onProblem", onProblem);
+  requireFunction("onListening", onListening);
+  const report = onProblem ?? (({ message }: Problem) => warn(message));
+  const secrets = readSecrets(secret, previousSecret);
   if (signal !== undefined && !(signal instanceof AbortSignal)) {
     throw invalid("signal", describe(signal), "an AbortSignal");
   }
@@ -140,24 +153,16 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   // Before anybody is called: others would begin a cluster with a node that cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
   const { parameters } = resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
-  // Nodes call each other by address, also those that they have found by a name.
-  const peerNames = members.map(({ host }) => host);
   const givenPolicy = nameOfPolicy(policy.name, cache.policyOptions, policy.parameters);
   const knownPolicy = withFirstName(givenPolicy);
   return {
-    sockets:
-      sockets ??
-      createNodeSockets({
-        tls,
-        peerNames,
-        proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}),
-      }),
+    sockets: peerSocketsOf({ tls, proxy, sockets, onListening }, members, report),
     clock: setup.clock ?? createSystemClock(),
     random: setup.random ?? drawUnguessable,
     cluster: cluster ?? "cache",
     nameAt: (port) => name ?? `${machineName()}:${port}`,
     zone: zone ?? null,
-    secret: secret ?? "",
+    secret: secrets,
     listen,
     advertise: advertise === undefined ? null : readEndpoint("advertise", advertise, { port: listen.port }),
     members,
@@ -174,9 +179,50 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
     removeAfterMs: removeAfterMs ?? REMOVE_AFTER_MS,
     clockSkewMsMax: CLOCKS_APART_MS + (cache.clockSkewMs ?? 0),
     cache,
-    onProblem: onProblem ?? (({ message }) => warn(message)),
+    onProblem: report,
     signal,
   };
+}
+
+function peerSocketsOf(
+  {
+    tls,
+    proxy,
+    sockets: given,
+    onListening,
+  }: Pick<ClusterOptions, "tls" | "proxy" | "sockets" | "onListening">,
+  members: readonly Endpoint[],
+  report: (problem: Problem) => void,
+): Sockets {
+  const sockets =
+    given ??
+    createNodeSockets({
+      tls,
+      // Nodes call each other by address, also those that they have found by a name.
+      peerNames: members.map(({ host }) => host),
+      proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}),
+      onHandshakeFailure: (message) => report({ code: "no-greeting", address: null, message }),
+    });
+  return {
+    resolve: (host) => sockets.resolve(host),
+    connect: (endpoint) => sockets.connect(endpoint),
+    listen(endpoint, accept) {
+      const listening = sockets.listen(endpoint, accept, () => PENDING_PEERS_MAX);
+      // The caller handles a failure. It gets the original promise, because it must be ready before the first connection.
+      if (onListening !== undefined)
+        listening.then((listener) => onListening(listener.endpoint)).catch(() => {});
+      return listening;
+    },
+  };
+}
+
+function readSecrets(current: string | undefined, previous: string | undefined): Secret {
+  requireText("secret", current);
+  requireText("previousSecret", previous);
+  if (previous === undefined) return current ?? "";
+  if (current === undefined)
+    throw invalid("secret", "nothing", "the new secret, because previousSecret is set");
+  return { current, previous };
 }
 
 function readMembers(members: ClusterOptions["members"], port: number): readonly Endpoint[] {
@@ -208,6 +254,11 @@ function requireSecret(secret: string | undefined, listen: Endpoint, members: re
 function requireText(option: string, value: unknown): void {
   if (value === undefined || (typeof value === "string" && value !== "")) return;
   throw invalid(option, value === "" ? "an empty one" : describe(value), "a text");
+}
+
+function requireFunction(option: string, value: unknown): void {
+  if (value !== undefined && typeof value !== "function")
+    throw invalid(option, describe(value), "a function");
 }
 
 function requireWhole(option: string, value: unknown, max: number): void {

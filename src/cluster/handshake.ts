@@ -9,12 +9,15 @@
  *
  * The numbers are drawn anew for each connection, and each proof covers all that was said before, who says it, and in which
  * role (`authentication.ts`). A stranger learns the name of a node and nothing else.
+ *
+ * During a rotation of the secret, a caller sends a proof for each of its two secrets, and the called node responds with the secret
+ * that both know. Earlier releases read only the first proof.
  */
 import type { Clock } from "@phyxius/clock";
 import { Exchange } from "./handshake-exchange.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { type Identity, identityOf, isRefusal, type Refusal } from "./identity.ts";
-import { isProof, prove } from "./authentication.ts";
+import { isProof, prove, type Secret, secretsOf } from "./authentication.ts";
 import { sayText } from "./control-messages.ts";
 
 /** Of this exchange and of the frames after it. */
@@ -25,7 +28,7 @@ export const GREETING_BYTES_MAX = 4096;
 
 export interface GreetingOptions {
   readonly clock: Clock;
-  readonly secret: string;
+  readonly secret: Secret;
   /** A text that was never used before. */
   readonly drawNumber: () => string;
   readonly self: () => Identity;
@@ -60,7 +63,9 @@ export function greet(stream: FrameStream, options: GreetingOptions, end: Caller
       return;
     }
     const own = JSON.stringify(self());
-    exchange.say(said, { node: own, proof: prove(secret, "caller", [...said, own]) });
+    const secrets = secretsOf(secret);
+    const [ownProof, secondProof] = secrets.map((each) => prove(each, "caller", [...said, own]));
+    exchange.say(said, { node: own, proof: ownProof, secondProof });
     exchange.hear(said, ({ refusal, node, proof }, before) => {
       exchange.over();
       if (isRefusal(refusal)) {
@@ -69,7 +74,10 @@ export function greet(stream: FrameStream, options: GreetingOptions, end: Caller
         return;
       }
       const peer = identityOf(node);
-      if (peer === null || !isProof(String(proof), prove(secret, "called", [...before, String(node)]))) {
+      const isProven = secrets.some((each) =>
+        isProof(String(proof), prove(each, "called", [...before, String(node)])),
+      );
+      if (peer === null || !isProven) {
         stream.close();
         end.onRefused({ code: "wrong-secret", why: "does not know the secret of this node" });
         return;
@@ -110,9 +118,13 @@ export function answerGreeting(stream: FrameStream, options: GreetingOptions, en
     exchange.say(said, { protocol: PROTOCOL, number: drawNumber(), name, life });
     if (protocol !== PROTOCOL)
       return exchange.fail(`speaks version ${protocol} of the protocol, not ${PROTOCOL}`);
-    exchange.hear(said, ({ node, proof }, before) => {
+    exchange.hear(said, ({ node, proof, secondProof }, before) => {
       const peer = identityOf(node);
-      if (peer === null || !isProof(String(proof), prove(secret, "caller", [...before, String(node)]))) {
+      const shared = secretsOf(secret).find((each) => {
+        const expected = prove(each, "caller", [...before, String(node)]);
+        return isProof(String(proof), expected) || isProof(String(secondProof), expected);
+      });
+      if (peer === null || shared === undefined) {
         refuse({ code: "wrong-secret", why: "has another secret" });
         return;
       }
@@ -125,7 +137,7 @@ export function answerGreeting(stream: FrameStream, options: GreetingOptions, en
         }
         exchange.over();
         const own = JSON.stringify(self());
-        exchange.say(said, { node: own, proof: prove(secret, "called", [...said, own]) });
+        exchange.say(said, { node: own, proof: prove(shared, "called", [...said, own]) });
         end.onMet(peer, aheadMs);
       });
     });

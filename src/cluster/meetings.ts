@@ -2,6 +2,7 @@
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, NO_HOOKS, sizeOf } from "../base/hooks.ts";
 import { admit } from "./admission.ts";
+import type { Secret } from "./authentication.ts";
 import type { CallOutcome } from "./call.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { FrameStream } from "./frame-stream.ts";
@@ -17,7 +18,7 @@ const NUMBERS = 0x1_0000_0000_0000;
 export interface MeetingsOptions {
   readonly clock: Clock;
   readonly random: () => number;
-  readonly secret: string;
+  readonly secret: Secret;
   readonly self: Omit<Identity, "wallMs">;
   readonly knownAs: (name: string) => KnownPeer | undefined;
   /** The next number in the order of things. */
@@ -121,6 +122,7 @@ export function createMeetings(options: MeetingsOptions): Meetings {
         admit: (peer, decide) => admit(self, knownAs(peer.name), peer, begun, decide),
         onMet(peer, aheadMs) {
           strangers.delete(stream);
+          connection.admit?.();
           onMet(peer, aheadMs, stream, endpointOf(peer, connection.remote));
         },
         onRefused(refusal) {

@@ -25,6 +25,7 @@ import { NO_RECOVERY, RecoveryState } from "./recovery.ts";
 import { RecordMap } from "../base/records/record-map.ts";
 import { reportDiscard } from "../node/report-discard.ts";
 import type { FoundLog } from "../storage/wal/read-log.ts";
+import type { Secret } from "./authentication.ts";
 import { createLogCheck } from "./check-log.ts";
 import { createIdentityKeeper } from "./cluster-identity.ts";
 import { createPeerScreen } from "./foreign-peers.ts";
@@ -58,7 +59,7 @@ export interface MemberOptions {
   /** This node's name; it may depend on the port that it got. */
   readonly nameAt: (port: number) => string;
   readonly zone: string | null;
-  readonly secret: string;
+  readonly secret: Secret;
   readonly listen: Endpoint;
   /** Where others reach this node, if it is not the address from which it calls. */
   readonly advertise: Endpoint | null;

@@ -4,6 +4,7 @@
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
+import type { Secret } from "./authentication.ts";
 import { type Called, createCalls } from "./calls.ts";
 import { EarlyMessages } from "./early-messages.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
@@ -24,7 +25,7 @@ export interface MeshOptions {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: () => number;
-  readonly secret: string;
+  readonly secret: Secret;
   readonly self: Omit<Identity, "wallMs">;
   /** Whom to call. */
   readonly given: readonly Endpoint[];

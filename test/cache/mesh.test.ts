@@ -1,6 +1,7 @@
 import { type ControlledClock, createControlledClock, type Millis } from "@phyxius/clock";
 import seedrandom from "seedrandom";
 import { beforeEach, describe, expect, test } from "vitest";
+import type { Secret } from "../../src/cluster/authentication.ts";
 import { createMesh, type Mesh } from "../../src/cluster/mesh.ts";
 import type { Problem } from "../../src/cluster/problems.ts";
 import { createMemoryInternet, type MemoryInternet } from "../support/memory-sockets.ts";
@@ -25,7 +26,7 @@ interface Settings {
   readonly name?: string;
   readonly life?: number;
   readonly cluster?: string;
-  readonly secret?: string;
+  readonly secret?: Secret;
   readonly wire?: readonly [number, number];
   readonly calls?: readonly string[];
   /** Of its wall clock. */
@@ -252,6 +253,23 @@ describe("a mesh", () => {
     }
     expect(a.events).toEqual([]);
     expect(a.problems.map(({ code }) => code)).toEqual(["wrong-secret", "other-cluster", "incompatible"]);
+  });
+
+  const ROTATING = { current: "new", previous: "old" };
+  test.each<[Secret, Secret, boolean]>([
+    [ROTATING, "old", true],
+    ["old", ROTATING, true],
+    [ROTATING, ROTATING, true],
+    [ROTATING, "new", true],
+    ["new", ROTATING, true],
+    ["old", "new", false],
+    [ROTATING, "other", false],
+    ["other", ROTATING, false],
+  ])("a caller with the secret %j links to a node with %j: %s", async (caller, called, isLinked) => {
+    const a = await start(1, { secret: called });
+    const b = await start(2, { secret: caller, calls: ["10.0.0.1"] });
+    await pass(200);
+    expect([a.events, b.events]).toEqual(isLinked ? [["+n2"], ["+n1"]] : [[], []]);
   });
 
   test("lets in a later incarnation of a node when the one before is dead, and only then", async () => {

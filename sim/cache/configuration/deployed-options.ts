@@ -41,6 +41,7 @@ const ROLES = {
   hooks: "ignored",
   listen: "ignored",
   secret: "ignored",
+  previousSecret: "ignored",
   tls: "ignored",
   name: "ignored",
   zone: "ignored",
@@ -49,6 +50,7 @@ const ROLES = {
   proxy: "ignored",
   removeAfterMs: "ignored",
   onProblem: "ignored",
+  onListening: "ignored",
   signal: "ignored",
   sockets: "ignored",
 } as const satisfies Record<keyof DeployedOptions, string>;
