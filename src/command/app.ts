@@ -145,7 +145,7 @@ function settingLines(): string {
   return `FLAGS OF A NODE\n${lines.join("\n")}`;
 }
 
-const SECRET_FLAG = /^-*\w*(?:pass|pasw|secret)/i;
+const SECRET_FLAG = /^-*(?:previous-)?\w*(?:pass|pasw|secret)/i;
 const STRAY_WORD =
   "unexpected argument (not shown, because it may be part of a secret): write --password='TEXT' or --secret='TEXT'";
 const NO_VALUE = "the value is empty: give one, or remove the flag";

@@ -1,7 +1,11 @@
 /** Serves liveness, readiness and metrics over HTTP. */
 import { createServer, type Server } from "node:http";
 import type { Registry } from "prom-client";
+import { PendingSockets } from "../cluster/pending-sockets.ts";
 import { errorCode } from "../storage/wal/error-code.ts";
+
+/** Each connection carries one request. Beyond this many, the oldest connection is closed. */
+export const PROBES_MAX = 32;
 
 export interface Health {
   readonly port: number;
@@ -19,6 +23,9 @@ export async function startHealth(host: string, port: number): Promise<Health> {
       response.end(text);
     });
   });
+  server.maxRequestsPerSocket = 1;
+  const connections = new PendingSockets(() => PROBES_MAX);
+  server.on("connection", (socket) => connections.add(socket));
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error) => {
       const isInUse = errorCode(error) === "EADDRINUSE";

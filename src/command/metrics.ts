@@ -1,7 +1,9 @@
 /** The server's Prometheus metrics. */
-import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
+import { collectDefaultMetrics, Counter, Gauge, type Metric, Registry } from "prom-client";
 import type { Cache } from "../node/cache.ts";
 import type { CacheServer } from "../server/server.ts";
+import type { Certificates } from "./certificates.ts";
+import type { DiskWatch } from "./disk-watch.ts";
 
 const PREFIX = "phyxius_cache_";
 
@@ -33,12 +35,22 @@ class Metrics {
   }
 }
 
-export function createMetrics(cache: Cache, server: CacheServer): Registry {
+export function createMetrics(
+  cache: Cache,
+  server: CacheServer,
+  disk: DiskWatch | null,
+  certificates: Certificates | null,
+): Registry {
   const metrics = new Metrics();
   collectDefaultMetrics({ register: metrics.registry });
   addServerMetrics(metrics, server);
-  addCacheMetrics(metrics, cache);
+  addCacheMetrics(metrics, cache, disk);
   addLatencyQuantiles(metrics.registry, cache);
+  addLatencyHistogram(metrics.registry, cache);
+  if (certificates !== null) {
+    const help = "When the node's certificate, or one that it depends on, expires, in Unix time";
+    metrics.level("certificate_expiry_timestamp_seconds", help, () => certificates.expiryMs / 1000);
+  }
   return metrics.registry;
 }
 
@@ -50,7 +62,7 @@ function addServerMetrics(metrics: Metrics, server: CacheServer): void {
   metrics.total("misses", "Reads that found no value", () => server.counts.misses);
   metrics.total(
     "evicted_clients",
-    "Clients that were disconnected because of their unread output",
+    "Clients that were disconnected because of the memory that their input or their unread output took",
     () => server.counts.evictedClients,
   );
   metrics.level(
@@ -58,10 +70,20 @@ function addServerMetrics(metrics: Metrics, server: CacheServer): void {
     "Memory of the output that clients have not read yet",
     () => server.outputBytes,
   );
+  metrics.level(
+    "client_input_bytes",
+    "Memory of clients' requests, transactions and subscriptions",
+    () => server.inputBytes,
+  );
+  metrics.total(
+    "rejected_connections",
+    "Clients that were rejected because of --max-clients",
+    () => server.counts.refusedConnections,
+  );
   metrics.level("clients", "Clients that are connected", () => server.clients);
 }
 
-function addCacheMetrics(metrics: Metrics, cache: Cache): void {
+function addCacheMetrics(metrics: Metrics, cache: Cache, disk: DiskWatch | null): void {
   metrics.total(
     "writes",
     "Acknowledged writes; a batch on one key counts once",
@@ -80,8 +102,8 @@ function addCacheMetrics(metrics: Metrics, cache: Cache): void {
   );
   metrics.level(
     "disk_writable",
-    "0 while the disk of the write-ahead log is full or failing, otherwise 1",
-    () => (cache.getStats().disk?.problem === undefined ? 1 : 0),
+    "0 while the disk of the write-ahead log is full, failing or hung, otherwise 1",
+    () => (cache.getStats().disk?.problem === undefined && (disk?.problem ?? null) === null ? 1 : 0),
   );
   metrics.total(
     "discards",
@@ -131,4 +153,24 @@ function addLatencyQuantiles(registry: Registry, cache: Cache): void {
       }
     },
   });
+}
+
+/** The histogram of prom-client only takes single observations, so this registers the cache's own counts as a custom metric. */
+function addLatencyHistogram(registry: Registry, cache: Cache): void {
+  const name = `${PREFIX}operation_duration_seconds`;
+  const description = { name, help: "Latency of operations", type: "histogram", aggregator: "sum" };
+  const sample = (suffix: string, labels: object, value: number): object => ({
+    metricName: `${name}_${suffix}`,
+    labels,
+    value,
+  });
+  const samples = (): object[] =>
+    Object.entries(cache.getStats().latencies).flatMap(([operation, { buckets, count, totalMs }]) => [
+      ...buckets.map((bucket) => sample("bucket", { operation, le: bucket.upToMs / 1000 }, bucket.count)),
+      sample("bucket", { operation, le: "+Inf" }, count),
+      sample("sum", { operation }, totalMs / 1000),
+      sample("count", { operation }, count),
+    ]);
+  const metric = { ...description, get: async () => ({ ...description, values: samples() }) };
+  registry.registerMetric(metric as unknown as Metric);
 }

@@ -1,6 +1,7 @@
 /** Runs one node with its server, until it is told to end. */
+import { type Clock, createSystemClock, inBackground, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
-import { isLoopback } from "../cluster/endpoints.ts";
+import { isLoopback, nameOfEndpoint } from "../cluster/endpoints.ts";
 import { createNodeSockets, type TlsIdentity } from "../cluster/node-sockets.ts";
 import type { Problem } from "../cluster/problems.ts";
 import { messageOf, type ProblemCode } from "../base/errors.ts";
@@ -8,22 +9,27 @@ import { replicaOf } from "../node/replica.ts";
 import { watchReadiness } from "../node/readiness.ts";
 import type { ProcessInfo } from "../server/host.ts";
 import { type CacheServer, startServer } from "../server/server.ts";
+import { Certificates } from "./certificates.ts";
+import { clientsMaxOf, readDescriptorLimit } from "./descriptors.ts";
+import { DiskWatch } from "./disk-watch.ts";
 import { EXIT } from "./exit-code.ts";
 import { startHealth } from "./health.ts";
 import { createLog, type Log } from "./log.ts";
 import { logMemberChanges } from "./log-members.ts";
 import { logStorageEvents } from "./log-storage.ts";
 import { createMetrics } from "./metrics.ts";
-import type { Settings } from "./settings.ts";
+import { flagOf, type Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 import { whenSignalled } from "./signals.ts";
 import { isAlone } from "./node-options.ts";
-import { startNode } from "./start-node.ts";
-import { identitiesOf } from "./tls.ts";
+import { type FurtherOptions, startNode } from "./start-node.ts";
 
 const HOST = "127.0.0.1";
 const PORT = 6379;
 const HTTP_PORT = 7379;
+/** How long a node with a hung disk tries to stop gracefully. The deployment examples allow 30 s. */
+const HUNG_STOP_MS = ms(15_000);
+const HUNG_CHECK_MS = ms(1000);
 const SPLITS =
   "MULTI is atomic for each key, not across keys; that needs --policy multi-paxos, and every key on every node";
 
@@ -37,11 +43,15 @@ function requirePassword({ host = HOST, password, protectedMode = "yes" }: Setti
 
 /** It is used as it is, since clients and other nodes may have it from the same source. */
 function warnOfStrayCharacters(settings: Settings, log: Log): void {
-  for (const name of ["password", "secret"] as const) {
+  for (const name of ["password", "secret", "previousSecret"] as const) {
     const text = settings[name] ?? "";
     if (text !== text.trim()) {
-      log("warn", `the ${name} begins or ends with a space or a line break, which counts as part of it`);
-    } else if (/^(["']).*\1$/.test(text)) log("warn", `the ${name} is in quotes, which count as part of it`);
+      log(
+        "warn",
+        `the ${flagOf(name)} begins or ends with a space or a line break, which counts as part of it`,
+      );
+    } else if (/^(["']).*\1$/.test(text))
+      log("warn", `the ${flagOf(name)} is in quotes, which count as part of it`);
   }
 }
 
@@ -67,22 +77,35 @@ function processInfoOf(process: NodeJS.Process): ProcessInfo {
   };
 }
 
+/** What a node's process has from its start to its end. */
+interface NodeProcess {
+  readonly settings: Settings;
+  readonly process: NodeJS.Process;
+  readonly log: Log;
+  readonly certificates: Certificates | null;
+  readonly disk: DiskWatch | null;
+  /** Resolves when the process is told to end. */
+  readonly signalled: Promise<NodeJS.Signals>;
+}
+
 /** Lets clients in. @throws UsageError when the port cannot be had */
 async function serve(
   cache: Cache,
-  settings: Settings,
-  tls: TlsIdentity | undefined,
-  process: NodeJS.Process,
-  log: Log,
+  { settings, process, log, certificates }: NodeProcess,
 ): Promise<CacheServer> {
   const { host = HOST, port = PORT, password, journal, maxMemory = 0 } = settings;
   try {
     return await startServer({
       cache,
-      sockets: createNodeSockets({ tls }),
+      sockets: createNodeSockets({
+        tls: certificates === null ? undefined : () => certificates.identities.clients,
+        onHandshakeFailure: (message) => log("warn", message),
+      }),
       host,
       port,
       password,
+      clientsMax: clientsMaxOf(settings, readDescriptorLimit(process), log),
+      inputBytesMax: settings.maxMemoryClients,
       outputBytesMax: settings.maxMemoryClients,
       pipelineOrder: settings.pipelineOrder,
       splitTransactions: settings.splitTransactions,
@@ -104,29 +127,83 @@ export async function runNode(
   start: typeof startNode = startNode,
 ): Promise<number> {
   requirePassword(settings);
-  const { clients: tls } = identitiesOf(settings);
-  const { host = HOST, httpPort = HTTP_PORT } = settings;
   const log = createLog(settings.log ?? (process.stdout.isTTY ? "text" : "json"), (line) => {
     process.stdout.write(line);
   });
+  const clock = createSystemClock();
+  const certificates = Certificates.watch(settings, clock, log);
   warnOfStrayCharacters(settings, log);
   const orphaned = new Promise<NodeJS.Signals>((resolve) => {
     if (process.env["PHYXIUS_ENDS_WITH_PARENT"] === "1") process.once("disconnect", () => resolve("SIGTERM"));
   });
   const signalled = Promise.race([whenSignalled(process), orphaned]);
+  const disk = settings.journal === undefined ? null : new DiskWatch(settings.journal, clock, log);
+  const own: NodeProcess = { settings, process, log, certificates, disk, signalled };
+  const watchdog = new AbortController();
+  void signalled.then(() => killIfDiskHangs(own, clock, watchdog.signal));
+  try {
+    return await runUntilEnd(own, start);
+  } finally {
+    // A node that has failed ends without a signal.
+    void killIfDiskHangs(own, clock, watchdog.signal);
+    await Promise.all([disk?.stop(), certificates?.stop()]);
+    watchdog.abort();
+  }
+}
+
+/**
+ * Ends a stopping process whose disk hangs. That is a crash for the peers, and loses nothing that was acknowledged. `process.exit` would
+ * not do, because it waits for the thread that is blocked in the call to the disk.
+ */
+async function killIfDiskHangs(
+  { disk, certificates, process, log }: NodeProcess,
+  clock: Clock,
+  stopped: AbortSignal,
+): Promise<void> {
+  const background = inBackground(clock);
+  await background.sleep(HUNG_STOP_MS);
+  const isHung = (): boolean => disk?.isHung === true || certificates?.isHung === true;
+  while (!stopped.aborted && !isHung()) await background.sleep(HUNG_CHECK_MS);
+  if (stopped.aborted) return;
+  log(
+    "error",
+    "the node cannot stop gracefully because its disk does not respond, so it kills its own process",
+  );
+  process.kill(process.pid, "SIGKILL");
+  // The first process of a container ignores its own SIGKILL.
+  process.abort();
+}
+
+function peerOptionsOf({ certificates, log }: NodeProcess): NonNullable<FurtherOptions["peers"]> {
+  return {
+    ...(certificates?.identities.nodes !== undefined && {
+      tls: () => certificates.identities.nodes as TlsIdentity,
+    }),
+    onListening: (endpoint) =>
+      log("info", "listening for other nodes", { address: nameOfEndpoint(endpoint) }),
+  };
+}
+
+async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<number> {
+  const { settings, process, log, certificates, disk, signalled } = own;
+  const { host = HOST, httpPort = HTTP_PORT } = settings;
   const health = await startHealth(host, httpPort).catch((error: unknown) => {
     throw new UsageError(`--http-port ${httpPort}: ${messageOf(error)}`);
   });
   const problems = new Map<ProblemCode, string>();
-  health.problem = () => problems.get("lost-memory") ?? problems.get("waiting") ?? "the node is starting";
+  const ownProblem = (): string | null =>
+    problems.get("lost-memory") ?? disk?.problem ?? certificates?.problem ?? null;
+  health.problem = () => ownProblem() ?? problems.get("waiting") ?? "the node is starting";
   const ending = new AbortController();
   const note = ({ code, message }: Problem): void => void problems.set(code, message);
-  const starting = start(settings, log, note, { signal: ending.signal });
+  const starting = start(settings, log, note, { signal: ending.signal, peers: peerOptionsOf(own) });
   // Whoever waits for others may be told to end.
   const started = await Promise.race([starting, signalled]);
   if (typeof started === "string") {
     health.problem = () => "the node is stopping";
     ending.abort();
+    // The start may be blocked in a read, which only a probe can reveal.
+    disk?.startProbes();
     // The others may count on it already.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});
     log("info", "the node was stopped before it was ready", { signal: started });
@@ -134,20 +211,21 @@ export async function runNode(
   }
   const { cache, leave } = started;
   const failed = failureOf(cache);
+  disk?.startProbes();
   logStorageEvents(cache, log);
   logMemberChanges(cache, log);
-  const server = await serve(cache, settings, tls, process, log).catch(async (error: unknown) => {
+  const server = await serve(cache, own).catch(async (error: unknown) => {
     await leave();
     throw error;
   });
   const whyNotReady = watchReadiness(cache);
-  health.metrics = createMetrics(cache, server);
+  health.metrics = createMetrics(cache, server, disk, certificates);
   health.problem = () => {
     // The change for which it was given is complete.
     if (cache.members().previous === null) problems.delete("lost-memory");
-    return problems.get("lost-memory") ?? whyNotReady();
+    return ownProblem() ?? whyNotReady();
   };
-  const url = `${tls === undefined ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
+  const url = `${certificates === null ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
   if (replicaOf(cache)?.transactions?.areAtomic() !== true) log("info", SPLITS);
   log("info", "ready", { url, http: health.port, node: cache.self, pid: process.pid });
 

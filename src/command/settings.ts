@@ -55,6 +55,7 @@ export const SETTINGS = {
   members: setting("ADDRESSES", "Seed nodes, or one DNS name for all of them", parseAddresses, "list"),
   expect: setting("COUNT", "Nodes needed to bootstrap the cluster (3)", parseCount),
   secret: setting("TEXT", "Shared cluster secret; prefer PHYXIUS_SECRET", parseSecret, "secret"),
+  previousSecret: setting("TEXT", "The old secret, also accepted during a rotation", parseSecret, "secret"),
   name: setting("NAME", "Node name, stable across restarts (machine:port)", parseText),
   zone: setting("NAME", "Failure domain; replicas are spread across zones", parseText),
   advertise: setting("ADDRESS", "Address for peers, if not the node's source address", parseAddress),
@@ -63,7 +64,8 @@ export const SETTINGS = {
   journal: setting("FOLDER", "Folder for the write-ahead log, to survive a crash", parsePath),
   policy: setting("NAME", "Replication policy (the journal's, or paxos)", parsePolicy),
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
-  maxMemoryClients: setting("SIZE", "Memory limit for all unread replies (64mb)", parseBytes),
+  maxMemoryClients: setting("SIZE", "Limit for all requests, and for all replies (64mb)", parseBytes),
+  maxClients: setting("COUNT", "Client limit (10000, if descriptors suffice)", parseCount),
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(
     "ORDER",

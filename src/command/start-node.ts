@@ -22,7 +22,16 @@ import { UsageError } from "./usage-error.ts";
 
 const LISTEN_PORT = 7400;
 /** What only matters among others. */
-const OF_CLUSTERS = ["expect", "secret", "name", "zone", "advertise", "proxy", "replication"] as const;
+const OF_CLUSTERS = [
+  "expect",
+  "secret",
+  "previousSecret",
+  "name",
+  "zone",
+  "advertise",
+  "proxy",
+  "replication",
+] as const;
 
 export type FurtherOptions = Pick<
   CacheSetup,
@@ -38,7 +47,10 @@ export type FurtherOptions = Pick<
   | "nearCopies"
   | "onEvent"
 > &
-  Pick<ClusterOptions, "signal">;
+  Pick<ClusterOptions, "signal"> & {
+    /** Options that only a node of a cluster uses. */
+    readonly peers?: Pick<ClusterOptions, "tls" | "onListening">;
+  };
 
 export interface RunningNode {
   readonly cache: Cache;
@@ -117,7 +129,7 @@ async function startUnder(
   policy: string,
   settings: Settings,
   { log, onProblem, platform: { computer, clock, cluster }, prepare }: StartContext,
-  { signal, ...further }: FurtherOptions,
+  { signal, peers, ...further }: FurtherOptions,
 ): Promise<RunningNode> {
   const { members, listen, expect, secret, name, zone, advertise, proxy, replication, journal } = settings;
   const capacity = capacityOptionsOf(settings);
@@ -157,6 +169,7 @@ async function startUnder(
     members,
     expect,
     secret,
+    previousSecret: settings.previousSecret,
     name,
     zone,
     advertise,
@@ -164,7 +177,8 @@ async function startUnder(
     replication,
     folder: journal,
     signal,
-    tls: identitiesOf(settings).nodes,
+    tls: identitiesOf(settings)?.nodes,
+    ...peers,
     onProblem(problem) {
       const { code, message } = problem;
       log(code === "lost-memory" ? "error" : "warn", message, { problem: code });

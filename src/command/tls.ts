@@ -6,15 +6,19 @@ import { decodeText, TextError } from "@phyxius/text";
 import { readEndpoint } from "../cluster/endpoints.ts";
 import type { TlsIdentity } from "../cluster/node-sockets.ts";
 import { messageOf } from "../base/errors.ts";
+import { type Chain, chainsOf } from "./certificate-dates.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 
-interface Identities {
+export interface Identities {
   /** What clients see. They have a password, and show no certificate. */
-  readonly clients?: TlsIdentity;
+  readonly clients: TlsIdentity;
   /** For connections between nodes, which have to show one. */
   readonly nodes?: TlsIdentity;
+  readonly chains: readonly Chain[];
 }
+
+type ReadFile = (path: string) => Buffer;
 
 function pemOf(bytes: Buffer): string {
   // An ASN.1 sequence with a length of several bytes.
@@ -27,10 +31,10 @@ function pemOf(bytes: Buffer): string {
 }
 
 /** Reads a PEM file. @throws UsageError */
-export function readPem(flag: string, file: string): string {
+export function readPem(flag: string, file: string, read: ReadFile = readFileSync): string {
   let text: string;
   try {
-    text = pemOf(readFileSync(file));
+    text = pemOf(read(file));
   } catch (error) {
     if (error instanceof TextError) throw new UsageError(`${flag} ${error.describe(file)}`);
     throw new UsageError(`${flag} ${file}: ${messageOf(error)}`);
@@ -48,14 +52,17 @@ function commonNameOf(members: readonly string[] = []): string | undefined {
   return isIP(host) === 0 ? host : undefined;
 }
 
-/** @throws UsageError */
-export function identitiesOf({ tlsCert, tlsKey, tlsCa, members }: Settings): Identities {
-  if (tlsCert === undefined && tlsKey === undefined && tlsCa === undefined) return {};
+/** Returns null for a node without TLS. @throws UsageError */
+export function identitiesOf(
+  { tlsCert, tlsKey, tlsCa, members }: Settings,
+  read?: ReadFile,
+): Identities | null {
+  if (tlsCert === undefined && tlsKey === undefined && tlsCa === undefined) return null;
   if (tlsCert === undefined || tlsKey === undefined) {
     throw new UsageError("a certificate and its key belong together: set both --tls-cert and --tls-key");
   }
-  const clients = { cert: readPem("--tls-cert", tlsCert), key: readPem("--tls-key", tlsKey) };
-  const ca = tlsCa === undefined ? undefined : readPem("--tls-ca", tlsCa);
+  const clients = { cert: readPem("--tls-cert", tlsCert, read), key: readPem("--tls-key", tlsKey, read) };
+  const ca = tlsCa === undefined ? undefined : readPem("--tls-ca", tlsCa, read);
   // Node.js passes over what is no certificate here.
   if (ca !== undefined && !ca.includes("CERTIFICATE-----")) {
     throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
@@ -65,6 +72,8 @@ export function identitiesOf({ tlsCert, tlsKey, tlsCa, members }: Settings): Ide
   } catch (error) {
     throw new UsageError(`--tls-cert ${tlsCert} --tls-key ${tlsKey}: ${messageOf(error)}`);
   }
-  if (ca === undefined) return { clients };
-  return { clients, nodes: { ...clients, ca, serverName: commonNameOf(members) } };
+  const chains = chainsOf(clients.cert, ca);
+  if (chains.length === 0) throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
+  if (ca === undefined) return { clients, chains };
+  return { clients, chains, nodes: { ...clients, ca, serverName: commonNameOf(members) } };
 }

@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, test, vi } from "vitest";
+import { createLatencies } from "../../../src/base/observe/latencies.ts";
 import { runNode } from "../../../src/command/node-command.ts";
 import { type Cache, createCache, createInMemoryNetwork, openCache } from "../../../src/index.ts";
 import { paxos } from "../../../src/policies/paxos.ts";
@@ -193,6 +194,31 @@ test("a node whose disk is full says so, and stays ready", async () => {
   expect(await full).toMatchObject({ level: "error", refused: 1 });
   expect((await fetch(`${url}/readyz`)).status).toBe(200);
   expect(await (await fetch(`${url}/metrics`)).text()).toContain("phyxius_cache_refused_writes_total 1\n");
+  process.emit("SIGTERM", "SIGTERM");
+  expect(await ended).toBe(0);
+});
+
+test("the latency histogram is cumulative, and the quantiles stay beside it", async () => {
+  const latencies = createLatencies();
+  for (const durationMs of [0.5, 1, 3, 20_000]) latencies.record("get", durationMs);
+  const cache = createCache({ policy: "paxos" });
+  const measured = { ...cache, getStats: () => ({ ...cache.getStats(), latencies: latencies.report() }) };
+  const { process, heard } = createProcess();
+  const ready = heard('"ready"');
+  const ended = runNode(SETTINGS, process, async () => ({ cache: measured, leave: () => cache.stop() }));
+  const page = await (await fetch(`http://127.0.0.1:${(await ready).http}/metrics`)).text();
+  const name = "phyxius_cache_operation_duration_seconds";
+  expect(page.split("\n")).toEqual(
+    expect.arrayContaining([
+      `# TYPE ${name} histogram`,
+      ...Object.entries({ "0.00025": 0, "0.001": 2, "0.005": 3, "10": 3, "+Inf": 4 }).map(
+        ([bound, count]) => `${name}_bucket{operation="get",le="${bound}"} ${count}`,
+      ),
+      `${name}_sum{operation="get"} 20.0045`,
+      `${name}_count{operation="get"} 4`,
+      'phyxius_cache_operation_seconds{operation="get",quantile="0.999"} 20',
+    ]),
+  );
   process.emit("SIGTERM", "SIGTERM");
   expect(await ended).toBe(0);
 });

@@ -17,7 +17,7 @@ function file(name: string, text: string | Buffer): string {
 test("files with which no connection could ever be made are refused at the start", () => {
   const { cert, key, ca } = TEST_IDENTITY;
   const whole = { tlsCert: file("cert", cert), tlsKey: file("key", key), tlsCa: file("ca", ca) };
-  expect(identitiesOf(whole).nodes).toMatchObject(TEST_IDENTITY);
+  expect(identitiesOf(whole)?.nodes).toMatchObject(TEST_IDENTITY);
   const empty = file("empty", "");
   expect(() => identitiesOf({ ...whole, tlsKey: empty })).toThrow(`--tls-key ${empty}: the file is empty`);
   expect(() => identitiesOf({ ...whole, tlsCert: empty })).toThrow(`--tls-cert ${empty}: the file is empty`);
@@ -35,7 +35,7 @@ test("certificates are read as Windows saves them, and a binary one is named", (
     tlsKey: file("key", `\uFEFF${key.replaceAll("\n", "\r")}`),
     tlsCa: file("ca", Buffer.from(notes + ca, "latin1")),
   };
-  expect(identitiesOf(files).nodes).toMatchObject({ cert, key, ca: expect.stringContaining(ca) as string });
+  expect(identitiesOf(files)?.nodes).toMatchObject({ cert, key, ca: expect.stringContaining(ca) as string });
   const der = file("der", new X509Certificate(cert).raw);
   expect(() => identitiesOf({ ...files, tlsCert: der })).toThrow(
     `--tls-cert ${der}: expected PEM, got a binary`,

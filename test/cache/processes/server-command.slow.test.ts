@@ -83,6 +83,38 @@ function refusal(
 }
 
 describe("phyxius-cache", () => {
+  test.runIf(process.platform === "linux")(
+    "turns unready when its disk hangs, and still ends on SIGTERM",
+    async () => {
+      const home = folder();
+      const [pipe, preload] = [join(home, "pipe"), join(home, "hang.mjs")];
+      // Once the named pipe exists, each sync blocks a thread of the pool, as a call to a hung disk does.
+      writeFileSync(
+        preload,
+        `import { existsSync, promises } from "node:fs";
+      const file = await promises.open(process.execPath);
+      const [methods, pipe] = [Object.getPrototypeOf(file), ${JSON.stringify(pipe)}];
+      await file.close();
+      for (const name of ["sync", "datasync"]) {
+        const real = methods[name];
+        methods[name] = function () { return existsSync(pipe) ? promises.open(pipe) : real.call(this); };
+      }`,
+      );
+      const child = start(["--port=0", "--http-port=0", `--journal=${join(home, "data")}`], {
+        NODE_OPTIONS: `--import ${preload}`,
+      });
+      const [, , http] = await heard(child, READY);
+      spawnSync("mkfifo", [pipe]);
+      await heard(child, /has not completed a sync/);
+      expect((await fetch(`http://127.0.0.1:${http}/readyz`)).status).toBe(503);
+      expect(await (await fetch(`http://127.0.0.1:${http}/metrics`)).text()).toContain(
+        "phyxius_cache_disk_writable 0\n",
+      );
+      child.kill("SIGTERM");
+      expect(await once(child, "exit")).toEqual([null, "SIGKILL"]);
+    },
+  );
+
   test("runs a node that tells how it is, and ends in order", async () => {
     const { child, port, http } = await startNode();
     const client = await connectRaw(port);

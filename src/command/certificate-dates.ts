@@ -1,0 +1,98 @@
+/** Finds out for how long others will accept a certificate. That also depends on the certificates of its issuers. */
+import { X509Certificate } from "node:crypto";
+import { rootCertificates } from "node:tls";
+
+/** The dates of one certificate, in wall-clock time. */
+export interface Validity {
+  /** Names the certificate in messages. */
+  readonly name: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** The node's own certificate, followed by its issuers. */
+export type Chain = readonly Validity[];
+
+interface Candidate extends Validity {
+  readonly certificate: X509Certificate;
+}
+
+const PEM_CERTIFICATE = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g;
+
+function parse(pem: string, source: string): Candidate[] {
+  return (pem.match(PEM_CERTIFICATE) ?? []).flatMap((text) => {
+    let certificate: X509Certificate;
+    try {
+      certificate = new X509Certificate(text);
+    } catch {
+      // Node.js also accepts a CA file with a damaged certificate.
+      return [];
+    }
+    // A certificate that has only alternative names has no subject.
+    const subject = (certificate.subject as string | undefined) ?? certificate.subjectAltName ?? "";
+    return {
+      certificate,
+      name: `the certificate "${subject.replaceAll("\n", ", ")}" of ${source}`,
+      fromMs: Date.parse(certificate.validFrom),
+      untilMs: Date.parse(certificate.validTo),
+    };
+  });
+}
+
+/**
+ * Returns every chain from the first certificate of `cert` to a root, or as far as the issuers are known. There are several chains
+ * when a CA was renewed or cross-signed, and one valid chain suffices.
+ */
+export function chainsOf(cert: string, ca: string | undefined): Chain[] {
+  const [own, ...intermediates] = parse(cert, "--tls-cert");
+  if (own === undefined) return [];
+  const authorities =
+    ca === undefined ? parse(rootCertificates.join("\n"), "the public CAs") : parse(ca, "--tls-ca");
+  const candidates = [...intermediates, ...authorities];
+
+  function extend(chain: readonly Candidate[]): Chain[] {
+    const last = chain.at(-1) as Candidate;
+    const isRoot = last.certificate.subject === last.certificate.issuer;
+    const issuers = candidates.filter(
+      (issuer) =>
+        !chain.includes(issuer) &&
+        last.certificate.checkIssued(issuer.certificate) &&
+        last.certificate.verify(issuer.certificate.publicKey),
+    );
+    if (!isRoot && issuers.length > 0) return issuers.flatMap((issuer) => extend([...chain, issuer]));
+    if (ca === undefined || issuers.length > 0 || chain.some((link) => authorities.includes(link)))
+      return [chain];
+    // None of the CAs has signed this node's certificate, but the node needs one of them to accept its peers.
+    return authorities.map((authority) => [...chain, authority]);
+  }
+  return extend([own]);
+}
+
+export interface Verdict {
+  /** Why no chain is valid at the moment, or null if one is. */
+  readonly problem: string | null;
+  /** The certificate that expires first in the best chain. */
+  readonly expiring: Validity;
+}
+
+/** @param chains must not be empty */
+export function judge(chains: readonly Chain[], nowMs: number): Verdict {
+  const verdicts = chains.map((chain): Verdict => {
+    const expiring = chain.reduce((first, link) => (link.untilMs < first.untilMs ? link : first));
+    const early = chain.find(({ fromMs }) => nowMs < fromMs);
+    if (nowMs > expiring.untilMs)
+      return { expiring, problem: `${expiring.name} expired on ${dateOf(expiring.untilMs)}` };
+    return {
+      expiring,
+      problem: early === undefined ? null : `${early.name} is not valid before ${dateOf(early.fromMs)}`,
+    };
+  });
+  const valid = verdicts.filter(({ problem }) => problem === null);
+  return (valid.length > 0 ? valid : verdicts).reduce((best, next) =>
+    next.expiring.untilMs > best.expiring.untilMs ? next : best,
+  );
+}
+
+export function dateOf(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(".000", "");
+}
