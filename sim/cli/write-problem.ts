@@ -1,5 +1,5 @@
 import { visible } from "../campaign/report/text/visible.ts";
-import { type Content, makeFolder, writeFileWhole } from "../engine/files/write-file.ts";
+import { type FileContent, makeFolder, writeFileWhole } from "../engine/files/write-file.ts";
 import { UsageError } from "./usage-error.ts";
 
 const WORDS: Readonly<Record<string, string>> = {
@@ -23,7 +23,7 @@ export function writeProblem(path: string, error: unknown, advice = ""): string 
 }
 
 /** Writes a file atomically. Returns an error message if that fails, and otherwise an empty list. */
-export async function tryWrite(path: string, content: Content, advice = ""): Promise<string[]> {
+export async function tryWrite(path: string, content: FileContent, advice = ""): Promise<string[]> {
   try {
     await writeFileWhole(path, content);
     return [];

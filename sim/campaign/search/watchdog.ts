@@ -8,7 +8,7 @@ import {
   overrunAdvice,
   overrunOf,
   overrunSummary,
-  type Times,
+  type TimeSpent,
 } from "../../engine/threads/run-limit.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
@@ -40,7 +40,7 @@ interface WatchedWork<Work> {
   readonly controller: AbortController;
   /** The seed that was last seen running. `spent` is the time that it has used since it was first seen. */
   seed: number | null;
-  spent: Times;
+  spent: TimeSpent;
   isReportedSlow: boolean;
   reason: TooLong | null;
 }
@@ -53,7 +53,7 @@ export function createWatchdog<Work = Job>(
   control: Control,
   slotCount: number,
   limit: number | ((job: Work) => number),
-  now?: () => Times,
+  now?: () => TimeSpent,
 ): Watchdog<Work> {
   const watched = new Map<number, WatchedWork<Work>>();
   const meter = createMeter(now);

@@ -4,7 +4,7 @@ import { isFile, subjectIn } from "../../experiments/compare/build.ts";
 import { defaultRunLimitMs } from "../../campaign/search/campaign.ts";
 import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
 import { compareAll, type CompareTask, tallyDifferences } from "../../experiments/compare/compare-all.ts";
-import { type Difference, DIFFERENCE_KINDS } from "../../experiments/compare/difference.ts";
+import { type BuildDifference, DIFFERENCE_KINDS } from "../../experiments/compare/difference.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
 import { packageFile, packageVersion } from "../../engine/files/package-files.ts";
@@ -59,7 +59,7 @@ async function compareBuilds(
   const page = pageFor(stdout, process.env);
   printLines(stdout, [visible(`before: ${path}${isFile(path) ? "" : `, ${releaseText(before)}`}`)]);
 
-  const threads = startWorkers<CompareTask, Difference | null>(flags.workers);
+  const threads = startWorkers<CompareTask, BuildDifference | null>(flags.workers);
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr);
   try {

@@ -8,7 +8,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { explore, NothingToReportError } from "../../experiments/study/explore.ts";
 import type { RecordingReader } from "../../engine/files/recordings.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
-import { type Condition, scenariosOf, type Study } from "../../experiments/study/study.ts";
+import { type StudyCondition, scenariosOf, type Study } from "../../experiments/study/study.ts";
 import type { CellResult, CellTask } from "../../experiments/study/cell.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -128,7 +128,7 @@ function requireUniqueNames(studies: readonly { readonly file: string; readonly 
 }
 
 async function withRecordings(study: Study, file: string, recordings: RecordingReader): Promise<Study> {
-  const conditions: Condition[] = [];
+  const conditions: StudyCondition[] = [];
   const policies = study.candidates.map(({ policy }) => policy);
   for (const condition of study.conditions) {
     const scenarios = new Map<string, Scenario>();

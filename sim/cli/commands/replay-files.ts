@@ -1,7 +1,7 @@
 import { exportLines } from "../../campaign/report/export/index.ts";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import { traceLines } from "../../campaign/report/run/trace-lines.ts";
-import type { Content } from "../../engine/files/write-file.ts";
+import type { FileContent } from "../../engine/files/write-file.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
@@ -24,7 +24,8 @@ export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Pr
   const { flags, exportFile, command, whyExpected, nodeVersion } = outputs;
   const writer = { code: packageVersion(), node: nodeVersion };
   const problems: string[] = [];
-  const write = async (path: string, content: Content) => problems.push(...(await tryWrite(path, content)));
+  const write = async (path: string, content: FileContent) =>
+    problems.push(...(await tryWrite(path, content)));
   const { trace, html, export: kind } = flags;
   if (trace !== undefined) await write(trace, { pieces: traceLines(replayed, writer), isGzipped: true });
   if (html !== undefined) await write(html, htmlPage(replayed, { command, whyExpected, writer }));

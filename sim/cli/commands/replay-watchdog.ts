@@ -12,7 +12,7 @@ import {
   overrunAdvice,
   overrunOf,
   overrunSummary,
-  type Times,
+  type TimeSpent,
 } from "../../engine/threads/run-limit.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
 import { type CliContext, hasColours, pageFor, printLines } from "../context.ts";
@@ -130,7 +130,7 @@ function createDeadline({ runs, heartbeats }: ReplaySetup["counts"], limitMs: nu
   };
 }
 
-function timeUnchanged(count: Int32Array): () => Times {
+function timeUnchanged(count: Int32Array): () => TimeSpent {
   const meter = createMeter();
   let [value, spent] = [Atomics.load(count, 0), NO_TIME];
   return () => {

@@ -22,14 +22,14 @@ import { outputPieces, outputText } from "./output.ts";
 import { ignoreIfReport } from "./report-folders.ts";
 
 /** A text, or the pieces of a long one. */
-export type Content = string | { readonly pieces: Iterable<string>; readonly isGzipped?: boolean };
+export type FileContent = string | { readonly pieces: Iterable<string>; readonly isGzipped?: boolean };
 
 /**
  * Writes a whole file or nothing. Readers never see a part of it, and neither a full disk nor a killed
  * process leaves one behind. Creates missing folders. If the path is not a regular file, such as a pipe or
  * `/dev/null`, this writes to it instead of replacing it.
  */
-export async function writeFileWhole(path: string, content: Content): Promise<void> {
+export async function writeFileWhole(path: string, content: FileContent): Promise<void> {
   const draft = draftOf(path);
   try {
     ignoreIfReport(path);
@@ -42,7 +42,7 @@ export async function writeFileWhole(path: string, content: Content): Promise<vo
   }
 }
 
-function write(path: string, content: Content): Promise<void> {
+function write(path: string, content: FileContent): Promise<void> {
   if (typeof content === "string") return writeFile(path, outputText(content));
   const [pieces, file] = [outputPieces(content.pieces), createWriteStream(path)];
   return content.isGzipped === true ? pipeline(pieces, createGzip(), file) : pipeline(pieces, file);

@@ -5,7 +5,7 @@
  */
 import { performance } from "node:perf_hooks";
 
-export interface Times {
+export interface TimeSpent {
   readonly cpuMs: number;
   readonly wallMs: number;
 }
@@ -14,11 +14,11 @@ export interface Times {
 const WALL_FACTOR = 10;
 const WALL_MS_MIN = 60_000;
 export const LOOK_EVERY_MS = 100;
-export const NO_TIME: Times = { cpuMs: 0, wallMs: 0 };
+export const NO_TIME: TimeSpent = { cpuMs: 0, wallMs: 0 };
 /** A longer interval between two measurements means that the process was suspended, so it is capped at this. */
 const PAUSE_MS_MAX = 5000;
 
-function timesOfProcess(): Times {
+function timesOfProcess(): TimeSpent {
   const { user, system } = process.cpuUsage();
   return { cpuMs: (user + system) / 1000, wallMs: performance.now() };
 }
@@ -27,7 +27,7 @@ function timesOfProcess(): Times {
  * @returns a function to call regularly, which gives the time that each of `runCount` concurrent runs has spent since the last
  * call
  */
-export function createMeter(now: () => Times = timesOfProcess): (runCount?: number) => Times {
+export function createMeter(now: () => TimeSpent = timesOfProcess): (runCount?: number) => TimeSpent {
   let last = now();
   return (runCount = 1) => {
     const before = last;
@@ -38,7 +38,7 @@ export function createMeter(now: () => Times = timesOfProcess): (runCount?: numb
   };
 }
 
-export const addTimes = (a: Times, b: Times): Times => ({
+export const addTimes = (a: TimeSpent, b: TimeSpent): TimeSpent => ({
   cpuMs: a.cpuMs + b.cpuMs,
   wallMs: a.wallMs + b.wallMs,
 });
@@ -50,7 +50,7 @@ export interface Overrun {
   readonly hasWaited: boolean;
 }
 
-export function overrunOf({ cpuMs, wallMs }: Times, limitMs: number): Overrun | null {
+export function overrunOf({ cpuMs, wallMs }: TimeSpent, limitMs: number): Overrun | null {
   if (cpuMs > limitMs) return { limit: `${limitMs / 1000} s of CPU time`, hasWaited: false };
   const wallMsMax = Math.max(WALL_MS_MIN, WALL_FACTOR * limitMs);
   return wallMs > wallMsMax ? { limit: `${wallMsMax / 1000} s of real time`, hasWaited: true } : null;

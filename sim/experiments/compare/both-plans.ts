@@ -4,7 +4,7 @@ import { invariantsOf, optionsFor, type Registry, systemOf } from "../../engine/
 import { withFilesOfPlan } from "../../engine/registry/with-files.ts";
 import { runToItsEnd } from "../../engine/trace/determinism.ts";
 import { planWith } from "./build.ts";
-import { type Difference, differenceBetween } from "./difference.ts";
+import { type BuildDifference, differenceBetween } from "./difference.ts";
 
 /** The two builds to compare: the earlier one and the current one. */
 export type Builds = readonly [before: Release, now: Release];
@@ -33,7 +33,10 @@ export async function bothPlans(registry: Registry, plan: Plan, builds: Builds):
 }
 
 /** Runs both plans. @returns null if the runs are the same */
-export async function runBoth({ registry, plans: [before, now] }: BothPlans): Promise<Difference | null> {
+export async function runBoth({
+  registry,
+  plans: [before, now],
+}: BothPlans): Promise<BuildDifference | null> {
   const first = await runToItsEnd(before, optionsFor(registry, before));
   return differenceBetween(first, await runToItsEnd(now, optionsFor(registry, now)));
 }

@@ -1,7 +1,7 @@
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { isDeath, performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Builds } from "./both-plans.ts";
-import { type Difference, DIFFERENCE_KINDS, type DifferenceKind } from "./difference.ts";
+import { type BuildDifference, DIFFERENCE_KINDS, type DifferenceKind } from "./difference.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 
 export interface CompareTask {
@@ -12,7 +12,7 @@ export interface CompareTask {
 }
 
 export interface ComparisonOptions<J extends Job> {
-  readonly threads: WorkerThreads<CompareTask, Difference | null>;
+  readonly threads: WorkerThreads<CompareTask, BuildDifference | null>;
   readonly seeds: SeedRange;
   readonly buildsOf: (job: J) => Builds;
   /** The CPU time that the two runs of a seed may take together. */
@@ -48,7 +48,7 @@ async function compareSeed<J extends Job>(
   job: J,
   seed: number,
   { threads, buildsOf, limitMs, signal }: ComparisonOptions<J>,
-): Promise<Difference | null> {
+): Promise<BuildDifference | null> {
   const limit = startRunLimit(limitMs, threads.slotCount);
   try {
     return await threads.perform(
@@ -75,7 +75,7 @@ async function compareSeed<J extends Job>(
 export interface Compared<J extends Job> {
   readonly job: J;
   readonly seed: number;
-  readonly difference: Difference | null;
+  readonly difference: BuildDifference | null;
 }
 
 /** The comparison results of one scenario and policy, over all seeds. */
@@ -85,7 +85,7 @@ export interface ComparedRow<J extends Job> {
   /** How many seeds differ, by kind. */
   readonly counts: Readonly<Record<DifferenceKind, number>>;
   /** The first seed that shows the most visible kind of difference, or null if no seed differs. */
-  readonly first: { readonly seed: number; readonly difference: Difference } | null;
+  readonly first: { readonly seed: number; readonly difference: BuildDifference } | null;
 }
 
 /** One row for each job that has run. */

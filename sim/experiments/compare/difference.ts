@@ -15,7 +15,7 @@ export type DifferenceKind = keyof typeof DIFFERENCES;
 export const DIFFERENCE_KINDS = Object.keys(DIFFERENCES) as readonly DifferenceKind[];
 
 /** A difference between the runs of a plan with two builds. Plain data. */
-export type Difference =
+export type BuildDifference =
   | {
       readonly kind: "checks" | "inside";
       readonly summary: string;
@@ -30,7 +30,7 @@ export type Difference =
     };
 
 /** Classifies the difference between the runs of two builds. Returns null if the runs were the same. */
-export function differenceBetween(before: RunEnding, now: RunEnding): Difference | null {
+export function differenceBetween(before: RunEnding, now: RunEnding): BuildDifference | null {
   if (before.error !== null || now.error !== null) {
     const [was, is] = [endText(before), endText(now)];
     return was === is ? null : { kind: "checks", summary: `before, the run ${was}; now it ${is}` };

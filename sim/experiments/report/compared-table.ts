@@ -1,7 +1,7 @@
 import { requestText, resultText, valueText } from "../../campaign/report/run/certificate.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { ComparedRow } from "../compare/compare-all.ts";
-import { type Difference, DIFFERENCE_KINDS, DIFFERENCES } from "../compare/difference.ts";
+import { type BuildDifference, DIFFERENCE_KINDS, DIFFERENCES } from "../compare/difference.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { subjectName, subjectTitle } from "../../engine/contract/subject.ts";
 import type { Job } from "../../engine/registry/job.ts";
@@ -77,7 +77,7 @@ function exampleOf<J extends Job>(
   ];
 }
 
-function textOf(difference: Difference): string[] {
+function textOf(difference: BuildDifference): string[] {
   if ("summary" in difference) return [difference.summary];
   const { kind, before, now } = difference;
   const operation = (before ?? now) as Operation;

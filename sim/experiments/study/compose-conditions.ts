@@ -1,7 +1,7 @@
 import { type KnownNames, problem } from "../../engine/plan/load/load-names.ts";
 import type { ContentProblem, Path } from "../../engine/plan/load/load-problem.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type Condition, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { type StudyCondition, namesOf, ONLY, type StudyInput } from "./study.ts";
 import { pointsOf } from "./sweep.ts";
 import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
@@ -14,8 +14,8 @@ export function composeConditions(
   { name, story, scenario, ...axes }: StudyInput,
   file: string,
   known: KnownNames,
-): { conditions: Condition[]; findings: ContentProblem[] } {
-  const conditions: Condition[] = [];
+): { conditions: StudyCondition[]; findings: ContentProblem[] } {
+  const conditions: StudyCondition[] = [];
   const findings = new Map<string, ContentProblem>();
   const entries = (axis: StudyInput["clusters"]): Entry[] =>
     namesOf(axis).map((entry) => [entry, axis?.[entry]] as const);
@@ -73,7 +73,7 @@ export function composeConditions(
 
 /** One point of a sweep: its names, and its changes to the scenario, each with its path in the study's file. */
 interface Swept {
-  readonly parts: Pick<Condition, "sweep" | "point">;
+  readonly parts: Pick<StudyCondition, "sweep" | "point">;
   readonly layers: readonly { readonly path: Path; readonly changes: Fields }[];
 }
 

@@ -2,11 +2,18 @@
 import { hasTriggers } from "../../engine/check/measures/triggers.ts";
 import { checkName, problem } from "../../engine/plan/load/load-names.ts";
 import type { ContentProblem } from "../../engine/plan/load/load-problem.ts";
-import { type Condition, conditionName, ONLY, someScenario, type StudyInput, type Year } from "./study.ts";
+import {
+  type StudyCondition,
+  conditionName,
+  ONLY,
+  someScenario,
+  type StudyInput,
+  type Year,
+} from "./study.ts";
 
 export function composeYears(
   { frequencies = {} }: StudyInput,
-  conditions: readonly Condition[],
+  conditions: readonly StudyCondition[],
 ): { years: Year[]; findings: ContentProblem[] } {
   const perYear = new Map(Object.entries(frequencies));
   const known = [...new Set(conditions.flatMap(entriesOf))].filter((name) => name !== ONLY);
@@ -42,7 +49,7 @@ export function composeYears(
 }
 
 /** The entries of a condition that can have a frequency. */
-function entriesOf({ faults, workload, sweep, point }: Condition): string[] {
+function entriesOf({ faults, workload, sweep, point }: StudyCondition): string[] {
   return [faults, workload, sweep === undefined ? ONLY : `${sweep} ${point}`];
 }
 
@@ -50,7 +57,7 @@ function entriesOf({ faults, workload, sweep, point }: Condition): string[] {
  * The single entry in which two conditions differ, or undefined if they differ in several. Incidents are assumed never to
  * coincide.
  */
-function onlyDifference(condition: Condition, other: Condition): string | undefined {
+function onlyDifference(condition: StudyCondition, other: StudyCondition): string | undefined {
   if (condition.cluster !== other.cluster || condition.network !== other.network) return undefined;
   const differences = entriesOf(condition).filter((name, axis) => name !== entriesOf(other)[axis]);
   return differences.length === 1 ? differences[0] : undefined;

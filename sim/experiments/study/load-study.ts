@@ -25,7 +25,7 @@ import {
   type StudyCandidate,
   candidateName,
   CELLS_MAX,
-  type Condition,
+  type StudyCondition,
   conditionName,
   isAbout,
   namesOf,
@@ -152,7 +152,7 @@ function checkPolicies(
 
 function checkSafeLoad(
   { safeLoad }: StudyInput,
-  conditions: readonly Condition[],
+  conditions: readonly StudyCondition[],
   known: KnownNames,
 ): ContentProblem[] {
   if (safeLoad === undefined) return [];
@@ -190,7 +190,7 @@ function checkBaseline(
 
 function checkMeasures(
   { measures: wanted, cost }: StudyInput,
-  conditions: readonly Condition[],
+  conditions: readonly StudyCondition[],
 ): ContentProblem[] {
   const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
   const isGain = measures.find(({ name }) => name === cost)?.better === "more";
@@ -199,7 +199,7 @@ function checkMeasures(
   return [...checkNames(["measures"], wanted, check), ...wrongCost];
 }
 
-function checkPlots({ name, plots }: Sweep, conditions: readonly Condition[]): ContentProblem[] {
+function checkPlots({ name, plots }: Sweep, conditions: readonly StudyCondition[]): ContentProblem[] {
   const own = conditions.filter(({ sweep }) => sweep === name);
   return plots.flatMap((plot, index) =>
     measuresOf({ plots: [plot] }).flatMap((measure) =>
@@ -208,7 +208,7 @@ function checkPlots({ name, plots }: Sweep, conditions: readonly Condition[]): C
   );
 }
 
-function checkMeasure(path: Path, name: string, conditions: readonly Condition[]): ContentProblem[] {
+function checkMeasure(path: Path, name: string, conditions: readonly StudyCondition[]): ContentProblem[] {
   const unknown = checkName(
     path,
     "measures",
@@ -223,7 +223,7 @@ function checkMeasure(path: Path, name: string, conditions: readonly Condition[]
 }
 
 /** Why a measure has no value under any condition. Null if it has one under some. */
-function whyNowhere(measure: string, conditions: readonly Condition[]): string | null {
+function whyNowhere(measure: string, conditions: readonly StudyCondition[]): string | null {
   const whys = [...scenariosOf({ conditions }).values()].map((scenario) =>
     whyUnmeasurable(measure, scenario),
   );
@@ -232,7 +232,7 @@ function whyNowhere(measure: string, conditions: readonly Condition[]): string |
 
 function boundsOf(
   { bounds: texts }: StudyInput,
-  conditions: readonly Condition[],
+  conditions: readonly StudyCondition[],
 ): { bounds: Bound[]; findings: ContentProblem[] } {
   const named = conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
     cluster,

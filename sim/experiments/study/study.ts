@@ -149,7 +149,7 @@ export interface StudyCandidate {
 }
 
 /** One combination of all axes except the settings. Candidates are compared within a condition. */
-export interface Condition {
+export interface StudyCondition {
   readonly cluster: string;
   readonly network: string;
   readonly faults: string;
@@ -172,7 +172,7 @@ export interface Study {
   readonly name: string;
   readonly story: string;
   readonly candidates: readonly StudyCandidate[];
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly StudyCondition[];
   readonly sweeps?: readonly Sweep[];
   readonly safeLoad?: SafeLoadOptions | undefined;
   readonly measures: readonly string[];
@@ -189,7 +189,7 @@ export interface Study {
 }
 
 /** The names of the entries that make up a condition. */
-export type ConditionParts = Omit<Condition, "scenarios">;
+export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
 /** Whether a bound applies to a condition. */
 export function isAbout(
@@ -235,7 +235,7 @@ export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<stri
 }
 
 /** Any scenario of a condition. All of them have the same network, faults and workload. */
-export function someScenario({ scenarios }: Condition): Scenario {
+export function someScenario({ scenarios }: StudyCondition): Scenario {
   return [...scenarios.values()][0] as Scenario;
 }
 

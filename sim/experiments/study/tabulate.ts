@@ -7,7 +7,13 @@ import type { CostDifference } from "./cheapest.ts";
 import { createSampler, type Estimate } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type StudyCandidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
+import {
+  type StudyCandidate,
+  type StudyCondition,
+  conditionName,
+  scenarioName,
+  type Study,
+} from "./study.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
@@ -29,7 +35,7 @@ export function measuresToTake({ measures }: Study): string[] {
 
 /** A candidate under a condition. All cells of a table have the same consecutive seeds. */
 export interface StudyCell {
-  readonly condition: Condition;
+  readonly condition: StudyCondition;
   readonly candidate: StudyCandidate;
   readonly promises: readonly Promised[];
   readonly runs: readonly SeedResult[];

@@ -1,6 +1,6 @@
 /** Measures a long step of a server, from the controller's reports of which thread has the turn. */
 import { readFileSync } from "node:fs";
-import type { Times } from "../../../engine/threads/run-limit.ts";
+import type { TimeSpent } from "../../../engine/threads/run-limit.ts";
 
 /** `BUSY_MS` of `native/controller.c`. */
 const REPORT_MS = 500;
@@ -23,7 +23,7 @@ function cpuMsOf(thread: number): number | null {
 }
 
 /** @returns a function to call with each report, which gives the time so far */
-export function createStepMeter(): (thread: number) => Times {
+export function createStepMeter(): (thread: number) => TimeSpent {
   const latestMs = new Map<number, number>();
   let [cpuMs, wallMs] = [0, 0];
   return (thread) => {
