@@ -1,4 +1,4 @@
-/** The bundle entry `fuzz`: what the operations `edge`, `own` and `model` of a plan run. */
+/** The `fuzz` bundle entry, which implements the plan operations `edge`, `own` and `model`. */
 import { createPick, must } from "../workload/api/api-call.ts";
 import type { FuzzerName } from "../workload/fuzzer-names.ts";
 import { own } from "./cluster/index.ts";

@@ -1,4 +1,4 @@
-/** The fuzzers that the operation `edge` of a plan can name. */
+/** The fuzzers that a plan's `edge` operation can select by name. */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_EDGES, type FuzzerName } from "../workload/fuzzer-names.ts";
 import { oneOf, type RandomInt } from "./harness/random.ts";
@@ -28,7 +28,7 @@ export const NAMED_FUZZERS: Readonly<Record<FuzzerName, Fuzzer>> = {
   ...TTL_FUZZERS,
 };
 
-/** Runs one of them. Returns what is wrong, or null. */
+/** Runs the named fuzzer, or a random default one. Returns a failure description, or null. */
 export async function runNamedFuzzer(
   pick: RandomInt,
   name: FuzzerName = oneOf(pick, DEFAULT_EDGES),

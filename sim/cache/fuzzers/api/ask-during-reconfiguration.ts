@@ -1,4 +1,4 @@
-/** Programs ask each other while the members change. Every node can be asked, a member or not, and hears each question once. */
+/** Calls `ask` while the membership changes. Every node, member or not, must be reachable and receive each request once. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -9,7 +9,7 @@ import { has, mustBe } from "./events-and-statistics.ts";
 
 const TOPIC = "topic";
 
-/** One node misses the change. Returns what is wrong, or null. */
+/** One node misses the membership change. */
 export function checkAskedMembers(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

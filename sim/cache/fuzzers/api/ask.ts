@@ -1,4 +1,4 @@
-/** `ask` and `onAsk` carry any JSON once and unchanged, to other nodes and to the node itself, and fail as the docs say. */
+/** `ask` and `onAsk` deliver any JSON once and unchanged, to other nodes and to the calling node, and fail as documented. */
 import { isDeepStrictEqual } from "node:util";
 import type { Cache, Json } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -9,10 +9,10 @@ import { has, mustBe } from "./events-and-statistics.ts";
 
 const USUAL_MS = 30;
 const BYTES_MAX = 40;
-/** More questions than background work has under way. */
+/** More concurrent requests than background work ever has in flight. */
 const AT_ONCE = 3;
 const BODIES: readonly Json[] = [null, false, 0, "", [], {}, { answer: 1 }, { problem: "none" }, "ä😀"];
-/** The cache asks questions of its own under some of these. */
+/** The cache uses some of these topic names internally. */
 const TOPICS = [
   "topic",
   "keys",
@@ -119,7 +119,7 @@ async function keepSilent({ pick, clock, within, asker, asked, what, ask }: Talk
   must(isForgotten, `${what} in vain, and went on counting the requests as unanswered`);
 }
 
-/** One of the two ends while the question waits. */
+/** Stops the sender or the receiver while a request is pending. */
 async function leave({ pick, network, pass, asker, asked, what, ask }: Talk): Promise<void> {
   asked.onAsk(TOPIC, never);
   const leaver = oneOf(pick, [asker, asked]);
@@ -132,7 +132,6 @@ async function leave({ pick, network, pass, asker, asked, what, ask }: Talk): Pr
   await Promise.all([ending, leaving]);
 }
 
-/** Returns what is wrong, or null. */
 export function checkProgramQuestions(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
   const options = { policy: oneOf(pick, POLICIES), timing, limits: { valueBytesMax: BYTES_MAX } };

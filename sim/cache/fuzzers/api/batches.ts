@@ -1,4 +1,4 @@
-/** `getMany` and `setMany` give each key its own result, in order. They keep to their concurrency and to their time. */
+/** `getMany` and `setMany` return one result per key, in order, and respect their concurrency limit and deadline. */
 import {
   type Cache,
   type CacheError,
@@ -26,14 +26,14 @@ const WRONG_OPTIONS = [
 
 type Results = ReadonlyMap<string, { readonly status: string; readonly error?: CacheError }>;
 
-/** The value of each entry is its place. Lists need not be arrays. */
+/** Each entry's value is its index. The keys are passed as an iterator, since the API accepts any iterable. */
 function callFor(cache: Cache, isWrite: boolean, keys: readonly string[], options: object): Promise<Results> {
   return isWrite
     ? cache.setMany(keys.map((key, place) => [key, place] as const).values(), TTL_MS, options)
     : cache.getMany(keys.values(), options);
 }
 
-/** Notes the keys of the operations that begin, when the last one did, and how many were under way at most. */
+/** Records the keys of started operations, the start time of the last operation, and the peak concurrency. */
 function watch({ clock }: TimedCluster, cache: Cache) {
   const seen = { keys: [] as string[], lastMs: 0, open: 0, most: 0 };
   const startMs = clock.now().monoMs;
@@ -47,7 +47,7 @@ function watch({ clock }: TimedCluster, cache: Cache) {
   return () => (end(), { ...seen, tookMs: clock.now().monoMs - startMs });
 }
 
-/** Some keys occur twice, some are none, and the time may be too short for all. Returns what is wrong, or null. */
+/** The batches contain duplicate and invalid keys, and the deadline may be too short for all of them. */
 export function checkBatches(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing, connect: createLinks(ONE_WAY_MS).connect };
@@ -102,8 +102,8 @@ async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean
 }
 
 /**
- * Nodes fall silent and return while a call without a deadline goes through its keys. It asks for a key unless its own errors have
- * shown that too many of the replicas are silent. Returns what is wrong, or null.
+ * Nodes become unreachable and return while a batch without a deadline runs. The batch must try each key, unless its earlier
+ * errors showed that too many of the key's replicas are unresponsive.
  */
 export function checkChangingSilence(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);

@@ -1,6 +1,6 @@
 /**
- * Every call checks each of its arguments before it sends anything, and counts its refusal. It takes the longest key, and keeps a
- * value as it was when the call began.
+ * Every call validates its arguments before sending anything, and counts each rejection. It accepts the longest legal key, and
+ * copies the value when the call starts.
  */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -11,7 +11,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { has, mustBe } from "./events-and-statistics.ts";
 
 const LIMITS = { keyBytesMax: 60, valueBytesMax: 40 };
-/** The name of a namespace has two marks. */
+/** A namespace name is stored with two delimiter bytes. */
 const NAME_BYTES = API_NAMESPACE.length + 2;
 
 interface Arguments {
@@ -73,7 +73,7 @@ async function refuseAll(
       const counted = (): number => Reflect.get(cache.getStats().failuresByKind, code) ?? 0;
       const [before, sentBefore] = [counted(), links.sent.length];
       const { error } = await endOf(run(part, { ...right, [name]: wrong }));
-      // A namespace may ask for its generation first.
+      // A namespace may read its generation before it validates the arguments.
       const seen = {
         isRefused: has(error, { code }),
         counted: counted() - before,
@@ -113,7 +113,6 @@ async function changeAfterwards(part: KeyedOperations): Promise<void> {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkCallArguments(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const nodes = oneOf(pick, [["a"], ["a", "b"]]);

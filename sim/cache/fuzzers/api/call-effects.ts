@@ -1,4 +1,4 @@
-/** Every call on one key, and what the docs say that it does in each state of the key. */
+/** Models every single-key call: its documented effect in each state of the key. */
 import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
 import { DEAD_TAG, freshOf, LIVE_TAG, plain } from "./key-states.ts";
@@ -66,7 +66,7 @@ const compareAndSet: DrawCall = (held, pick) => {
     kind: "compare_and_set",
     run: (to) =>
       to.part.compareAndSet(to.key, expected === PRESENT ? to.version : expected, 8, ttlMs, to.options),
-    // The caller may hear the version of a value whose tag was deleted.
+    // A failed compare-and-set may return the version of a value whose tag was deleted.
     result: isSet ? { isSet, version } : { isSet, value: fresh?.value, ...(!isDead && { version }) },
     next: isSet ? plain(8, ttlMs ?? DEFAULT_TTL_MS) : undefined,
     starts: expected === PRESENT || isDead ? {} : { expected },
@@ -74,7 +74,7 @@ const compareAndSet: DrawCall = (held, pick) => {
   };
 };
 
-/** The calls that the policy supports. */
+/** Returns generators for the calls that the policy supports. */
 export function callsOf(policy: string): readonly DrawCall[] {
   const usual = [read, read, read, set, remove, touch];
   if (policy === "async-primary") return [...usual, compareAndSet, compareAndSet];

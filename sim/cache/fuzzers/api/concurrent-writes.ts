@@ -1,4 +1,4 @@
-/** Many writes begin at once, and some cannot end well. What the cache says of each is true. */
+/** Starts many writes at once, of which some must fail. The reported outcome of each write must be accurate. */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, failKnown, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -8,7 +8,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const SHORT_MS = 20;
 
-/** The answers stop while writes of one key are under way. No read finds a write that has certainly failed. */
+/** Responses are dropped during concurrent writes to one key. No read may return a write that was reported as definitely failed. */
 export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]), connect: gate.connect };
@@ -33,7 +33,7 @@ export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** More keys wait for the disk than the store has room for. The node keeps each write that it confirms. */
+/** More keys wait for a disk sync than the store can hold. The node must keep every write that it acknowledges. */
 export function checkWritesBeyondRoom(pick: RandomInt): Promise<string | null> {
   const recordsMax = 2 + pick(4);
   const options = {

@@ -1,4 +1,4 @@
-/** The members change after some nodes have counted their keys, and before the last one does. Each key still counts once. */
+/** The membership changes after some nodes have counted their keys, but before the last one has. Each key must be counted once. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -6,10 +6,9 @@ import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** After this time all new replicas have their keys. */
+/** Enough time for all new replicas to receive their keys. */
 const MOVED_MS = 3000;
 
-/** Returns what is wrong, or null. */
 export function checkMovedCount(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

@@ -1,29 +1,29 @@
-/** A call on one key with drawn arguments, and what must come of it. */
+/** Types and helpers for a single-key call with random arguments and its expected outcome. */
 import type { Entry, KeyedOperations, OperationOptions } from "../../../../src/index.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { freshOf, type Held } from "./key-states.ts";
 
 export const DEFAULT_TTL_MS = 777;
-/** Stands for the version of the value that is there after the call. */
+/** Placeholder for the version that the key has after the call. */
 export const PRESENT = "the present version";
 
 interface Target {
   readonly part: KeyedOperations;
   readonly key: string;
   readonly options: OperationOptions | undefined;
-  /** Of the value that reads find, or null. */
+  /** The version that a read returns before the call, or null if the key has no value. */
   readonly version: string | null;
 }
 
 export interface Call {
   readonly name: string;
-  /** As the types of its events name it. */
+  /** The operation's name as it appears in event types. */
   readonly kind: "get" | "set" | "delete" | "touch" | "compare_and_set" | "update";
   readonly run: (target: Target) => Promise<unknown>;
   readonly result: unknown;
-  /** What the key holds afterwards, if the call changes it. */
+  /** The key's state after the call, or undefined if the call does not change it. */
   readonly next?: Held | null | undefined;
-  /** What the events of its start and of its end say. */
+  /** Expected fields of the call's start event (`starts`) and end event (`ends`). */
   readonly starts?: object;
   readonly ends?: object;
 }

@@ -1,4 +1,4 @@
-/** A node reports its operations twice: in events, and in statistics. Both must say the same. */
+/** Checks that a node's events and its statistics agree about its operations. */
 import { isDeepStrictEqual, inspect } from "node:util";
 import { type Cache, type CacheEvent, edgeOf } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -6,18 +6,18 @@ import { type End, endOf, must } from "../../workload/api/api-call.ts";
 type Counts = Record<string, number>;
 
 export interface Account extends End<unknown> {
-  /** Those of operations, in their order. */
+  /** The operation events that the call emitted, in order. */
   readonly events: readonly CacheEvent[];
 }
 
 const textOf = (value: unknown): string => inspect(value, { breakLength: Infinity, depth: 4 });
 
-/** As `must`, but it describes the values only if they are wrong. */
+/** Like `must`, but formats the values only if the check fails. */
 export function mustBe(isRight: boolean, what: string, seen: unknown, expected: unknown): void {
   if (!isRight) must(false, `${what} ${textOf(seen)}; expected: ${textOf(expected)}`);
 }
 
-/** Whether it has these fields, or is the same where there are none. */
+/** Whether `seen` has all the fields of `expected`. Primitives, arrays and errors are compared as a whole. */
 export function has(seen: unknown, expected: unknown): boolean {
   if (
     typeof expected !== "object" ||
@@ -47,7 +47,7 @@ function countsOf(cache: Cache): Counts {
   return counts;
 }
 
-/** The counts to which the end of an operation adds one. */
+/** Returns the names of the counters that this end event must increment. */
 function countedAs(end: CacheEvent): string[] {
   const kind = (end.type.split(".")[1] ?? "").replace("compare_and_set", "compareAndSet");
   const time = `times of ${kind}`;
@@ -56,7 +56,10 @@ function countedAs(end: CacheEvent): string[] {
   return [time, "isSet" in end && !end.isSet ? "conflicts" : "writes"];
 }
 
-/** Makes a call, which must be the only one of its node and must not load. Each operation has one start and one end, and counts once. */
+/**
+ * Runs a call and checks that each of its operations has one start event and one end event, and is counted once. The call must
+ * not use a loader, and its node must run no other call.
+ */
 export async function account(cache: Cache, what: string, call: () => Promise<unknown>): Promise<Account> {
   const events: CacheEvent[] = [];
   const expected = countsOf(cache);

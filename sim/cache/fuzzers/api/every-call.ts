@@ -1,4 +1,4 @@
-/** Every call meets every state of a key. Its result, its events, its counts and what it leaves are as the docs say. */
+/** Runs every call against every key state. The result, events, counters and stored value must match the documentation. */
 import { isDeepStrictEqual } from "node:util";
 import { type Cache, edgeOf, type Hit, type Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -17,7 +17,7 @@ interface Meeting {
   readonly call: Call;
 }
 
-/** A node that is alone answers at once, on a path of its own. Its calls cost so little that many fit. */
+/** A single-node cache has its own fast path. Its calls are cheap, so this fuzzer makes more of them. */
 export function checkCallsAlone(pick: RandomInt): Promise<string | null> {
   return meetAll(pick, "paxos", ["a"], 50);
 }

@@ -1,4 +1,4 @@
-/** `cache.promises` lists what the policy promises, less what eviction and near copies take away. */
+/** `cache.promises` must list the policy's guarantees, except those that eviction or near copies break. */
 import { type CacheOptions, policyNamed } from "../../../../src/index.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -12,13 +12,12 @@ const OF_READS = [
   "writes-follow-reads",
   "acknowledged-writes-survive",
 ];
-/** A value may be missing at any time, on one replica earlier than on another. */
+/** With eviction, a value can disappear at any time, and from one replica before another. */
 const LOST_BY_EVICTION = [...OF_READS, "replicas-converge", "replication-factor"];
-/** A read may give a value that was replaced or deleted a moment ago. */
+/** With near copies, a read can return a value that was just replaced or deleted. */
 const LOST_BY_NEAR_COPIES = [...OF_READS, "no-resurrection"];
 const EVICTIONS: readonly CacheOptions["eviction"][] = [undefined, "refuse", "lru"];
 
-/** Returns what is wrong, or null. */
 export async function checkNodePromises(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, POLICIES);
   for (const eviction of EVICTIONS) {

@@ -1,4 +1,4 @@
-/** `increment` counts exactly up to the last safe integer on either side. It refuses any other sum, and then nothing changes. */
+/** `increment` is exact within the range of safe integers. It rejects any sum outside that range, and leaves the value unchanged. */
 import type { Clock } from "@phyxius/clock";
 import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
 import { type End, endOf, API_NAMESPACE, FOREVER_MS } from "../../workload/api/api-call.ts";
@@ -9,12 +9,11 @@ const KEY = "count";
 const ROUNDS = 3;
 const CALLS_MAX = 3;
 const NEAR = 3;
-/** JavaScript would add a number to each of these. */
+/** Non-numeric values that JavaScript's `+` would silently coerce. */
 const NO_NUMBERS: readonly unknown[] = [null, true, false, "", "1", [], [1], {}];
 
-/** Returns what is wrong, or null. */
 export function checkSums(pick: RandomInt, clock: Clock): Promise<string | null> {
-  // A cluster of one changes its values on a shorter way.
+  // A single-node cluster updates values on a separate fast path.
   const isAlone = pick(3) === 0;
   const options = { policy: "paxos", ...(isAlone && { members: ["a"] }) };
   return withOwnCluster({ clock, id: `sums ${pick(1000)}` }, options, async ({ caches }) => {
@@ -40,7 +39,7 @@ export function checkSums(pick: RandomInt, clock: Clock): Promise<string | null>
   });
 }
 
-/** @param isAtOnce whether each call waits behind the one before it, and not its caller */
+/** @param isAtOnce whether to start all increments concurrently instead of awaiting each one */
 async function count(
   part: KeyedOperations,
   first: unknown,
@@ -70,7 +69,7 @@ async function count(
   return `the calls ended with ${ends.map(({ value, error }) => String(value ?? error)).join()}, and left ${found}`;
 }
 
-/** Null for what the cache must refuse. */
+/** Returns the expected sum, or null if the cache must reject the increment. */
 function sumOf(by: number, held: unknown = 0): number | null {
   if (typeof held !== "number") return null;
   return Math.abs(held + by) <= Number.MAX_SAFE_INTEGER ? held + by : null;

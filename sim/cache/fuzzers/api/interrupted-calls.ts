@@ -1,4 +1,4 @@
-/** The machine of a call stands still, or its node is stopped. The error says truly what has happened. */
+/** Pauses the machine or stops the node during a call. The call's error must describe the outcome accurately. */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -8,7 +8,6 @@ import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 const PAUSES = 4;
 const STEPS_MAX = 12;
 
-/** Returns what is wrong, or null. */
 export function checkBrokenCalls(pick: RandomInt): Promise<string | null> {
   const drawMoment = (): number => ONE_WAY_MS * pick(1 + pick(STEPS_MAX));
   return withTrials(pick, async (draw) => {
@@ -17,7 +16,7 @@ export function checkBrokenCalls(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The machines lose some time, which need not be whole milliseconds. What is left of the deadline is no wrong argument. */
+/** Jumps the clocks forward during a call, possibly by half a millisecond. A fractional remaining deadline must not be rejected. */
 async function standStill(
   { cluster: { pass, shift }, cache, what, run, deadlineMs }: Trial,
   afterMs: number,
@@ -39,7 +38,7 @@ async function standStill(
   if (lostMs < 1) jump();
 }
 
-/** Stopping ends the call at once. If a replica has got its write, the error leaves open whether it has happened. */
+/** Stopping a node must end its call immediately. If a replica has received the write, the error must be indeterminate. */
 async function stop(
   { cluster: { caches, clock, pass }, cache, part, key, what, run }: Trial,
   afterMs: number,

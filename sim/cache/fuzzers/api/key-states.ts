@@ -1,19 +1,19 @@
-/** Every state in which a call can find a key, and how a fuzzer brings a key there. */
+/** Lists every state that a key can be in when a call arrives, and sets up a key in that state. */
 import { type Cache, compareVersions, type KeyedOperations } from "../../../../src/index.ts";
 import { decodeStored } from "../../../../src/storage/store/stored-value.ts";
 import { publicRemainingMs } from "../../../../src/storage/ttl/forever.ts";
 
-/** So long after `prepare`, a key is in its state. */
+/** A key reaches its intended state this long after `prepare`. */
 export const AGE_MS = 50;
 export const LIVE_TAG = "live tag";
-/** The fuzzer deletes it after it has prepared all keys. */
+/** The fuzzer deletes this tag after it has prepared all keys. */
 export const DEAD_TAG = "dead tag";
 
-/** What the replicas of a key hold. */
+/** The state of a key as stored on its replicas. */
 export interface Held {
-  /** Undefined where a loader found nothing. */
+  /** Undefined for a negative entry, which records that a loader found no value. */
   readonly value: unknown;
-  /** Includes the time in which the value is stale. */
+  /** The remaining TTL, including the stale period. */
   readonly leftMs: number;
   readonly staleMs: number;
   readonly tags: readonly string[];
@@ -45,13 +45,13 @@ export async function prepare(part: KeyedOperations, key: string, held: Held | n
   else await part.set(key, value, ttlMs, { tags });
 }
 
-/** The same, if reads find a value in it. */
+/** Returns `held` if a read would find a fresh value in it, and otherwise null. */
 export function freshOf(held: Held | null): Held | null {
   if (held === null || held.value === undefined) return null;
   return held.leftMs > held.staleMs && !held.tags.includes(DEAD_TAG) ? held : null;
 }
 
-/** What the newest record of the key says, or null if it has ended. Times to live must be absolute. */
+/** Decodes the key's newest record on any node. Returns null if it is deleted or expired. Requires absolute TTLs. */
 export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number): Held | null {
   const record = caches
     .flatMap((cache) => cache.getStateSnapshot().records.get(fullKey) ?? [])

@@ -1,6 +1,6 @@
 /**
- * Values that are too large for `bytesMax`, however a program writes them. With `lru` these are larger than all the room; with
- * `refuse` they add to a full node. The cache refuses them, and loses nothing. It takes the largest value that fits.
+ * Writes values that exceed `bytesMax` through every write method. With `lru`, each value is larger than the whole store. With
+ * `refuse`, the node is already full. The cache must reject them without losing data, and accept the largest value that fits.
  */
 import type { Clock } from "@phyxius/clock";
 import {
@@ -18,7 +18,7 @@ import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
-/** All have the same size. The first two get values. */
+/** The keys have equal length. Only the first two are given values. */
 const KEYS = ["old", "two", "new", "del"] as const;
 const NAME = "part";
 const SMALL_BYTES = 12;
@@ -36,13 +36,12 @@ const WRITES: Readonly<Record<string, Write>> = {
   update: (part, key, value) => part.update(key, () => value),
   updateEntry: (part, key, value) => part.updateEntry(key, () => ({ result: null, next: { value } })),
 };
-/** How many of these writes a policy has, where it has more than two. */
+/** How many of the methods in `WRITES` each policy supports. Other policies support the first two. */
 const WRITES_OF: Readonly<Record<string, number>> = { "async-primary": 3, paxos: 5 };
 
-/** Returns what is wrong, or null. */
 export const checkLargeValues = (pick: RandomInt, clock: Clock) => onNodes(pick, clock, tryWrites);
 
-/** With `lru`, a smaller value that follows at once does not make the large one fit. */
+/** With `lru`, an oversized write must fail even if a small write to the same key follows immediately. */
 export const checkOvertakenValues = (pick: RandomInt, clock: Clock) =>
   onNodes(pick, clock, async (_pick, caches, _policy, evicts, bytesMax) => {
     const cache = caches[pick(caches.length)] as Cache;
@@ -90,14 +89,14 @@ async function tryWrites(
 ): Promise<string | null> {
   const cache = caches[pick(caches.length)] as Cache;
   const part = pick(2) === 0 ? cache : cache.namespace(NAME);
-  // The name of a namespace has two marks, and JSON has two quotation marks.
+  // A namespace name adds two delimiter bytes, and JSON adds two quotation marks.
   const fixedBytes = KEYS[0].length + (part === cache ? 0 : NAME.length + 2) + 2;
-  /** A value that takes so many bytes with its key. Its first character has two. */
+  /** Returns a value that occupies `bytes` together with its key. Its first character takes two bytes in UTF-8. */
   const sized = (bytes: number, letter: string): string => "\u00e9".padEnd(bytes - fixedBytes - 1, letter);
   const ways = Object.entries(WRITES).slice(0, WRITES_OF[policy] ?? 2);
   const anyWay = (): [string, Write] => ways[pick(ways.length)] as [string, Write];
   const smallBytes = fixedBytes + SMALL_BYTES;
-  // Without eviction, the last value fills the nodes exactly, or exceeds the limit.
+  // Without eviction, the last initial value fills the nodes exactly, or takes them over the limit.
   const oldBytes = evicts ? smallBytes : bytesMax - smallBytes + pick(2) * pick(SMALL_BYTES);
   const held = new Map<string, string>();
   const store = (key: string, value: string, write: Write = anyWay()[1]): Promise<unknown> => {
@@ -112,7 +111,8 @@ async function tryWrites(
     const heldBytes = key === "old" ? oldBytes : smallBytes;
     const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
-    // A change of the same size comes first. The large one may wait behind it, unless it could get ahead.
+    // Sometimes start a same-size overwrite first. The large write may run concurrently, unless its method could overtake the
+    // first.
     const isSecond = held.has(key) && pick(3) > 0;
     const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;
     if (way === "compareAndSet" || way === "setMany" || pick(2) === 0) await first;

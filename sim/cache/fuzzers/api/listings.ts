@@ -1,4 +1,4 @@
-/** Listings miss no key, also where hashes are the same, members change, or the node is cut off. */
+/** Listings must not miss a key when hashes collide, the membership changes, or the node is partitioned. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, isFailure, must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -13,7 +13,7 @@ const TWINS = [
 ].flat();
 const KEYS = Array.from({ length: 10 }, (_, number) => `key ${number}`);
 
-/** Writes the keys, in a namespace or in none. Returns its name. */
+/** Writes the keys, either to a namespace or to the root. Returns the namespace's name, if any. */
 async function fill(pick: RandomInt, cache: Cache, keys: readonly string[]): Promise<string | undefined> {
   const namespace = oneOf(pick, [undefined, API_NAMESPACE]);
   const part = namespace === undefined ? cache : cache.namespace(namespace);
@@ -21,7 +21,7 @@ async function fill(pick: RandomInt, cache: Cache, keys: readonly string[]): Pro
   return namespace;
 }
 
-/** Lists all pages, and throws if they lack a key or never end. Calls `between` after the first one. */
+/** Lists all pages, and throws if a key is missing or the listing never ends. Calls `between` after the first page. */
 async function requireListed(
   keys: readonly string[],
   cache: Cache,
@@ -40,7 +40,7 @@ async function requireListed(
   must(missing.length === 0, `${missing.join()} had a value all the time, and no page had it`);
 }
 
-/** A page is full between two keys of the same hash. Returns what is wrong, or null. */
+/** A page boundary falls between two keys with the same hash. */
 export function checkTwinKeys(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3, 3]) };
   return inTimedCluster(pick, options, async ({ caches }) => {
@@ -50,7 +50,7 @@ export function checkTwinKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Keys move to other replicas between two pages. Returns what is wrong, or null. */
+/** Keys move to other replicas between two pages of a listing. */
 export function checkMovedPages(pick: RandomInt): Promise<string | null> {
   const links = createLinks(2);
   const options = { policy: oneOf(pick, SAFE_POLICIES), replication: 1, connect: links.connect };
@@ -58,14 +58,14 @@ export function checkMovedPages(pick: RandomInt): Promise<string | null> {
     const namespace = await fill(pick, cache, KEYS);
     const remove = [oneOf(pick, ["b", "c"])];
     await requireListed(KEYS, cache, { namespace, count: 1 + pick(2) }, () => {
-      // A node uses its list again if the question for a later page comes faster than the first one did.
+      // Speed up the links: a node reuses its key list if a later page's request arrives faster than the first one did.
       links.delayOf = () => 1;
       return cache.changeMembers({ remove });
     });
   });
 }
 
-/** A node has not heard of the others for a while. Its listing may fail, and must not be a part only. Returns what is wrong, or null. */
+/** A partitioned node lists keys. The listing may fail, but must not be silently incomplete. */
 export function checkCutOffPages(pick: RandomInt): Promise<string | null> {
   const timing = { healthMs: 100, deadlineMs: 100 };
   const options = { policy: oneOf(pick, SAFE_POLICIES), replication: oneOf(pick, [1, 2]), timing };

@@ -1,18 +1,18 @@
-/** Keys are as long as they may be, and values must be small. So a single key is more than an answer usually holds. */
+/** Uses maximum-length keys with a small value limit, so that a single key can exceed the usual size limit of a response. */
 import type { KeyPage } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** A follower hears of a change within that time. */
+/** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 500;
 const TOPICS = ["keys", "cache.changes"];
 const KEY_COUNT_MAX = 12;
-/** Of one byte, of three, and one that JSON writes with six. */
+/** A one-byte character, a three-byte character, and a character that JSON escapes as six bytes. */
 const LETTERS = ["k", "\u6771", "\u0001"];
 
-/** Followers hear of each key, and listings have each. Returns what is wrong, or null. */
+/** Every key must appear in the change feed and in listings. */
 export function checkLongKeys(pick: RandomInt): Promise<string | null> {
   const limits = {
     keyBytesMax: oneOf(pick, [8, 40, 250, 1000]),
@@ -24,7 +24,7 @@ export function checkLongKeys(pick: RandomInt): Promise<string | null> {
     return start + letter.repeat(oneOf(pick, [1, Math.floor(room)]));
   });
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES), limits }, async ({ caches, within }) => {
-    // Programs may have the topics that the cache has.
+    // Applications may register the same topic names that the cache uses internally.
     for (const cache of caches) cache.onAsk(oneOf(pick, TOPICS), () => null);
     const unheard = new Set(keys);
     await oneOf(pick, caches).followChanges((change) =>

@@ -1,4 +1,4 @@
-/** A node works on many keys in batches of 16 or 64. Whatever their number, no call leaves one out. */
+/** Nodes process keys in batches of 16 or 64. No call may skip a key at a batch boundary. */
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { type Cache, openCache } from "../../../../src/index.ts";
@@ -11,7 +11,6 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const FILE = "/values";
 
-/** Returns what is wrong, or null. */
 export function checkManyKeys(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(oneOf(pick, [64, 64, 128]) + pick(3));
   const members = pick(2) === 0 ? ["a"] : ["a", "b", "c"];

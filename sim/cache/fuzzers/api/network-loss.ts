@@ -1,4 +1,4 @@
-/** A call loses the network at each of its steps. It ends on time, and its error and its events say truly how far it came. */
+/** Cuts the network at each step of a call. The call must end by its deadline, and its error and events must show how far it got. */
 import { isDeepStrictEqual } from "node:util";
 import { IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { RandomInt } from "../harness/random.ts";
@@ -7,10 +7,9 @@ import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 
 const CALLS = 4;
 const TRIP_MS = 2 * ONE_WAY_MS;
-/** More than any call takes. */
+/** More round trips than any call needs. */
 const TRIPS_MAX = 10;
 
-/** Returns what is wrong, or null. */
 export function checkLostNetworks(pick: RandomInt): Promise<string | null> {
   return withTrials(pick, async (draw) => {
     for (let calls = 0; calls < CALLS; calls++) {
@@ -23,7 +22,7 @@ export function checkLostNetworks(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Returns whether the call failed for that. */
+/** Cuts the network `afterMs` into the call. Returns whether the call failed as a result. */
 async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
   const { cluster, links, cache, part, call, tags, deadlineMs } = trial;
   const what = `${trial.what} lost the network after ${afterMs} ms, and`;
@@ -37,13 +36,13 @@ async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
   const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;
   mustBe(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
   if (!hasFailed) return false;
-  // With tags, a call may fail between its operations.
+  // A call with tags consists of several operations, and may fail between two of them.
   if (tags.length === 0) mustBe(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
   if (deadlineMs > afterMs + TRIP_MS) requireBlame(trial, what, error, end);
   return true;
 }
 
-/** The error and the audit log name the nodes that kept silent. The error also tells what the node itself has said. */
+/** The error and the audit log must name the unresponsive nodes. The error must also include the local replica's response. */
 function requireBlame(
   { cluster, cache, key, version }: Trial,
   what: string,
@@ -65,7 +64,7 @@ function requireBlame(
   );
   if (!error.message.includes(key)) return;
   const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
-  // A call that changes nothing may have had the value stored again.
+  // Even a call that changes nothing may have written the value back.
   const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
   mustBe(isDeepStrictEqual(said, right), `${what} its error had the node itself say`, said, right);
 }

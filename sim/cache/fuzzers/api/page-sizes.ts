@@ -1,10 +1,9 @@
-/** A page of a listing has no more keys from each node than the caller has asked for. */
+/** A page of a listing may contain at most `count` keys from each node. */
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** Returns what is wrong, or null. */
 export function checkPageSizes(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES) }, async ({ caches, pass }) => {
     const [cache, count] = [oneOf(pick, caches), 1 + pick(4)];

@@ -1,4 +1,4 @@
-/** A policy throws in an operation. The caller gets the cause, and hears whether the write may have happened. */
+/** A policy throws during an operation. The caller's error must carry the cause, and say whether the write may have happened. */
 import { type Policy, type PolicyNode, policyNamed } from "../../../../src/index.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -11,7 +11,7 @@ const THROWN: readonly unknown[] = [new TypeError("a mistake"), "a mistake", { c
 const CALLS = 8;
 
 interface Fault {
-  /** Whether the policy throws in place of its work, or after it. */
+  /** Whether the policy throws before or after performing the operation. Null disables the fault. */
   when: "before" | "after" | null;
   thrown: unknown;
 }
@@ -39,12 +39,11 @@ function withFault(fault: Fault): Policy {
     const node = faulty(usual.create(...parts), ["get", "set", "delete", "touch", "compareAndSet", "update"]);
     return { ...node, ...(node.alone && { alone: faulty(node.alone, ["get", "set", "update"]) }) };
   }
-  // A report of what is wrong shows its name only.
+  // `toJSON` makes failure reports show only the policy's name.
   const policy = { ...usual, create, toJSON: () => usual.name };
   return policy;
 }
 
-/** Returns what is wrong, or null. */
 export function checkThrownPolicies(pick: RandomInt): Promise<string | null> {
   const fault: Fault = { when: null, thrown: null };
   const nodes = oneOf(pick, [["a"], ["a", "b"]]);
@@ -63,7 +62,7 @@ export function checkThrownPolicies(pick: RandomInt): Promise<string | null> {
         const run = () => call.run({ part: cache, key: KEY, version, options: undefined });
         const { value, error } = await account(cache, `${what} the call`, run);
         const failure = error ?? (value as { error?: unknown } | undefined)?.error;
-        // A write with tags reads first.
+        // A write with tags starts with a read, so the policy throws before anything is written.
         const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
         const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
         mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);

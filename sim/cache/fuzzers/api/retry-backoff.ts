@@ -1,11 +1,11 @@
-/** The waits between the requests of an operation, as `docs/cache/start.md` gives them. */
+/** Checks the retry backoff of an operation against `docs/cache/start.md`. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** The first wait is exact. Each further one is twice as long up to the limit, and chance shortens it by up to a half. */
+/** The first delay is exactly `retryMs`. Later delays double up to `retryMsMax`, and jitter shortens them by up to half. */
 export function checkRetryWaits(pick: RandomInt): Promise<string | null> {
   const retryMs = 40 + pick(60);
   const retryMsMax = retryMs + pick(7 * retryMs);

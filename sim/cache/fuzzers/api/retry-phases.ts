@@ -1,4 +1,4 @@
-/** Each new phase of an operation starts again with the first wait, however long the phase before it has waited. */
+/** Each phase of an operation resets the retry backoff, however often the previous phase retried. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -7,7 +7,6 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const WAITS = 4;
 
-/** Returns what is wrong, or null. */
 export function checkRetryPhases(pick: RandomInt): Promise<string | null> {
   const retryMs = 20 + pick(20);
   const retryMsMax = retryMs * oneOf(pick, [2, 4, 8]);

@@ -1,11 +1,10 @@
-/** Some nodes are cut off. A call for many keys gives up exactly on the keys that cannot be read one by one. */
+/** With some nodes partitioned, a batch call must fail on exactly the keys that single-key lookups cannot read. */
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** Returns what is wrong, or null. */
 export function checkSilentReplicas(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, SAFE_POLICIES), nodes: FIVE, timing: { ...QUIET, deadlineMs: 20 } };
   return inTimedCluster(pick, options, async ({ caches, network }) => {

@@ -1,4 +1,4 @@
-/** What the options and the clock of a node do to its calls, tried on a node that is alone. */
+/** Tests how a node's options and clock affect its calls, on a single-node cache. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -28,7 +28,7 @@ const WRITES: Readonly<Record<string, Use>> = {
   getOrLoad: (part, key, ttlMs) => part.getOrLoad(key, () => 1, { ttlMs }),
 };
 
-/** `ttlJitter` shortens the time of every write, each by its own amount, and never that of a touch. */
+/** `ttlJitter` shortens the TTL of each write by a random amount, but never the TTL of a touch. */
 export function checkJitter(pick: RandomInt): Promise<string | null> {
   const ttlJitter = oneOf(pick, [0.1, 0.5]);
   return inTimedCluster(pick, { ...ALONE, ttlJitter, defaultTtlMs: TTL_MS }, async ({ caches: [cache] }) => {
@@ -55,7 +55,7 @@ export function checkJitter(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** `peek` gives a value only where `lookup` gives the same, always gives a plain one, and counts its hits. */
+/** `peek` must agree with `lookup` whenever it returns a value, always find a fresh untagged value, and count its hits. */
 export function checkPeeks(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, ALONE, async ({ caches: [cache], pass }) => {
     const parts = [cache, cache.namespace(API_NAMESPACE)];
@@ -90,7 +90,7 @@ function refusalOf(cache: Cache, key: string): unknown {
   }
 }
 
-/** Now and then a call lets others have their turn, and time passes. It gives no value that has ended meanwhile. */
+/** Calls must yield to the event loop periodically, and must not return a value that expired while they yielded. */
 export function checkTurnsOfOthers(pick: RandomInt): Promise<string | null> {
   const clockOf = (_node: string, clock: Clock): Clock => ({
     ...clock,

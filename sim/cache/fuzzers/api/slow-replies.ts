@@ -1,4 +1,4 @@
-/** Answers take long. A call still ends by its deadline, says whether it may have happened, and gives no value whose time has ended meanwhile. */
+/** With slow responses, a call must still meet its deadline, report whether it may have taken effect, and return no expired value. */
 import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, FOREVER_MS, isFailure, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -11,7 +11,7 @@ const DEADLINE_MS = 60;
 const SHORT_MS = 400;
 const TAGS = ["tag"];
 
-/** None has options, so each has the deadline of its node. */
+/** These calls pass no options, so they use the node's default deadline. */
 const CALLS: Readonly<Record<string, (part: KeyedOperations, cache: Cache) => Promise<unknown>>> = {
   set: (part) => part.set(KEY, 1),
   get: (part) => part.get(KEY),
@@ -34,7 +34,7 @@ const READS: Readonly<Record<string, (part: KeyedOperations, key: string) => Pro
 const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
   isNamed ? cache.namespace(API_NAMESPACE) : cache;
 
-/** All that any node holds, without versions: a read may store a record again. */
+/** Lists the values stored on all nodes. Versions are omitted because a read may rewrite a record. */
 function contentsOf(caches: readonly Cache[]): string[] {
   const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
   return records.flatMap(({ key, value, expireAtMs }) =>
@@ -42,7 +42,7 @@ function contentsOf(caches: readonly Cache[]): string[] {
   );
 }
 
-/** When the last copy of the value ends. Both clocks of all nodes show the same here. */
+/** Returns when the last copy of the value expires. In this fuzzer, all wall clocks and monotonic clocks agree. */
 function latestEndOf(caches: readonly Cache[], key: string): number {
   const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
   return Math.max(
@@ -50,7 +50,7 @@ function latestEndOf(caches: readonly Cache[], key: string): number {
   );
 }
 
-/** The network loses everything from some step of a call on. Returns what is wrong, or null. */
+/** The network drops all messages from a random step of a call onward. */
 export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
@@ -75,10 +75,10 @@ export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A value ends during some step of a read. Returns what is wrong, or null. */
+/** A value expires at a random step of a read. */
 export function checkLateHits(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
-  // The replicas of a key may answer before those of its namespace or its tag.
+  // Slow down some nodes, so that a key's replicas may respond before the replicas of its namespace or tag.
   const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));
   links.delayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
@@ -95,7 +95,8 @@ export function checkLateHits(pick: RandomInt): Promise<string | null> {
       const part = partOf(oneOf(pick, caches), isNamed);
       await part.set(key, 1, SHORT_MS, { tags: oneOf(pick, [[], [], TAGS]) });
       const heldMs = latestEndOf(caches, key);
-      // With relative times, copies end early by how long a message may have taken, and a later copy may end later.
+      // With relative TTLs, each copy subtracts the possible message delay, so a later copy may expire later than the current
+      // ones.
       const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
       const reportedMs = (await part.remainingMs(key)) ?? 0;
       const leftMs = endMs - clock.now().monoMs;

@@ -1,4 +1,4 @@
-/** A call that is about to be broken off, with a value of its own to work on. */
+/** Prepares calls for fuzzers that interrupt them. Each call gets its own key and value. */
 import type { Cache, Namespace } from "../../../../src/index.ts";
 import { type End, API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
@@ -27,14 +27,14 @@ export interface Trial {
   readonly run: () => Promise<unknown>;
 }
 
-/** Draws a call. The function that it returns mends the network and prepares that call, each time with another key. */
+/** Draws a random call. The returned function heals the network and prepares that call on a new key each time. */
 type DrawTrial = () => () => Promise<Trial>;
 
-/** What `lookup` returns, other calls throw. */
+/** Returns the error of a call, whether it was thrown or, as `lookup` does, returned in the result. */
 export const failureOf = ({ value, error }: End<unknown>): unknown =>
   has(value, { status: "unavailable" }) ? (value as { error: unknown }).error : error;
 
-/** Returns what is wrong, or null. */
+/** Runs `work` in a new cluster. Returns a failure description, or null. */
 export function withTrials(
   pick: RandomInt,
   work: (draw: DrawTrial) => Promise<void>,

@@ -1,4 +1,4 @@
-/** A key has a value that no node can parse, as if another release had written it. */
+/** A key holds a value that no node can parse, as if another release had written it. */
 import { type KeyedOperations, UnreadableValueError } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
@@ -19,7 +19,7 @@ type Call = (part: KeyedOperations) => Promise<unknown>;
 const errorIn = (result: object | undefined): unknown => result && "error" in result && result.error;
 const thrownBy = async (call: Promise<unknown>): Promise<unknown> => (await endOf(call)).error;
 
-/** Each gives the error that it has met. */
+/** Each function returns the error that its call threw or returned. */
 const READS: Readonly<Record<string, Call>> = {
   get: (part) => thrownBy(part.get(KEY)),
   read: (part) => thrownBy(part.read(KEY)),
@@ -31,7 +31,7 @@ const CHANGES: Readonly<Record<string, Call>> = {
   increment: (part) => thrownBy(part.increment(KEY)),
 };
 
-/** Whatever needs the value fails. A load replaces it, also if it waits for its turn. Returns what is wrong, or null. */
+/** Every call that needs the value must fail. A load must replace it, with or without `waitForOthersMs`. */
 export function checkUnreadableValue(pick: RandomInt): Promise<string | null> {
   const [policy, isNamed] = [oneOf(pick, POLICIES), pick(3) === 0];
   return inTimedCluster(pick, { policy, serializer }, async ({ caches }) => {

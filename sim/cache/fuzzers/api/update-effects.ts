@@ -1,10 +1,10 @@
-/** Every call that computes a value from the old one, and what the docs say that it does in each state of the key. */
+/** Models every read-modify-write call: its documented effect in each state of the key. */
 import type { EntryChange } from "../../../../src/index.ts";
 import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
 import { freshOf, type Held, plain } from "./key-states.ts";
 
-/** An update keeps the tags of the value that it finds, and without a time of its own also its times. */
+/** An update keeps the existing value's tags. Unless a TTL is given, it also keeps the expiry and the stale period. */
 function updated(fresh: Held | null, value: unknown, ttlMs: number | undefined): Held | null {
   if (value === undefined) return null;
   if (fresh !== null && ttlMs === undefined) return { ...fresh, value };

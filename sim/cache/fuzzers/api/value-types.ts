@@ -1,4 +1,4 @@
-/** Each way to write a value and each way to read it take every type, also those that look like no value at all. */
+/** Every write method and read method must handle every value type, including falsy values. */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { say, VALUES } from "../../workload/api/value-types.ts";
@@ -15,7 +15,7 @@ const loadBy =
   (cache, key, value) =>
     load(way, cache, key, () => value, { ttlMs: TTL_MS });
 const LOADS = { getOrLoad: loadBy(0), getOrLoadMany: loadBy(1), lookupOrLoad: loadBy(2) };
-/** Each returns the value as its caller gets it. */
+/** Each function writes the value, and returns it as the caller would receive it. */
 const WRITES: Readonly<Record<string, Way>> = {
   set: (cache, key, value) => cache.set(key, value).then(() => value),
   setMany: (cache, key, value) => cache.setMany([[key, value]]).then(() => value),
@@ -34,7 +34,6 @@ const READS: Readonly<Record<string, Way>> = {
   ...LOADS,
 };
 
-/** Returns what is wrong, or null. */
 export function checkWaysOfValues(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, POLICIES);
   const writes = Object.entries({ ...WRITES, ...(policy === "paxos" && ATOMIC_WRITES) });

@@ -1,13 +1,13 @@
-/** What becomes of a lock when the node of its holder is gone. A program has a small cluster for itself, and ends a part of it. */
+/** Tests what happens to a lock when its holder's node crashes. */
 import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const NAME = "work";
-/** How long the lock lasts after its last renewal, and how long others wait for it. */
+/** `LOCK_MS` is the lock's TTL after its last renewal. `WAIT_MS` is how long another node waits to acquire it. */
 const LOCK_MS = 60;
 const WAIT_MS = 500;
 
-/** Others get the lock when its time is over, and not before. */
+/** Another node must get the lock when it expires, and not before. */
 export async function loseHolder(fuzzCall: FuzzCall): Promise<void> {
   if (fuzzCall.left().deadlineMs < 2 * WAIT_MS) return;
   await withOwnCluster(fuzzCall, { policy: "paxos" }, async ({ network, caches: [holder, other] }) => {

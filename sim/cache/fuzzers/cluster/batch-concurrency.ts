@@ -1,4 +1,4 @@
-/** Calls for many keys: how many operations they have under way at a time, and what becomes of them when a node is silent. */
+/** Tests the concurrency limit of batch calls, and their behaviour when a node is unresponsive. */
 import { type Cache, edgeOf } from "../../../../src/index.ts";
 import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
@@ -7,7 +7,7 @@ import { within } from "../harness/deadlines.ts";
 const KEYS = Array.from({ length: 24 }, (_, number) => `key ${number}`);
 const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;
 const TTL_MS = 60_000;
-/** Undefined for the usual number. */
+/** Concurrency limits to try. Undefined selects the default. */
 const LIMITS = [undefined, 1, 2, 5] as const;
 const USUAL = 16;
 const USUAL_MS = 50;
@@ -32,7 +32,7 @@ const CALLS: Readonly<Record<string, Call>> = {
     ),
 };
 
-/** How many operations of one kind it had under way at the same time. */
+/** Returns the peak number of concurrent gets and sets during the call. */
 async function mostAtOnce(cache: Cache, call: () => Promise<Ends>): Promise<number> {
   let open = 0;
   let most = 0;
@@ -45,7 +45,7 @@ async function mostAtOnce(cache: Cache, call: () => Promise<Ends>): Promise<numb
   return most;
 }
 
-/** One after the other, so that the first one stores what the second one finds. */
+/** Checks the peak concurrency of each batch call. The calls run in order, so that `getMany` finds what `setMany` stored. */
 export async function countAtOnce(fuzzCall: FuzzCall): Promise<void> {
   const concurrency = choiceOf(LIMITS, fuzzCall);
   const options = concurrency === undefined ? {} : { concurrency };
@@ -59,8 +59,8 @@ export async function countAtOnce(fuzzCall: FuzzCall): Promise<void> {
 }
 
 /**
- * Each key is at one node only, and one node is silent. Its keys cost the call the time of one operation, and those of all
- * others are answered.
+ * Each key has one replica, and one node is unresponsive. The batch may spend only one operation's deadline on that node's keys,
+ * and all other keys must succeed.
  */
 export async function askWithoutOne(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
@@ -70,7 +70,7 @@ export async function askWithoutOne(fuzzCall: FuzzCall): Promise<void> {
   const options = { policy, replication: 1, timing: { deadlineMs: USUAL_MS } };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache] }) => {
     const written = await (CALLS["setMany"] as Call)(cache, {});
-    // On a machine with a slow CPU, some writes run out of time.
+    // On a machine with a slow CPU, some writes time out.
     if ([...written].some(([, { status }]) => status !== "stored")) return;
     network.cut(["b"], ["a", "c"]);
     const alone = await Promise.all(KEYS.map(async (key) => (await cache.lookup(key)).status));

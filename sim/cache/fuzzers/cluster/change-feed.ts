@@ -1,4 +1,4 @@
-/** What a program hears that follows changes while it knows of each of them. */
+/** Checks the notifications of `followChanges` against a known sequence of writes. */
 import { ms } from "@phyxius/clock";
 import type { KeyChange } from "../../../../src/index.ts";
 import { type FuzzCall, must } from "../../workload/api/api-call.ts";
@@ -7,13 +7,13 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
 const TTL_MS = 60_000;
 const NOTIFICATION_MS = 20;
-/** In that time, a node that is gone is asked several times whether it is back. */
+/** Long enough for several attempts to reconnect to a crashed node. */
 const GONE_MS = 1200;
 const NEEDED_MS = 1400;
 
 /**
- * Each key is at one node, which reports it once. That everything may have changed is told once when a node is gone, and not
- * before.
+ * Each key has one replica, so each change must be reported once. The "everything may have changed" notification must be sent
+ * once after a node leaves, and not before.
  */
 export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
   const { clock, left } = fuzzCall;
@@ -27,7 +27,7 @@ export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
       const end = await cache.followChanges((change) => void heard.push(change));
       for (const key of KEYS) {
         await other.set(key, 1, TTL_MS);
-        // Some changes are told together, and others alone.
+        // Pause once, so that some changes are reported in a batch and others alone.
         if (key.endsWith("3")) await clock.sleep(ms(NOTIFICATION_MS));
       }
       await clock.sleep(ms(NOTIFICATION_MS));

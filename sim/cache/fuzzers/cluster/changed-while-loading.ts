@@ -1,4 +1,4 @@
-/** What happens to a key of a small cluster while a loader runs for it, and who gets what that gives. */
+/** Changes a key while its loader runs, and checks which callers receive the loaded value. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
@@ -9,7 +9,7 @@ const TAGGING = ["abd", "quorum", "paxos"] as const;
 const COMPARING = ["paxos", "async-primary"] as const;
 const POLICIES = [...TAGGING, "async-primary"] as const;
 const REPLICAS = [1, 3] as const;
-/** They have different first replicas. */
+/** These keys have different first replicas. */
 const KEYS = ["one", "two", "three"];
 const KEY = "value";
 const TAG = "tag";
@@ -26,7 +26,10 @@ async function mustHave(caches: readonly Cache[], key: string, value: unknown, w
   }
 }
 
-/** What is loaded takes the place of a stale value, however often that is touched. To who compares, a stale value is none. */
+/**
+ * A loaded value must replace a stale one, even if that is touched during the load. `compareAndSet` treats a stale value as
+ * absent.
+ */
 export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -58,10 +61,7 @@ export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   });
 }
 
-/**
- * All who ask while a loader runs get what it gives. Whoever asks after a tag was deleted, or after the time of the value is over, gets
- * what the source has said since.
- */
+/** Concurrent callers share one load. A caller that arrives after a tag deletion, or after the value's TTL, must get a newer load. */
 export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -102,7 +102,7 @@ export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
   );
 }
 
-/** A value of another release, which nobody can read any more, gives way to what is loaded. */
+/** A load must replace an unreadable value that another release wrote. */
 export async function loadUnreadable(fuzzCall: FuzzCall): Promise<void> {
   const { id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;

@@ -1,4 +1,4 @@
-/** A node writes whose wall clock is far ahead. The write may fail, and its error must say whether it may have happened. */
+/** A node writes while its wall clock is far ahead. If the write fails, the error must say whether it may have taken effect. */
 import { messageOf } from "../../../../src/base/errors.ts";
 import { DEFAULT_TIMING, IndeterminateError } from "../../../../src/index.ts";
 import {
@@ -12,7 +12,7 @@ import {
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf } from "../harness/skew.ts";
 
-/** Only `quorum` orders writes by the time of day. */
+/** `quorum` is chosen most often, because only it orders writes by wall-clock time. */
 const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"] as const;
 const AHEAD_MS = [300, 2000, 60_000] as const;
 
@@ -41,10 +41,10 @@ export async function writeAhead(fuzzCall: FuzzCall): Promise<void> {
   });
 }
 
-/** More writes than the time by which a timestamp may be ahead has milliseconds. */
+/** If each write advanced the timestamp by 1 ms, this many writes would exceed `stampAheadMs`. */
 const BURST = DEFAULT_TIMING.stampAheadMs + 20;
 
-/** However many writes a node makes in one millisecond, none of them is ahead, and the last one stays. */
+/** A burst of writes within one millisecond must not be rejected as too far ahead, and the last write must win. */
 export async function writeBurst(fuzzCall: FuzzCall): Promise<void> {
   await withOwnCluster(fuzzCall, { policy: "quorum" }, async ({ caches: [cache, other] }) => {
     for (let count = 1; count <= BURST; count++) await cache.set("key", count, FOREVER_MS);

@@ -1,6 +1,6 @@
 /**
- * Tags and namespaces that are deleted while a node writes to them. Its messages come late, so it has asked before the deletion,
- * and its value comes after that.
+ * Deletes tags and namespaces while a node with delayed messages writes to them. The node reads the generation before the
+ * deletion, and its value arrives after the deletion.
  */
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
@@ -19,7 +19,7 @@ const NEEDED_MS = 400;
 const KEY = "value";
 const TAG = "tag";
 
-/** In a small cluster, of which the first node says everything late, or hears it late. */
+/** Runs `work` in a small cluster in which the first node's outgoing or incoming messages are delayed. */
 async function withLateNode(
   fuzzCall: FuzzCall,
   isSaidLate: boolean,
@@ -37,7 +37,7 @@ async function withLateNode(
   await withOwnCluster(fuzzCall, options, ({ caches }) => work(caches));
 }
 
-/** What was deleted after the write, or the load, had asked about it is not found, whenever that ends. */
+/** If a tag or namespace is deleted after a write or load has read its generation, the value must never become visible. */
 export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number } = fuzzCall;
   const pick = createPick(id);
@@ -58,7 +58,7 @@ export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
       await deleting;
     } else {
       const writing = partOf(writer).set(KEY, id, TTL_MS, tags);
-      // Then its question has arrived.
+      // Wait until the writer's generation read has arrived.
       await clock.sleep(ms(SOON_MS + (isSaidLate ? DELAY_MS : 0)));
       await Promise.all([deleteAll(), writing]);
     }
@@ -78,7 +78,7 @@ const WRITES: readonly ((part: Namespace, key: string) => Promise<unknown>)[] = 
 ];
 const KEYS = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
-/** A namespace is cleared while others write to it. When all that is over, every node finds, lists and counts the same keys. */
+/** Clears a namespace during writes to it. Afterwards, every node must find, list and count the same keys. */
 export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id } = fuzzCall;
   const pick = createPick(id);
@@ -93,7 +93,7 @@ export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
     });
     await clock.sleep(ms(pick(3 * DELAY_MS)));
     await other.namespace(API_NAMESPACE).clear();
-    // What was written before may have been taken for a part of what was cleared.
+    // Writes concurrent with the clear may or may not survive it, so add one that must.
     await Promise.all([...writing, third.namespace(API_NAMESPACE).set("after", 1, TTL_MS)]);
     const seen: string[] = [];
     for (const cache of caches) {

@@ -1,4 +1,4 @@
-/** Nodes that wait for each other's loads, when the one that loads is gone. */
+/** Nodes wait for another node's load, and the loading node crashes. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { type FuzzCall, must } from "../../workload/api/api-call.ts";
@@ -6,26 +6,26 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** How long nodes wait for the load of another one, and how long that has been under way when its node is gone. */
+/** `WAIT_MS` is how long a node waits for another node's load. The loading node crashes after `GONE_MS`. */
 const WAIT_MS = 100;
 const GONE_MS = 20;
 const USUAL_MS = 20;
-/** The loader takes almost as long as it may. */
+/** The loader takes almost its whole time limit. */
 const LOAD_MS = 100;
 const LIMIT_MS = 110;
 const LATE_MS = 5;
 const NEEDED_MS = 500;
-/** Different nodes say whose turn it is to load them. */
+/** Different nodes coordinate the loads of these keys. */
 const KEYS = ["one", "two", "three"];
 
 /**
- * Whoever waits asks the source when that time is over, and gets what it says, though the call has no deadline of its own. Whoever
- * comes after that does not wait for the node that is gone.
+ * A waiting caller must run its own loader after `waitForOthersMs` and get the result, although the call has no explicit
+ * deadline. Later callers must not wait for the crashed node at all.
  */
 export async function loadAfterCrash(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  // What is not kept is loaded by everybody.
+  // With a TTL of 0, nothing is stored, so every node has to run its loader.
   const options = { waitForOthersMs: WAIT_MS, loadMs: LIMIT_MS, ttlMs: 0 };
 
   async function loadAll(cache: Cache, mostMs: number): Promise<void> {
@@ -40,7 +40,7 @@ export async function loadAfterCrash(fuzzCall: FuzzCall): Promise<void> {
     const values = await Promise.all(
       KEYS.map((key, place) => load(number + place, cache, key, loader, options)),
     ).finally(endWatch);
-    // If the machine stood still, the watch may come next.
+    // If the machine paused, let the timer watchdog run first so that it detects the pause.
     await clock.sleep(ms(1));
     if (!endWatch()) return;
     const wrong = values.find((value) => value !== id);

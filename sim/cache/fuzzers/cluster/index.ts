@@ -16,7 +16,7 @@ import { loseWrites, returnAlone, returnFromLoad } from "./returning-nodes.ts";
 import { endWithValue } from "./near-copy-ttl.ts";
 import { writeAhead, writeBurst } from "./clock-ahead.ts";
 
-/** The operation `own` of a saved plan chooses by place, so this list stays as it is. */
+/** Saved plans select from this list by index (the `own` operation), so its order must not change. */
 export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
   answerLate,
   askWithoutOne,

@@ -1,4 +1,4 @@
-/** A node to which all messages come late. What it knows was so when it asked, and not when it heard of it. */
+/** All messages to one node are delayed. It must measure staleness from when it sent a request, not from when the response arrived. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, endOf, must } from "../../workload/api/api-call.ts";
@@ -6,11 +6,11 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const STALE_MS = 100;
 const DELAY_MS = 40;
-/** How long after a question the value is replaced. */
+/** The delay between a read request and the write that replaces the value. */
 const SOON_MS = 2;
 const TTL_MS = 60_000;
 const NEEDED_MS = 600;
-/** They are at different nodes. */
+/** These names hash to different nodes. */
 const NAMES = ["one", "two", "three", "four"];
 
 function late(transport: Transport, clock: Clock): Transport {
@@ -21,13 +21,13 @@ function late(transport: Transport, clock: Clock): Transport {
   };
 }
 
-/** What was replaced is served for a limited time after that, from a copy and from a namespace that was cleared. */
+/** A replaced near copy, or a value of a cleared namespace, may be served for at most `staleMsMax`. */
 export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
   const { clock, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const options = {
     policy: "abd",
-    // A node that does not hold the value hears only of the keys that it asks for.
+    // With one replica per key, the reader learns of most values only by requesting them.
     replication: 1,
     nearCopies: { staleMsMax: STALE_MS },
     connect: (transport: Transport) => (transport.self === "a" ? late(transport, clock) : transport),
@@ -44,7 +44,7 @@ export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
     must(place < 0, `a value was read more than ${STALE_MS} ms after its namespace had been cleared`);
 
     await Promise.all(NAMES.map((name) => writer.set(name, "old", TTL_MS)));
-    // Then it asks for leave to keep a copy.
+    // These reads make the reader request permission to keep near copies.
     await Promise.all(NAMES.map((name) => reader.get(name)));
     await clock.sleep(ms(SOON_MS));
     network.cut(["a"], ["b", "c"]);

@@ -1,23 +1,23 @@
-/** Near copies of values whose replicas disagree about the time that is left. */
+/** Tests near copies of values whose replicas disagree about the remaining TTL. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf, hearsLate } from "../harness/skew.ts";
 
-/** Nodes differ in which of them they own. */
+/** Several keys, so that the replica sets differ. */
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
 const LASTING_MS = 60_000;
 const TTL_MS = 80;
 const BEHIND_MS = 60;
-/** So much later comes the word of the other replica. */
+/** The extra delay of responses from the replica whose clock is correct. */
 const LATE_MS = 10;
 const SOON_MS = 2;
 const NEEDED_MS = 400;
 
 /**
- * The clock of one replica is behind, and it answers first. The other one is right. A copy ends with its value all the same, also
- * if it was read before.
+ * The replica that responds first has a clock that is behind. A near copy must still expire with its value, even if it has
+ * already been read.
  */
 export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
@@ -25,7 +25,7 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
   const [wrong, right] = createPick(id)(2) === 0 ? ["b", "c"] : ["c", "b"];
   const options = {
     policy: "abd",
-    // One of them is enough for a copy.
+    // With two replicas, a response from either one is enough to keep a near copy.
     replication: 2,
     nearCopies: {},
     clockOf: (node: string) => (node === wrong ? aheadOf(clock, -BEHIND_MS) : clock),
@@ -39,7 +39,7 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
       await Promise.all(KEYS.map((key) => reader.get(key)));
       return sinceMs;
     };
-    // The first word of a node ends all copies.
+    // Warm up first, because the first response from a node invalidates all near copies.
     await keep(LASTING_MS);
     await clock.sleep(ms(2 * LATE_MS));
     const endsMs = (await keep(TTL_MS)) + TTL_MS;

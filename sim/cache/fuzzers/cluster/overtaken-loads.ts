@@ -1,18 +1,18 @@
-/** In a small cluster, something comes between the call of a loader and the end of its load. */
+/** Another operation runs between the start of a loader and the end of its load. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** `naive` has no versions, and so has code of its own for this. */
+/** `naive` appears twice because it has no versions, and so handles this race with separate code. */
 const POLICIES = ["naive", "naive", "abd", "quorum", "paxos", "async-primary"] as const;
 const KEY = "value";
 const TTL_MS = 60_000;
 const LOAD_MS = 20;
 const SOON_MS = 4;
 
-/** A write through the same node stays, also if nobody waits for the load any more. */
+/** A write through the loading node must survive the load, even if all callers of the load have given up. */
 export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number } = fuzzCall;
   const pick = createPick(id);
@@ -36,7 +36,7 @@ export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
   });
 }
 
-/** A second caller misses the key while the loader runs, and hears that only when the load is over. It shares the load all the same. */
+/** A second caller misses while the loader runs, but receives the miss only after the load ends. It must still share that load. */
 export async function missLate(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number } = fuzzCall;
   const pick = createPick(id);

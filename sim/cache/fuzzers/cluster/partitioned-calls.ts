@@ -1,4 +1,4 @@
-/** Every call on a node that reaches nobody: it ends when its own time is over, or has its answer when others are back before. */
+/** Runs every call on an isolated node. Each call must fail at its deadline, or succeed if the partition heals before then. */
 import { ms } from "@phyxius/clock";
 import {
   type Cache,
@@ -18,14 +18,14 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 
 const POLICIES = ["abd", "quorum", "paxos"] as const;
-/** How long calls take that say nothing, and what others say. */
+/** `USUAL_MS` is the node's default deadline. `TIMES_MS` lists the per-call deadlines to try. */
 const USUAL_MS = 60;
 const TIMES_MS = [undefined, 40, 90] as const;
 const OTHERS = ["back soon", "gone", "silent"] as const;
-/** When the others are back, if they are. Whoever is silent is asked again soon. */
+/** In the "back soon" case, the partition heals after this time. The short retry delay lets calls notice quickly. */
 const BACK_MS = 15;
 const RETRY_MS = 5;
-/** Several timers follow one another. */
+/** Tolerance for a call that runs several timers in sequence. */
 const LATE_MS = 5;
 const TTL_MS = 60_000;
 const NEEDED_MS = 400;
@@ -49,24 +49,24 @@ const CALLS: Calls = {
   clear: ({ cache, limit }) => cache.namespace("cleared").clear(limit),
   deleteTag: ({ cache, limit }) => cache.deleteTag("tag", limit),
 };
-/** These need a policy that puts changes in order. */
+/** These calls need a policy that totally orders the updates of a key. */
 const IN_ORDER: Calls = {
   increment: ({ part, limit }) => part.increment("counted", 1, TTL_MS, limit),
   update: ({ part, limit }) => part.update("updated", () => 1, TTL_MS, limit),
   updateEntry: ({ part, limit }) => part.updateEntry("changed", () => ({ result: 1 }), limit),
   compareAndSet: ({ part, limit }) => part.compareAndSet("compared", null, 1, TTL_MS, limit),
 };
-/** Programs on other nodes are asked once, and not at all if they are known to be gone. */
+/** These calls send each node one request without retries, and skip nodes that are known to be down. */
 const ONCE: Calls = {
   countKeys: ({ cache, namespace, limit }) => cache.countKeys({ namespace, ...limit }),
   listKeys: ({ cache, namespace, limit }) => cache.listKeys({ namespace, ...limit }),
 };
-/** No source is asked before the cache has been read, which takes as long as any read at most. */
+/** A load reads the cache before it calls the loader, and that read takes at most the default deadline. */
 const LOADS: Calls = {
   getOrLoad: ({ part, limit }) => part.getOrLoad("loaded", () => 1, { whenUnavailable: "fail", ...limit }),
 };
 
-/** A program asks one on another node, which is killed before it answers, or was before. */
+/** Calls `ask` on a node that crashes before it responds, or has already crashed. */
 export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
   const isAsked = createPick(fuzzCall.id)(2) === 0;
   await withOwnCluster(
@@ -109,7 +109,7 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     const endWatch = watchTimers(clock);
     if (state === "gone") for (const other of ["b", "c"]) network.leave(other);
     else network.cut(["a"], ["b", "c"]);
-    // It hears at once who is gone.
+    // The network reports departed nodes immediately, so 1 ms is enough.
     await clock.sleep(ms(1));
     const sinceMs = clock.now().monoMs;
     const ending = Object.entries(calls).map(async ([name, call]) => {
@@ -119,7 +119,7 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     await clock.sleep(ms(BACK_MS));
     if (areBack) network.heal();
     const ends = await Promise.all(ending);
-    // If the machine stood still, the watch may come next.
+    // If the machine paused, let the timer watchdog run first so that it detects the pause.
     await clock.sleep(ms(1));
     if (!endWatch()) return;
     for (const { name, error, tookMs } of ends) {

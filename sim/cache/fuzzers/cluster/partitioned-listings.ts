@@ -1,4 +1,4 @@
-/** Listings of several pages, while links between the nodes are cut. What is listed is complete, or there is an error. */
+/** Lists several pages of keys while links are cut. A listing must be complete or fail. */
 import { UnavailableError } from "../../../../src/index.ts";
 import {
   type FuzzCall,
@@ -13,7 +13,7 @@ import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 const KEYS = Array.from({ length: 12 }, (_, number) => `key ${number}`);
 const POLICIES = ["abd", "quorum", "paxos"] as const;
 const REPLICAS = [1, 1, 3] as const;
-/** Who cannot talk to whom. The first node lists. Others may not reach each other, and it reaches both. */
+/** The partitions to try. Node "a" runs the listing, and may reach two nodes that cannot reach each other. */
 const CUTS: readonly (readonly [one: readonly string[], others: readonly string[]])[] = [
   [["b"], ["c"]],
   [["b"], ["c"]],
@@ -22,7 +22,7 @@ const CUTS: readonly (readonly [one: readonly string[], others: readonly string[
   [[], []],
 ];
 const PER_PAGE = 4;
-/** A node that cannot find something out says so before the others have lost patience. */
+/** The default deadline is shorter than a page's deadline, so that a peer reports its failure before the listing times out. */
 const USUAL_MS = 15;
 const PAGE_MS = 30;
 const RETRY_MS = 4;
@@ -42,7 +42,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
   const options = { policy: choiceOf(POLICIES, fuzzCall), replication, timing };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache, other] }) => {
     const part = namespace === undefined ? cache : cache.namespace(namespace);
-    // Only who knows about the tag knows whether the value is there.
+    // Tag the values, so that a listing must reach each tag's replicas to know whether a key exists.
     await Promise.all(KEYS.map((key) => part.set(key, key, TTL_MS, { tags: [`tag of ${key}`] })));
     const listed: string[] = [];
     for (let from: number | null = 0; from !== null;) {
@@ -54,7 +54,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
       if (page === null) continue;
       listed.push(...page.keys);
       from = page.next;
-      // Nobody remembers who lists, so somebody else may do so meanwhile.
+      // Nodes do not track who is listing, so interleave a listing from another node.
       await other.listKeys({ namespace: "others" });
     }
     must(
@@ -63,7 +63,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     );
   });
 }
-/** Null if somebody who is needed could not be reached. */
+/** Runs the call during a partition. Returns null if it failed because a required node was unreachable. */
 async function whileCut<Result>(
   network: OwnCluster["network"],
   [one, others]: (typeof CUTS)[number],

@@ -1,4 +1,4 @@
-/** What each policy refuses to do, and what even `naive` does right while nothing goes wrong. */
+/** Checks that each policy rejects the calls it does not support, and that even `naive` is correct without faults. */
 import { ms } from "@phyxius/clock";
 import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
 import { type FuzzCall, createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -11,7 +11,7 @@ const NEEDED_MS = 200;
 
 type Call = (cache: Cache, part: KeyedOperations) => Promise<unknown>;
 
-/** The policies, each of which can do what those before it can, and these calls besides. */
+/** The calls that each policy supports in addition to those of the policies listed before it. */
 const ABILITIES: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
   naive: {},
   abd: {
@@ -38,7 +38,7 @@ const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
 export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
   const pick = createPick(fuzzCall.id);
   const policies = Object.keys(ABILITIES);
-  // Every other time it is `naive`, which no campaign of sound policies runs otherwise.
+  // Choose `naive` at least half of the time, because campaigns of correct policies never run it otherwise.
   const place = pick(2) * pick(policies.length);
   const [policy, isNamed] = [policies[place], pick(2) === 0];
   await withOwnCluster(fuzzCall, { policy }, async ({ caches }) => {

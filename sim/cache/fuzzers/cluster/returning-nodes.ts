@@ -1,22 +1,22 @@
-/** Nodes of a small cluster that come back: after a crash, with nothing in their memory, or after they were cut off. */
+/** Nodes of a small cluster return after a partition, or after a crash that lost their memory. */
 import { ms } from "@phyxius/clock";
 import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** They have different first replicas. */
+/** These keys have different first replicas. */
 const KEYS = ["one", "two", "three"];
 const TTL_MS = 60_000;
 const RETRY_MS = 5;
 const SOON_MS = 10;
-/** How long the others cannot be asked. A node waits for less before it leads a key without them. */
+/** The duration of the partition. It is longer than a node waits before it takes over a key. */
 const CUT_MS = 60;
 const WAIT_MS = 200;
 const NEEDED_MS = 600;
 const NOTHING_COUNTED = { writesLost: 0, deposed: 0 };
 
-/** As long as it reaches nobody, it does not know whether there was a value. Then it hears of it. */
+/** A restarted node that reaches no peer must not report a miss. Once the partition heals, it must find the values. */
 export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -41,7 +41,7 @@ export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
   });
 }
 
-/** What it was loading when it crashed, it loads no more. So the next one does not wait for that. */
+/** A restart cancels the node's loads, so other nodes must not keep waiting for them. */
 export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -59,14 +59,14 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
     const sinceMs = clock.now().monoMs;
     await (waiting ?? loadAll());
     const tookMs = clock.now().monoMs - sinceMs;
-    // If the machine stood still, the watch may come next.
+    // If the machine paused, let the timer watchdog run first so that it detects the pause.
     await clock.sleep(ms(1));
     const isLate = endWatch() && tookMs > WAIT_MS / 2;
     must(!isLate, `a node waited ${tookMs} ms for the load of one that had restarted`);
   });
 }
 
-/** Another node leads the keys of one that is cut off, and that one says exactly how many of its last writes are lost. */
+/** Another node takes over the keys of a partitioned primary. The old primary must report exactly how many writes it lost. */
 export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -88,7 +88,7 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
     const led = new Set<string>();
     for (const key of KEYS) {
       for (let time = pick(3); time >= 0; time--) {
-        // It writes at once what it leads, and nothing else.
+        // Within 1 ms, a write succeeds only if this node is the key's primary.
         const { error } = await endOf(first.set(key, "lost", TTL_MS, { deadlineMs: 1 }));
         if (error !== null) break;
         led.add(key);

@@ -1,4 +1,4 @@
-/** Messages between nodes, drawn field by field: rare ones as often as others, with the shortest and longest values there are. */
+/** Generates random wire messages field by field. All types are equally likely, and fields take extreme values. */
 import type { Configuration, Member } from "../../../../src/base/configuration.ts";
 import type { Votes } from "../../../../src/base/votes.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
@@ -7,7 +7,7 @@ import { BRANCHES, DEPTH_MAX, type TreePath } from "../../../../src/base/tree-pa
 import type { HeldVersion, Json, Message } from "../../../../src/base/messages.ts";
 import type { RandomInt } from "../harness/random.ts";
 
-/** Where numbers become longer, and shifts of 32 bits would lose something. */
+/** Boundaries at which a varint grows by a byte, or at which 32-bit shifts would lose bits. */
 const NUMBERS = [
   0,
   1,
@@ -36,7 +36,7 @@ const TEXTS = [
   "a".repeat(70),
   `${"a".repeat(200)}\u6771`,
 ];
-/** Longer than many frames together. It costs more than all others, so it is one text in so many. */
+/** A text longer than many frames combined. It is expensive, so only one in `LONG_TEXT_IN` texts uses it. */
 const LONG_TEXT = "long ".repeat(2000);
 const LONG_TEXT_IN = 500;
 const TIMES = [0, -1.5, 0.1, 1_766_453_292_123.25, Number.MAX_VALUE];

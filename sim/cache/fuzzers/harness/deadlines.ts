@@ -1,12 +1,12 @@
-/** Calls that must end in time, on a machine that does not stand still meanwhile. */
+/** Checks that calls meet their deadlines, unless the machine pauses in the meantime. */
 import { type Clock, ms } from "@phyxius/clock";
 import { endOf, must } from "../../workload/api/api-call.ts";
 
-/** How often it is looked whether this machine stands still, and how late its timers may be. */
+/** `LOOK_MS` is how often to check whether the machine has paused. `LATE_MS` is the tolerated timer delay. */
 const LOOK_MS = 10;
 const LATE_MS = 10;
 
-/** A call has so much time for all that it does, however many keys it is about. */
+/** Runs a batch call, and checks that it finishes within `deadlineMs` regardless of its number of keys. */
 export async function within<Result>(
   clock: Clock,
   deadlineMs: number,
@@ -17,7 +17,7 @@ export async function within<Result>(
   const { value, error } = await endOf(call());
   const tookMs = Math.floor(clock.now().monoMs - fromMs);
   const isLate = tookMs > deadlineMs + LATE_MS;
-  // If the machine stood still, the watch is late as well, and may come next.
+  // If the machine paused, let the timer watchdog run first so that it detects the pause.
   if (isLate) await clock.sleep(ms(1));
   const isPunctual = endWatch();
   must(!isLate || !isPunctual, `a call for several keys had ${deadlineMs} ms, and took ${tookMs} ms`);
@@ -25,7 +25,7 @@ export async function within<Result>(
   return value as Result;
 }
 
-/** @returns ends it, and says whether all timers of this machine were in time */
+/** Starts a watchdog that detects machine pauses. The returned function stops it, and returns whether all timers fired on time. */
 export function watchTimers(clock: Clock): () => boolean {
   const watch = { isPunctual: true, isOver: false };
   const look = async (): Promise<void> => {

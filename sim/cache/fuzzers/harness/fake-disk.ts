@@ -1,13 +1,13 @@
 /**
- * The file of a write-ahead log, in memory. A test makes its calls fail or wait, and looks at what a crash would leave.
+ * An in-memory write-ahead log file. Tests can make its calls fail or wait, and inspect what a crash would leave.
  *
- * A call that is refused changes nothing. A call that fails does the worst that `Disk` allows: an append is torn, later syncs no
- * longer help, and a crash undoes a replacement.
+ * A rejected call changes nothing. A failed call does the worst that `Disk` allows: an append is torn, later syncs have no
+ * effect, and a crash undoes a replacement.
  */
 import { type Disk, DiskError, type DiskErrorCode } from "../../../../src/storage/wal/disk.ts";
 import type { RandomInt } from "./random.ts";
 
-/** With `sync-failed`, the disk still takes what is appended. With `disk-full`, it still syncs. */
+/** With `sync-failed`, appends still succeed. With `disk-full`, syncs still succeed. */
 export const DISK_PROBLEMS = ["disk-full", "disk-failed", "sync-failed"] as const;
 export type DiskProblem = (typeof DISK_PROBLEMS)[number];
 
@@ -19,35 +19,35 @@ interface Job {
 }
 
 const BLANK_BYTES = 40;
-/** More turns of the promise queue than a log needs to hear of the end of a call. */
+/** More microtask turns than the log needs to react to a completed disk call. */
 const TURNS = 12;
 const DRAINED_MAX = 200;
 
 export class FakeDisk implements Disk {
-  /** What the file holds. */
+  /** The current contents of the file, synced or not. */
   bytes: Uint8Array;
-  /** What every crash leaves. */
+  /** The synced contents, which survive any crash. */
   safe: Uint8Array;
-  /** Calls are refused while this is set. */
+  /** Calls are rejected while this is set. */
   problem: DiskProblem | null = null;
-  /** It has room for more entries, and not for a second file. */
+  /** If true, appends succeed, but there is no space for the second file that a replacement needs. */
   isCramped = false;
-  /** How many bytes it holds. During a replacement, both files count. */
+  /** The disk's size in bytes. During a replacement, both files count towards it. */
   capacity = Number.POSITIVE_INFINITY;
-  /** The next so many syncs and replacements fail. */
+  /** The number of upcoming syncs and replacements that will fail. */
   failuresLeft = 0;
-  /** If false, calls wait in `jobs` for `work` or `step`. */
+  /** If false, calls are queued in `jobs` until the test calls `work` or `step`. */
   isPrompt = true;
   readonly jobs: Job[] = [];
-  /** How often something was appended, or took the place of the file. */
+  /** The number of appends and replacements so far. */
   changeCount = 0;
   syncCount = 0;
-  /** What has failed last, if no sync helps since. */
+  /** The kind of call whose failure has made later syncs ineffective, or null. */
   private doubt: "write" | "replacement" | null = null;
   private replacementCount = 0;
   private readonly syncTime: () => Promise<void>;
 
-  /** @param syncTime resolves when a sync of a prompt disk has had its time */
+  /** @param syncTime simulates the duration of a sync while `isPrompt` is true */
   constructor(bytes: Uint8Array = new Uint8Array(0), syncTime = async (): Promise<void> => {}) {
     this.bytes = bytes;
     this.safe = bytes;
@@ -89,23 +89,23 @@ export class FakeDisk implements Disk {
     });
   }
 
-  /** Carries out the oldest calls. */
+  /** Executes the oldest `count` queued calls. */
   work(count = Number.POSITIVE_INFINITY): void {
     for (let done = 0; done < count && this.jobs.length > 0; done++) this.jobs.shift()?.run();
   }
 
-  /** Ends the oldest call in this way, and lets the caller hear of it. */
+  /** Completes the oldest queued call with this outcome, and lets its caller react. */
   async step(outcome: Outcome): Promise<void> {
     this.jobs.shift()?.run(outcome);
     for (let turn = 0; turn < TURNS; turn++) await Promise.resolve();
   }
 
-  /** Carries out all calls, and those that follow from them, but not without end. */
+  /** Executes queued calls, and the calls that they trigger, up to `DRAINED_MAX` in total. */
   async drain(): Promise<void> {
     for (let left = DRAINED_MAX; this.jobs.length > 0 && left > 0; left--) await this.step("done");
   }
 
-  /** The disk after a crash that takes this share of what was not synced, 0 to 1. */
+  /** Returns the disk after a crash that loses this fraction (0 to 1) of the unsynced bytes. */
   afterCrash(share: number): FakeDisk {
     const rest = this.unsynced();
     return new FakeDisk(
@@ -113,7 +113,7 @@ export class FakeDisk implements Disk {
     );
   }
 
-  /** What one crash leaves: all that is safe, and some of the rest, or zeros in its place. */
+  /** Returns random contents after a crash: the synced bytes, followed by a prefix of the unsynced bytes or by zeros. */
   drawCrash(pick: RandomInt): Uint8Array {
     const rest = this.unsynced();
     const kept = rest.subarray(0, pick(rest.length + 1));
@@ -131,7 +131,7 @@ export class FakeDisk implements Disk {
     end();
   }
 
-  /** Returns what ends the sync. It covers what the file holds now. */
+  /** Starts a sync of the file's current contents, and returns the function that completes it. */
   private beginSync(given?: Outcome): () => void {
     const { bytes, replacementCount } = this;
     this.syncCount++;

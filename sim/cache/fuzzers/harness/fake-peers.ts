@@ -1,4 +1,4 @@
-/** One real node with a time of its own. A fuzzer fakes all its peers: it sees each message, and decides what they say, and when. */
+/** Runs one real node in virtual time. The fuzzer plays all its peers: it sees each message, and decides how and when they respond. */
 import type { BackgroundKit, BackgroundWork } from "../../../../src/replication/repair/background.ts";
 import type { Cache } from "../../../../src/index.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
@@ -15,36 +15,36 @@ import { withKits } from "./with-kits.ts";
 
 export const SELF = "a";
 const UPTIME_MS_MAX = 1000;
-/** A node that does more than this at one moment would go on for ever. */
+/** A node that exceeds this many steps without time advancing is assumed to be in a livelock. */
 const STIRS_MAX = 100_000;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 
 export interface FakeOptions extends Omit<NodeOptions, "policy" | "connect"> {
   readonly peers: readonly string[];
-  /** What the node does by itself. */
+  /** The background tasks that the node runs. */
   readonly works: readonly BackgroundWork[];
-  /** In what its policy differs from `quorum`. */
+  /** Overrides of the `quorum` policy, which the node uses. */
   readonly policy?: Partial<Policy>;
-  /** The node has a journal, and each sync takes so long. */
+  /** If set, the node has a write-ahead log, and each sync takes this long. */
   readonly syncMs?: number | undefined;
 }
 
 export interface Stage extends VirtualTime {
   readonly cache: Cache;
   readonly kit: BackgroundKit;
-  /** Monotonic time. */
+  /** Returns the node's monotonic time. */
   readonly nowMs: () => number;
-  /** Calls the listener in the moment in which the node sends something. */
+  /** Calls the listener synchronously whenever the node sends a message. */
   readonly onSend: (listener: (to: string, message: Message) => void) => void;
-  /** The node gets the message now. The peer is in the node's present configuration, unless an epoch is given. */
+  /** Delivers the message to the node immediately. The epoch defaults to the node's current one. */
   readonly deliver: (from: string, message: Message, epoch?: number) => void;
   readonly reset: (peer: string) => void;
   readonly setPeers: (peers: readonly string[]) => void;
-  /** The node goes on to the next configuration. */
+  /** Makes the node adopt a configuration with the next epoch and these members. */
   readonly move: (members: readonly string[], previous: readonly string[] | null) => void;
-  /** Does it after that time, unless the fuzzer is over by then. */
+  /** Runs `act` after the delay, unless the fuzzer has finished by then. */
   readonly after: (delayMs: number, act: () => void) => void;
-  /** Wraps a listener, so that what it throws becomes the problem of the fuzzer and does not reach the node. */
+  /** Wraps a listener so that an exception fails the fuzzer instead of propagating into the node. */
   readonly judged: <Answer extends unknown[]>(
     listener: (...reported: Answer) => void,
   ) => (...reported: Answer) => void;
@@ -78,7 +78,7 @@ function createWire(first: readonly string[], send: Transport["send"]) {
   return [transport, wire] as const;
 }
 
-/** Returns the first problem that the work or a listener finds, or null. Stops the node. */
+/** Runs `work` against the node, then stops it. Returns the first failure found by `work` or a listener, or null. */
 export async function amongFakePeers(
   pick: RandomInt,
   options: FakeOptions,
@@ -86,7 +86,7 @@ export async function amongFakePeers(
 ): Promise<string | null> {
   const { peers, works, policy: traits, syncMs, ...setup } = options;
   const time = createVirtualTime();
-  // The two clocks are far apart, as on a real machine.
+  // The monotonic clock is far from the wall clock, as on a real machine.
   time.shift.monoMs = pick(UPTIME_MS_MAX) - START_MS;
   const [policy, kits] = withKits("quorum");
   const listeners: ((to: string, message: Message) => void)[] = [];

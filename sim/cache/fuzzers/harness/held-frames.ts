@@ -1,4 +1,4 @@
-/** A way to hold back messages. */
+/** Lets a fuzzer hold back selected messages between nodes. */
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";
 import type { Message } from "../../../../src/base/messages.ts";
@@ -7,7 +7,7 @@ const codec = createCodec({ frameBytesMax: 16_777_216 });
 
 type Rule = (from: string, to: string, message: Message) => boolean;
 
-/** Holds back the messages that meet its rule. */
+/** Holds back the messages that match `rule`. */
 export class Gate {
   rule: Rule | null = null;
   private held: { readonly to: string; readonly send: () => void }[] = [];
@@ -21,7 +21,7 @@ export class Gate {
     },
   });
 
-  /** Sends all that it holds for the node, if one is named, in one turn, and loses the rest. */
+  /** Delivers all held messages addressed to `node` synchronously, and drops the rest. Null drops them all. */
   release(node: string | null): void {
     for (const { to, send } of this.held.splice(0)) if (to === node) send();
   }

@@ -1,4 +1,4 @@
-/** A small cluster on the clock of a machine, which may pause. */
+/** A three-node cluster that runs on a simulated machine's clock. The machine may pause. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
@@ -11,13 +11,13 @@ const NODES = ["a", "b", "c"] as const;
 export interface OwnCluster {
   readonly network: InMemoryNetwork;
   readonly caches: readonly [Cache, Cache, Cache];
-  /** The node has crashed, and comes back with nothing in its memory. */
+  /** Crashes the node and restarts it with empty memory. */
   readonly restart: (node: string) => Cache;
 }
 
 /**
- * Stops all nodes when the work is done. They share the machine, and so its clock. Nothing goes wrong there but what the work
- * does, so no operation may fail that it does not expect to.
+ * Runs `work` on a new cluster, then stops all nodes. The nodes share one machine and its clock. The only faults are those that
+ * `work` injects, so any operation error that it does not handle is a failure.
  */
 export async function withOwnCluster<Result>(
   { clock, id }: Pick<FuzzCall, "clock" | "id">,
@@ -36,7 +36,7 @@ export async function withOwnCluster<Result>(
   try {
     return await work({ network, caches, restart: (node) => create(node, { start: "rejoin" }) });
   } catch (error) {
-    // If the machine stood still, the watch may come next.
+    // If the machine paused, let the timer watchdog run first so that it detects the pause.
     await clock.sleep(ms(1));
     must(!isFailure(error) || !endWatch(), `in a small cluster, an operation ended with ${String(error)}`);
     throw error;

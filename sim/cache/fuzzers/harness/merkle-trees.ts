@@ -1,4 +1,4 @@
-/** Merkle trees without a node around them. */
+/** Creates standalone Merkle trees for fuzzers that need no node. */
 import { hashText } from "../../../../src/base/hash.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { RecordMap } from "../../../../src/base/records/record-map.ts";

@@ -1,15 +1,15 @@
 /** Settings that many fuzzers share. */
 export const KEY = "key";
 export const FIVE = ["a", "b", "c", "d", "e"];
-/** No value expires while a fuzzer runs. */
+/** A TTL long enough that no value expires while a fuzzer runs. */
 export const TTL_MS = 60_000;
-/** The call waits for all that the fuzzer holds back. */
+/** A deadline long enough for a call to outlast any message that the fuzzer holds back. */
 export const PATIENT = { deadlineMs: 10_000 };
-/** Nodes do not repair each other while a fuzzer runs. */
+/** A repair interval so long that background repair never runs during a fuzzer. */
 export const NO_REPAIR = { repairMs: 60_000 };
-/** Nor do they check each other's health. */
+/** Disables health checks as well as background repair. */
 export const QUIET = { ...NO_REPAIR, healthMs: 60_000 };
-/** When room is short, an ended key makes room within this time. */
+/** When the store is nearly full, an expired or deleted key must free its space within this time. */
 export const SOON_MS = 4000;
 
 export const keysOf = (count: number): string[] =>

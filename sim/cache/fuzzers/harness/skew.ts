@@ -1,8 +1,8 @@
-/** Clocks and connections of single nodes in a small cluster that are not as good as those of the others. */
+/** Adds clock skew or message delay to individual nodes of a small cluster. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 
-/** Whatever others send to the node comes late, or only what comes from one of them. */
+/** Delays the node's incoming messages: all of them, or only those from the node `only`. */
 export function hearsLate(transport: Transport, clock: Clock, byMs: number, only?: string): Transport {
   return {
     ...transport,
@@ -15,7 +15,7 @@ export function hearsLate(transport: Transport, clock: Clock, byMs: number, only
   };
 }
 
-/** Whatever the node sends to others comes late. */
+/** Delays all of the node's outgoing messages. */
 export function saysLate(transport: Transport, clock: Clock, byMs: number): Transport {
   return {
     ...transport,
@@ -23,13 +23,13 @@ export function saysLate(transport: Transport, clock: Clock, byMs: number): Tran
   };
 }
 
-/** By how much a clock is ahead of another one. Whoever has this may change it, as if the clock were set. */
+/** The offset of one clock from another. Changing the fields steps the clock. */
 export interface Shift {
   wallMs: number;
   monoMs: number;
 }
 
-/** The same time on another clock. Its timers are those of the first. */
+/** Returns a clock that is offset from `clock` by `shift`, and shares its timers. */
 export function shifted(clock: Clock, shift: Readonly<Shift>): Clock {
   const { background } = clock;
   return {
@@ -48,7 +48,7 @@ export function shifted(clock: Clock, shift: Readonly<Shift>): Clock {
   };
 }
 
-/** The same time on another wall clock, which is that much ahead. */
+/** Returns a clock whose wall time is `byMs` ahead of `clock`. */
 export function aheadOf(clock: Clock, byMs: number): Clock {
   return shifted(clock, { wallMs: byMs, monoMs: 0 });
 }

@@ -1,13 +1,13 @@
-/** Several short stories in one fuzzer. A failure says what was done in its story. */
+/** Runs several short scenarios ("stories") in one fuzzer. A failure message lists the steps of the failed scenario. */
 import { problemOf } from "../../workload/api/api-call.ts";
 
-/** A report names so many of the last steps. */
+/** A failure message shows at most this many of the last steps. */
 const STEPS_MAX = 40;
 
 /**
- * Returns what is wrong, or null.
+ * Runs `story` `count` times. Returns a description of the first failure, or null.
  *
- * @param story notes each step in its trail, and throws what is wrong
+ * @param story appends each step to `trail`, and throws if a check fails
  */
 export async function runStories(
   subject: string,

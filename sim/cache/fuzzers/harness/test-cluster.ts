@@ -1,6 +1,6 @@
 /**
- * Nodes of the cache on a network in memory. This starts, crashes and stops them; whoever uses it brings the clock and lets time pass.
- * `inTimedCluster` does that in virtual time, `withOwnCluster` on the clock of a machine, and `createCluster` of the unit tests by hand.
+ * Starts, crashes and stops cache nodes on an in-memory network. The caller supplies and advances the clock: `inTimedCluster`
+ * uses virtual time, `withOwnCluster` uses a simulated machine's clock, and the unit tests' `createCluster` advances it manually.
  */
 import type { Clock } from "@phyxius/clock";
 import {
@@ -15,11 +15,11 @@ import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { FakeDisk } from "./fake-disk.ts";
 import type { RandomInt } from "./random.ts";
 
-/** The options of all nodes, and in what single nodes differ. */
+/** Options shared by all nodes, plus hooks to customize individual nodes. */
 export interface NodeOptions extends Omit<CacheSetup, "transport" | "clock"> {
-  /** The clock of a node, where that is not the common one. */
+  /** Gives a node its own clock in place of the shared one. */
   readonly clockOf?: (node: string, clock: Clock) => Clock;
-  /** How a node is connected, where that is not as usual. */
+  /** Wraps a node's transport, for example to delay or drop messages. */
   readonly connect?: (transport: Transport, clock: Clock) => Transport;
 }
 
@@ -27,31 +27,30 @@ export interface TestClusterOptions extends NodeOptions {
   /** All nodes that may ever start. */
   readonly nodes: readonly string[];
   readonly clock: Clock;
-  /** The source of the nodes' randomness. */
   readonly pick?: RandomInt;
   readonly latencyMs?: number;
-  /** In place of `createCache`. */
+  /** Overrides `createCache`. */
   readonly create?: (setup: CacheSetup) => Cache;
-  /** In place of `openCache`. */
+  /** Overrides `openCache`. */
   readonly open?: (setup: CacheSetup) => Promise<Cache>;
 }
 
-/** The options of one start of a node. With a disk, it has a write-ahead log. */
+/** Options for a single start of a node. Passing a disk enables the write-ahead log. */
 export interface Start extends Omit<CacheSetup, "transport" | "clock"> {
-  /** The network knows how often a node has started, and a real one does not. This keeps it from telling. */
+  /** Hides the node's start count, which the in-memory network provides but a real network does not. */
   readonly hidesStarts?: boolean;
 }
 
 export interface TestCluster {
   readonly network: InMemoryNetwork;
-  /** Starts a node at once, which is possible without a disk. If it was up, the network forgets its former incarnation. */
+  /** Starts a diskless node synchronously. If the node was already up, the network disconnects its previous incarnation. */
   readonly create: (node: string, start?: Start) => Cache;
   readonly open: (node: string, start?: Start) => Promise<Cache>;
   /** @throws Error if the node is down */
   readonly node: (node: string) => Cache;
   /** The disk with which the node was opened last. */
   readonly diskOf: (node: string) => FakeDisk | undefined;
-  /** Takes the nodes off the network and stops them, so nobody hears what they say last. */
+  /** Disconnects the nodes before stopping them, so that their shutdown messages are lost. */
   readonly crash: (...nodes: readonly string[]) => Promise<unknown>;
   /** Stops every incarnation that was started. */
   readonly stop: () => Promise<unknown>;

@@ -1,4 +1,4 @@
-/** A small cluster in a virtual time of its own. */
+/** A small cluster that runs in its own virtual time. */
 import type { Cache } from "../../../../src/index.ts";
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
@@ -11,30 +11,30 @@ import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
 import { createVirtualTime, type VirtualTime } from "./virtual-time.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
-/** The policies that keep every confirmed write while a minority of the replicas fails. */
+/** The policies that keep every acknowledged write when a minority of replicas fails. */
 export const SAFE_POLICIES: readonly string[] = ["abd", "quorum", "paxos"];
 const NODES = ["a", "b", "c"];
-/** Nodes that do more than this at one moment would go on for ever. */
+/** Nodes that exceed this many steps without time advancing are assumed to be in a livelock. */
 const STIRS_MAX = 200_000;
 
 export interface TimedCluster extends VirtualTime {
   readonly network: InMemoryNetwork;
-  /** In the order of their names. */
+  /** The caches, in the same order as the `nodes` option. */
   readonly caches: readonly [Cache, Cache, Cache, ...Cache[]];
-  /** Kills these nodes at once, and starts them with an empty memory. They keep their journals, unless they "rejoin". */
+  /** Crashes these nodes together, and restarts them with empty memory. They keep their write-ahead logs unless `start` is given. */
   readonly restart: (nodes: readonly string[], start?: CacheSetup["start"]) => Promise<readonly Cache[]>;
 }
 
 export interface TimedOptions extends NodeOptions {
-  /** Three or more. */
+  /** The node names. The default is "a", "b" and "c". */
   readonly nodes?: readonly string[];
-  /** Nodes have a journal, and each sync takes so long. */
+  /** If set, the nodes have write-ahead logs, and each sync takes this long. */
   readonly syncMs?: number | undefined;
-  /** The limits of single nodes, in place of the usual ones. */
+  /** Overrides `limits` for individual nodes, by node name. */
   readonly limitsOf?: Readonly<Record<string, CacheSetup["limits"]>>;
 }
 
-/** Returns the problem that the work returns or throws, or null. Stops all nodes. */
+/** Runs `work` on a new cluster, then stops all nodes. Returns the failure that `work` returned or threw, or null. */
 export async function inTimedCluster(
   pick: RandomInt,
   options: TimedOptions,

@@ -1,40 +1,40 @@
 /**
- * A clock of a fuzzer's own, which goes to its next timer whenever nothing else happens. Seconds there cost the simulation no time,
- * and no machine stands still, so a fuzzer knows exactly when something must be over.
+ * A fuzzer's private clock, which jumps to the next timer whenever everything is idle. It uses none of the enclosing simulation's
+ * time and is unaffected by machine pauses, so a fuzzer can assert exact timings.
  */
 import { type Clock, createControlledClock, ms } from "@phyxius/clock";
 import { problemOf } from "../../workload/api/api-call.ts";
 import { type Shift, shifted } from "./skew.ts";
 
 export const START_MS = 1_800_000_000_000;
-/** If nothing stirs for so many turns of the promise queue, all wait for a timer. */
+/** After this many microtask turns without activity, everything is assumed to be waiting for a timer. */
 const QUIET_TURNS = 100;
-/** Without any timer, only work on simulated files can go on. It ends within so many times as many turns. */
+/** With no timer pending, only simulated file I/O can make progress. It finishes within this many rounds of `QUIET_TURNS`. */
 const IDLE_ROUNDS = 50;
 const LOOK_MS = 20;
 
 export interface VirtualTime {
   readonly clock: Clock;
-  /** Sets the clock. */
+  /** Change these offsets to step the clock. */
   readonly shift: Shift;
   readonly pass: (durationMs: number) => Promise<void>;
-  /** Lets time pass until something is true. Returns how long that took, or Infinity. */
+  /** Advances time until the condition holds. Returns the elapsed time, or Infinity if `limitMs` passes first. */
   readonly until: (limitMs: number, isTrue: () => boolean) => Promise<number>;
-  /** Whether something becomes true within that time. */
+  /** Advances time until the condition holds, and returns whether it did within `limitMs`. */
   readonly within: (limitMs: number, isTrue: () => boolean) => Promise<boolean>;
-  /** From now on, each look at the clock takes that long, as if nodes computed in between. Timers do not notice. */
+  /** Makes each later clock read advance the time by `lookMs()`, to simulate computation. Timers are unaffected. */
   readonly slowDown: (lookMs: () => number) => void;
-  /** The most time that such looks have taken in one turn of the promise queue. */
+  /** The most time that `slowDown` has added within a single microtask turn. */
   readonly longestTurnMs: () => number;
-  /** Something has happened, so the next timer must wait. A look at the clock says that by itself. */
+  /** Records activity, which postpones the jump to the next timer. Reading the clock does this automatically. */
   readonly stir: () => void;
-  /** How often something has happened since time last passed. */
+  /** The number of `stir` calls since time last advanced. */
   readonly stirsAtOnce: () => number;
-  /** Lets time pass until the call has ended. Returns the text that it gives or the error that it throws, or null. */
+  /** Advances time until the call settles. Returns the string that it resolves to, a description of its error, or null. */
   readonly drive: (call: Promise<unknown>) => Promise<string | null>;
 }
 
-/** @param longestMs a call that takes longer counts as one that never ends */
+/** @param longestMs a driven call that takes longer than this is reported as hung */
 export function createVirtualTime(longestMs = 60_000): VirtualTime {
   const timers = createControlledClock({ initialTime: START_MS });
   const shift = { wallMs: 0, monoMs: 0 };

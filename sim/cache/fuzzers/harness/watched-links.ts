@@ -1,4 +1,4 @@
-/** The links of a timed cluster. A fuzzer decides how long each message takes, and sees the messages of operations. */
+/** Network links for a timed cluster. They let a fuzzer set each message's delay, and record the messages sent by operations. */
 import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
@@ -7,7 +7,7 @@ import { KEY } from "./settings.ts";
 import type { TimedOptions } from "./timed-cluster.ts";
 
 export interface Links {
-  /** How long a message takes. Infinity loses it. */
+  /** Returns a message's delay in milliseconds. Infinity drops the message. */
   delayOf: (from: string, to: string) => number;
   readonly sent: { readonly from: string; readonly to: string; readonly atMs: number }[];
   readonly connect: NonNullable<TimedOptions["connect"]>;
@@ -21,7 +21,7 @@ export function createLinks(oneWayMs: number): Links {
       ...transport,
       send(to, frame) {
         const [from, atMs] = [transport.self, clock.now().monoMs];
-        // Where values are evicted, a node reports its hits to the replicas. That is no request of the read.
+        // With eviction, a node reports its cache hits to the replicas. Those reports are not part of the read.
         const isHitReport = Buffer.from(frame).includes("cache.hits");
         if (!isHitReport && OF_OPERATIONS.test(messageTypeOf(frame) ?? ""))
           links.sent.push({ from, to, atMs });

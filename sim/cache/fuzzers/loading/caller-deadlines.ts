@@ -1,6 +1,6 @@
 /**
- * Calls that begin together in a namespace have their own deadlines, shorter or longer than the usual one, while
- * the network fails at some step. Each one has all of its time and no more, and the namespace counts it once.
+ * Concurrent calls in a namespace have different deadlines, and the network fails at a random step. Each call must wait exactly
+ * until its own deadline, and the namespace must count it once.
  */
 import { IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -15,7 +15,7 @@ import { growthOf, mustBeSame } from "./same.ts";
 
 const ONE_WAY_MS = 5;
 const USUAL_MS = 60;
-/** Some are over in the millisecond in which an answer comes. */
+/** Some of these deadlines expire in the same millisecond in which a response arrives. */
 const DEADLINES_MS = [10, 11, 11, 21, 27, 43, 90];
 
 const COUNTED_READS: Readonly<Record<string, PartCall>> = {
@@ -33,10 +33,9 @@ interface Scene extends TimedCluster {
   readonly what: string;
 }
 
-/** Without a deadline, each step of such a call has the usual time. */
+/** Whether the call has several steps, each of which gets the default deadline unless the caller sets one. */
 const hasSteps = ([name]: NamedCall): boolean => name in LOADS || name.endsWith("Many");
 
-/** Returns what is wrong, or null. */
 export function checkOwnDeadlines(pick: RandomInt): Promise<string | null> {
   const [links, policy, timing] = [createLinks(0), oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
   const calls = Object.entries({ ...COUNTED_READS, ...LOADS, ...OTHER_WRITES, ...storesOf(policy) });
@@ -45,7 +44,7 @@ export function checkOwnDeadlines(pick: RandomInt): Promise<string | null> {
       links.delayOf = () => 0;
       const place = await drawNamespace(pick, cluster.caches);
       const part = place.at(named(cluster.caches, GUEST));
-      // Otherwise the node may hear of a clearing only now.
+      // Without this write, the node may first learn that the namespace was cleared during the calls under test.
       if (pick(2) === 0) await part.set("other", 0, TTL_MS);
       await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
@@ -67,12 +66,12 @@ function countsOf(part: Namespace): Record<string, number> {
   return { reads: hits + misses, getErrors, writes, writeErrors };
 }
 
-/** Returns the count to which each call adds. */
+/** Runs the calls concurrently, and returns the name of the counter that each one must increment. */
 function tryCalls(scene: Scene, calls: readonly NamedCall[]): Promise<string[]> {
   const { pick, clock, shift, pass, links, answeredTrips } = scene;
   const lostMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
   links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
-  // A real clock counts parts of milliseconds.
+  // Real clocks return fractions of a millisecond.
   const partMs = pick(2) / 2;
   void pass(1).then(() =>
     Object.assign(shift, { monoMs: shift.monoMs + partMs, wallMs: shift.wallMs + partMs }),

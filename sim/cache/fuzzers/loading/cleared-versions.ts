@@ -1,7 +1,4 @@
-/**
- * However often a namespace was cleared, it keeps the promises of the cache about versions, values, keys and
- * refused calls.
- */
+/** A namespace must keep the cache's guarantees about versions, values, key lengths and rejected calls after any number of clears. */
 import { type Cache, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -15,7 +12,6 @@ const KEY_BYTES_MAX = 160;
 const NAME_LENGTH_MAX = 128;
 const ROUNDS = 3;
 
-/** Returns what is wrong, or null. */
 export function checkClearedVersions(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["paxos", "async-primary"]);
   const options = {
@@ -39,14 +35,14 @@ export function checkClearedVersions(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The bytes of the name count as bytes of the key. */
+/** Finds the longest key that the namespace accepts. The namespace's name counts towards the key length limit. */
 async function longestKeyOf(part: Namespace): Promise<string> {
   let key = "k".repeat(KEY_BYTES_MAX - part.name.length);
   while ((await endOf(part.get(key))).error instanceof InvalidArgumentError && key !== "") key = key.slice(1);
   return key;
 }
 
-/** All ways to read tell the same version. A compare-and-set takes that one, and none from before a clearing. */
+/** All read methods must return the same version. Compare-and-set must accept it, and reject versions from before a clear. */
 async function swapVersions(
   any: () => Namespace,
   policy: string,
@@ -77,7 +73,7 @@ async function swapVersions(
   earlier.push(String(version), String(next.version));
 }
 
-/** A write takes the value as it is at the call, and keeps it for the time that the call says. */
+/** A write must copy the value when it is called, and store it with the given TTL. */
 async function keepValues(part: Namespace, what: string): Promise<void> {
   const value = ["given"];
   const writing = Promise.all([
@@ -93,7 +89,7 @@ async function keepValues(part: Namespace, what: string): Promise<void> {
   }
 }
 
-/** Each call takes the longest key, and refuses a longer one. A refused call counts as no read and no write. */
+/** Each call must accept the longest key and reject a longer one. A rejected call counts as neither a read nor a write. */
 async function refuseKeys(
   pick: RandomInt,
   part: Namespace,

@@ -1,11 +1,10 @@
-/** Two nodes clear a namespace at the same time, and one of them uses it in between. Afterwards all must see the same values. */
+/** Two nodes clear a namespace concurrently, and one writes to it between the clears. Afterwards, both must see the same values. */
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** Returns what is wrong, or null. */
 export function checkRivalClears(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]), connect: gate.connect };

@@ -1,7 +1,6 @@
 /**
- * Several listings take turns, of the same namespace and of others, while keys are added. Each has every key that
- * was there at its first page, and nothing that a read would not find. Counts are exact, also while a node is
- * silent.
+ * Interleaves listings of the same and different namespaces while keys are added. A listing must contain every key that existed
+ * at its first page, and no key that a read would miss. Counts must be exact, even while a node is unresponsive.
  */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
@@ -17,19 +16,18 @@ const COUNT_MAX = 10_000;
 const STEPS = 24;
 const LISTINGS_MAX = 3;
 
-/** By place, the keys that have a value. */
+/** The keys that have a value, by namespace. */
 type Present = ReadonlyMap<Place, string[]>;
 
 interface Listing {
   readonly cache: Cache;
   readonly place: Place;
   readonly count: number;
-  /** The keys that it must still give. */
+  /** The keys that the listing has yet to return. */
   readonly owed: Set<string>;
   from: number;
 }
 
-/** Returns what is wrong, or null. */
 export function checkRivalListings(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), oneOf(pick, [1, 3, 3])];
   const sizes = oneOf(pick, [{}, { listingsBegun: 1 }, { bytesPerKeyPage: 8 }]);

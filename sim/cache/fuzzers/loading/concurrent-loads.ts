@@ -1,6 +1,6 @@
 /**
- * Two nodes load the same key, and the replicas forget another key between the beginnings of these loads. One load may end, then somebody
- * writes the key, and then the rest ends. No load may replace that write.
+ * Two nodes load the same key, and the replicas purge another key's tombstone between the starts of the two loads. The key is
+ * then written before one or both loads finish. Neither load may overwrite that write.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -11,19 +11,18 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const MEMBERS = ["a", "b", "c"];
-/** It is no member, so it has forgotten nothing itself. */
+/** The guest node is not a member, so it has purged no tombstones itself. */
 const GUEST = "guest";
 const OTHER = "other";
 const TIMING = { expiryMs: 20, repairMs: 100, graceMs: 400 };
 const STEPS_MAX = 100;
 const WRITES_MAX = 6;
 
-/** Returns what is wrong, or null. */
 export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "abd"]);
   const options = { policy, nodes: [...MEMBERS, GUEST], members: MEMBERS, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
-    /** Returns what lets the load end. */
+    /** Starts a load, and returns the function that lets it finish. */
     function begin(cache: Cache, key: string): () => Promise<unknown> {
       let give = (): void => {};
       const given = new Promise<string>((resolve) => (give = () => resolve(`from ${cache.self}`)));
@@ -36,7 +35,7 @@ export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
     const [early, late] = shuffled(pick, caches) as [Cache, Cache];
-    // Nobody knows when the replicas will forget, so each step loads a new key, and the last one counts.
+    // The time of the purge is unknown, so each step starts loading a new key, and only the last key is checked.
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");

@@ -1,7 +1,6 @@
 /**
- * No step of a load waits for nodes that are known to be gone: to read its key, its namespace or its tags, to have
- * its turn, or to store its value. The network reports them, before the load or during it, or they have left two
- * pings unanswered.
+ * A load must never wait for nodes that are known to be down, whether it is reading a key, namespace or tag, queueing, or storing
+ * its value. A node is known to be down once the network reports it or it misses two pings.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -14,7 +13,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawNamespace, NO_NAMESPACE, type Place } from "./places.ts";
 
 const LOAD_MS = 30;
-/** Two loads take less with all their steps. */
+/** Enough time for two complete loads. */
 const SOON_MS = 200;
 const HEALTH_MS = 1000;
 const WAYS = ["had left", "left meanwhile", "were silent"] as const;
@@ -25,7 +24,6 @@ interface Call {
   readonly options: { readonly tags: readonly string[]; readonly waitForOthersMs: number };
 }
 
-/** Returns what is wrong, or null. */
 export function checkGoneNodes(pick: RandomInt): Promise<string | null> {
   const [policy, way] = [oneOf(pick, SAFE_POLICIES), oneOf(pick, WAYS)];
   const options = {
@@ -42,7 +40,7 @@ export function checkGoneNodes(pick: RandomInt): Promise<string | null> {
     const leave = (): void => gone.forEach((node) => network.leave(node));
     if (way === "had left") leave();
     else if (way === "left meanwhile") {
-      // The node stands in line behind these.
+      // Start loads on the rival first, so that the node under test has to queue behind them.
       for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(pick, cluster, rival, call));
       void pass(LOAD_MS).then(leave);
     } else {
@@ -61,7 +59,7 @@ export function checkGoneNodes(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Some keys have a value, which a read may give only when it has asked for its tag. */
+/** Draws the loads to run. Some keys already have a tagged value, which a read may return only after checking the tag. */
 async function drawCalls(pick: RandomInt, { caches }: TimedCluster, cache: Cache): Promise<Call[]> {
   const places = [NO_NAMESPACE, await drawNamespace(pick, caches), await drawNamespace(pick, caches)];
   const calls = keysOf(16).map(async (key): Promise<Call> => {
@@ -89,7 +87,7 @@ async function requireSoon(
   what: string,
 ): Promise<void> {
   const { key, place, options } = call;
-  // A read does wait, and must not hold up the load.
+  // A plain read does wait for down nodes, but it must not delay the load.
   if (pick(3) === 0) void endOf(place.at(cache).getMany([key]));
   const startMs = cluster.clock.now().monoMs;
   const value = await loadSlowly(pick, cluster, cache, call);

@@ -1,4 +1,4 @@
-/** The network has reported replicas as gone. A load does not wait for them. */
+/** A load must not wait for replicas that the network has reported as down. */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -12,7 +12,6 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SOON_MS = 50;
 
-/** Returns what is wrong, or null. */
 export function checkGoneReplicas(pick: RandomInt): Promise<string | null> {
   const [gate, links] = [new Gate(), createLinks(1)];
   const options = {
@@ -29,7 +28,7 @@ export function checkGoneReplicas(pick: RandomInt): Promise<string | null> {
     );
     await pass(10);
     const leave = (): void => gone.forEach((node) => network.leave(node));
-    // They are gone already, or go before they answer. Then the network reports each of them only once.
+    // The replicas leave either before the load or before they respond. In the second case, the network reports each only once.
     if (pick(2) === 0) leave();
     else {
       gate.rule = (_from, to) => gone.includes(to);

@@ -1,10 +1,10 @@
-/** A call that may load, with any options and any source, and what it must leave in the cache. */
+/** Generates a loading call with random options and loader behaviour, and models what it must leave in the cache. */
 import type { LoadOptions } from "../../../../src/index.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 export const TAGS = ["red", "blue"];
 export const DEFAULT_TTL_MS = 70;
-/** Longer than any loader takes that is not late, and shorter than any time to live. */
+/** The loader timeout. It is shorter than every positive TTL, and only an "is late" loader exceeds it. */
 export const LOAD_MS = 20;
 
 const VALUES = [null, 0, false, "", "@1:", ["list"]];
@@ -13,16 +13,16 @@ const WRONG_TTLS = [-1, Number.NaN, "1", undefined, Number.MAX_SAFE_INTEGER];
 
 export interface DrawnLoad {
   readonly failure: (typeof FAILURES)[number] | null;
-  /** What the loader gives. */
+  /** The value that the loader returns. */
   readonly value: unknown;
   readonly tookMs: number;
-  /** For how long the cache keeps that, and for how much longer as a stale value. */
+  /** How long the loaded value stays fresh. It is then served as stale for `staleMs`. */
   readonly freshMs: number;
   readonly staleMs: number;
   readonly options: LoadOptions;
 }
 
-/** @param hasVersions whether the policy has tags and stale values */
+/** @param hasVersions whether the policy supports tags and stale values */
 export function drawLoad(pick: RandomInt, hasVersions: boolean): DrawnLoad {
   const failure = pick(4) === 0 ? oneOf(pick, FAILURES) : null;
   const isNone = failure === null && pick(4) === 0;
@@ -57,9 +57,9 @@ export function drawLoad(pick: RandomInt, hasVersions: boolean): DrawnLoad {
   };
 }
 
-/** What the cache holds of a key. */
+/** The expected cache entry of a key. */
 export interface Kept {
-  /** Undefined: a loader has said that there is none. */
+  /** Undefined for a negative entry, which records that a loader found no value. */
   readonly value: unknown;
   readonly freshUntilMs: number;
   readonly untilMs: number;

@@ -1,4 +1,4 @@
-/** Tags and namespaces whose deletion comes at a bad moment, reaches one replica only, or is known to replicas who are away. */
+/** Tests tag and namespace deletions that race with a load, reach only one replica, or are stored on unreachable replicas. */
 import {
   type Cache,
   createPlacement,
@@ -20,7 +20,7 @@ const KEY = "value";
 const LATE_MS = 10;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 
-/** The source changes just after a slow node's loader has read it, and a program deletes a tag. Returns what is wrong, or null. */
+/** The source changes, and a tag is deleted, just after the loader on a slow node has read the source. */
 export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
   const late = oneOf(pick, [saysLate, saysLate, hearsLate]);
   const options: TimedOptions = {
@@ -42,7 +42,7 @@ export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
     const loader = (): string | undefined => ((deleting = endOf(other.deleteTag(tag))), read);
     const times = { ttlMs: TTL_MS, negativeTtlMs: TTL_MS, waitForOthersMs: pick(2) * 10 * LATE_MS };
     await load(pick(6), part(slow), KEY, loader, { ...times, tags });
-    // A stale value is loaded again in the background.
+    // Wait for the background refresh of a stale value.
     await pass(20 * LATE_MS);
     await deleting;
     const found = await load(pick(6), part(oneOf(pick, caches)), KEY, () => "new", { ...times, tags });
@@ -58,7 +58,7 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
   (part) => part.getOrLoad(KEY, () => undefined),
 ];
 
-/** Under `quorum`, a node meets a clearing that one replica has, and then asks the others. Returns what is wrong, or null. */
+/** Under `quorum`, a clear reaches only one replica. A node sees it there, and then reads from the other replicas. */
 export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);
@@ -100,7 +100,7 @@ export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
 
 const KEYS = Array.from({ length: 8 }, (_, number) => `key ${number}`);
 
-/** Nodes cannot ask some replicas of tags. A listing or a count is exact all the same, or fails. Returns what is wrong, or null. */
+/** Some replicas of the tags are unreachable. A listing or count must be exact or fail. */
 export function checkListedTags(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), 1 + pick(3)];
   const options = { policy, replication, nodes: NODES, timing: { deadlineMs: 3 * LATE_MS } };
@@ -116,7 +116,7 @@ export function checkListedTags(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const there = KEYS.filter((key) => tagOf.get(key) !== deleted);
     const away = NODES.slice(1).filter(() => pick(2) === 0);
-    // The node that lists may still reach them.
+    // In half of the runs, the listing node itself can still reach the partitioned nodes.
     network.cut(away, pick(2) === 0 ? NODES : NODES.slice(1));
     const mayFail = away.length > (replication === 3 && policy !== "async-primary" ? 1 : 0);
     const limit = { namespace, deadlineMs: oneOf(pick, [2, 5]) * LATE_MS };

@@ -1,7 +1,6 @@
 /**
- * A node exports keys in every state, and another cluster imports them, which has a past of its own. The import
- * stores exactly what nothing there has overtaken, each value with its end, its stale time and its tags, and
- * counts all of them right.
+ * Exports keys in every state, and imports them into a cluster that has its own writes and deletions. The import must store
+ * exactly the values that those have not superseded, keep their expiry, stale period and tags, and report correct counts.
  */
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -16,10 +15,9 @@ import { mustBeSame } from "./same.ts";
 
 const FILE = "/values";
 
-/** What a call that may load finds of each key that has a value. */
+/** The expected result of `lookupOrLoad` for each key that has a value. */
 type Held = Map<Inhabitant, readonly [status: string, value: string]>;
 
-/** Returns what is wrong, or null. */
 export function checkMovedValues(pick: RandomInt): Promise<string | null> {
   const sizes = oneOf(pick, [{}, { snapshotBytesPerPart: 300 }]);
   const hooks = { ...NO_HOOKS, sizes, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
@@ -95,7 +93,7 @@ async function requireHeld(
   what: string,
 ): Promise<void> {
   for (const each of inhabitants) {
-    // A load that fails changes nothing.
+    // Use a failing loader, so that the lookup changes nothing.
     const found = await each.place
       .at(cache)
       .lookupOrLoad(each.key, () => Promise.reject(new Error("down")))

@@ -1,6 +1,6 @@
 /**
- * An import meets an outage, writes, forgotten deletions, or the generations of another cluster. It counts right,
- * and revives nothing.
+ * Runs imports during an outage, during writes, after tombstones were purged, and with another cluster's generations. An import
+ * must report correct counts, and never resurrect deleted data.
  */
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -24,11 +24,10 @@ const BRIEF_MS = 300;
 interface Scene extends TimedCluster {
   readonly pick: RandomInt;
   readonly policy: string;
-  /** Runs the work on a new cache that is alone, and has the same files. */
+  /** Runs `work` on a new single-node cache that shares the cluster's files. */
   readonly alone: (work: (cache: Cache) => Promise<unknown>) => Promise<unknown>;
 }
 
-/** Returns what is wrong, or null. */
 export function checkTroubledImports(pick: RandomInt): Promise<string | null> {
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
   const setup = { policy: oneOf(pick, POLICIES), hooks, timing: TIMING, defaultTtlMs: BRIEF_MS };
@@ -59,7 +58,7 @@ export function checkTroubledImports(pick: RandomInt): Promise<string | null> {
 
 const countsOf = ({ stored, skipped, failed }: Imported): object => ({ stored, skipped, failed });
 
-/** Two caches have the same past, so they may give the same versions. The deletions of the later one still count. */
+/** Two caches with the same history may assign the same versions. The later cache's deletions must still override the import. */
 async function importIntoTwin({ pass, alone }: Scene): Promise<void> {
   const begin = (cache: Cache) => Promise.all([cache.namespace("part").clear(), cache.deleteTag("tag")]);
   await alone(async (old) => {
@@ -86,7 +85,7 @@ async function importCutOff({ caches, network }: Scene): Promise<void> {
   must(imported.error instanceof UnavailableError, `${what} the error ${String(imported.error)}`);
 }
 
-/** Each key is written at another step of the import, and that write stays. */
+/** Each key is written at a random step of the import, and that write must survive. */
 async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> {
   await caches[0].delete(KEY);
   const writes = KEYS.map((key) => pass(pick(4)).then(() => caches[0].set(key, "new", TTL_MS)));
@@ -102,14 +101,14 @@ async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> 
 
 async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
   await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
-  // Under `async-primary`, only a replica knows that it has forgotten a deletion.
+  // Under `async-primary`, only a replica knows that it has purged a tombstone.
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
   const { stored, error } = await named(caches, node).importFrom(FILE);
   const what = `the owners had time to forget a deletion, and an import on ${node} gave the count and error`;
   mustBeSame([stored, error?.code], [0, "deletes-forgotten"], what);
 }
 
-/** Nodes that export to the same file at the same time leave one whole export. */
+/** Concurrent exports to the same file must leave one complete export. */
 async function exportTogether({ caches, alone }: Scene): Promise<void> {
   const exported = await Promise.all(caches.map((cache) => cache.exportTo(FILE)));
   await alone(async (next) => {

@@ -1,4 +1,4 @@
-/** A loader of many keys gives something that is no Map. Each key fails, and none counts as missing in the source. */
+/** A batch loader returns something other than a Map. Each key must fail instead of being cached as missing. */
 import { LoadError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";
@@ -8,7 +8,6 @@ import { drawPlace } from "./places.ts";
 
 const RESULTS: readonly unknown[] = [undefined, null, 0, "", [], [[KEY, 1]], { [KEY]: 1 }];
 
-/** Returns what is wrong, or null. */
 export function checkWrongLoaders(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES) }, async ({ caches }) => {
     const part = (await drawPlace(pick, caches)).at(oneOf(pick, caches));

@@ -1,4 +1,4 @@
-/** Answers about the generations of namespaces and tags come late. Nothing may get older by that, or live longer. */
+/** Responses with the generations of namespaces and tags are delayed. This must not bring back old values or extend TTLs. */
 import { type Clock, ms } from "@phyxius/clock";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -18,7 +18,7 @@ const CALLS = 8;
 const LOOK_MS = 10;
 const LOOKS = 10;
 
-/** A way to connect nodes, on which each message leaves after the time that is drawn for it. */
+/** Returns a transport wrapper that delays each outgoing message by `delayMs()`. */
 function delaying(delayMs: () => number): (transport: Transport, clock: Clock) => Transport {
   return (transport, clock) => ({
     ...transport,
@@ -30,7 +30,7 @@ function delaying(delayMs: () => number): (transport: Transport, clock: Clock) =
   });
 }
 
-/** Writes from before a clearing end in any order, while their node writes the key anew. Returns what is wrong, or null. */
+/** Writes from before a clear finish in random order, while their node writes a new value to the namespace. */
 export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
   let isSlow = false;
   const options = {
@@ -62,7 +62,7 @@ export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A node exports values of which it must ask others whether they count. Returns what is wrong, or null. */
+/** A node exports values whose generations it must fetch over slow links. The delay must not extend their TTLs. */
 export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   let lateMs = 0;
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
@@ -91,7 +91,7 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Two clusters of one node do the same, and so give the same versions. The second skips what the first wrote before its clearing. */
+/** Two single-node clusters do the same clear, and so assign the same versions. The second must not import the first one's values. */
 export function checkTwinClearings(pick: RandomInt): Promise<string | null> {
   const { clock, pass, drive } = createVirtualTime();
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };

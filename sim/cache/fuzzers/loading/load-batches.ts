@@ -1,7 +1,6 @@
 /**
- * A call for many keys works on `concurrency` keys at a time, and begins with none after its deadline.
- * `getOrLoadMany` asks its loader for each missing key once: for all together, or a tenth of `loadMs` after it has
- * missed the first one.
+ * A batch call works on `concurrency` keys at a time, and starts none after its deadline. `getOrLoadMany` passes each missing key
+ * to its loader once. It calls the loader when all keys are read, or a tenth of `loadMs` after the first miss.
  */
 import { type Cache, type KeyedOperations, type ManyOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
@@ -16,7 +15,7 @@ import { mustBeSame } from "./same.ts";
 
 const USUAL_CONCURRENCY = 16;
 const LOADER_MS = 7;
-/** All messages around one load take less. */
+/** An upper bound on the total message delay of one load. */
 const SOON_MS = 20;
 
 interface Scene extends TimedCluster {
@@ -45,7 +44,6 @@ const CALLS: Readonly<Record<string, ManyCall>> = {
     part.getOrLoadMany(keys, () => new Promise<never>(() => {}), { ...options, deadlineMs }),
 };
 
-/** Returns what is wrong, or null. */
 export function checkLoadBatches(pick: RandomInt): Promise<string | null> {
   const options = {
     policy: oneOf(pick, POLICIES),
@@ -62,7 +60,7 @@ export function checkLoadBatches(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Notes the reads and writes of these keys: when each began, how many ran at a time, and when each key was missed. */
+/** Records when each read or write of these keys starts, the peak concurrency, and when each key misses. */
 function watchKeys({ cache, clock }: Scene, keys: readonly string[]) {
   const seen = { startsMs: [] as number[], runningMax: 0, missedMs: new Map<string, number>() };
   let running = 0;
@@ -124,7 +122,7 @@ async function loadInBatches(scene: Scene): Promise<void> {
   }
 }
 
-/** A key waits for the load of another caller, whose value turns out to be too old. Then the call loads it at once. */
+/** A batch waits for another caller's load of one key, whose result is already expired. The batch must then load that key at once. */
 async function loadAfterOthers({ pick, clock, pass, place, part }: Scene): Promise<void> {
   const [keys, tookMs] = [["shared", "own"], 4 * SOON_MS];
   const [startMs, askedMs] = [clock.now().monoMs, new Map<string, number>()];

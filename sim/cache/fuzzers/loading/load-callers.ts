@@ -1,7 +1,6 @@
 /**
- * Callers come while slow loads of their key are under way, and some give up. Each waits exactly until its own
- * deadline, its own signal, or the end of a load whose time to live was not over when it came. A node begins a
- * load only if there is no such load.
+ * Callers arrive during slow loads of their key, and some give up. Each must wait exactly until its deadline, its abort signal,
+ * or the end of a load whose TTL had not expired when it arrived. A node may start a load only if no such load is running.
  */
 import { AbortedError, LoadError, UnavailableError } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -12,7 +11,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawPlace, type Place } from "./places.ts";
 
 const CALLERS = 7;
-/** Callers come at multiples of it. Loads end, and callers give up, at other times. */
+/** Callers arrive at multiples of this interval. Loads end and callers give up between multiples, so there are no ties. */
 const BEAT_MS = 10;
 
 interface Load {
@@ -24,12 +23,11 @@ interface Load {
 interface Call extends End<number | undefined> {
   readonly startMs: number;
   readonly endMs: number;
-  /** How and when it gives up. */
+  /** How the caller gives up. `limitMs` is the time at which it does. */
   readonly limit: "none" | "deadline" | "signal";
   readonly limitMs: number;
 }
 
-/** Returns what is wrong, or null. */
 export function checkLoadCallers(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3]), timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -80,10 +78,7 @@ async function crowd(
   }
 }
 
-/**
- * Whether the last one of the earlier loads has failed, is too old, or was overtaken by what another one has
- * stored.
- */
+/** Whether a new load is justified: the previous load failed, expired, or was superseded by the stored result of an older load. */
 function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
   const last = earlier.at(-1);
   if (last === undefined || nowMs >= last.startMs + ttlMs || (last.fails && nowMs >= last.endMs)) return true;
@@ -98,7 +93,7 @@ function isRight(
 ): boolean {
   if (endMs >= limitMs)
     return endMs === limitMs && error instanceof (limit === "signal" ? AbortedError : UnavailableError);
-  // If a function gives the time to live, a caller learns only at the end of a load that it is too old. A later one may be over by then.
+  // If `ttlMs` is a function, a caller learns that a load is too old only when it ends. A newer load may have finished by then.
   const tooOld = isDecided
     ? loads.find((each) => !each.fails && each.endMs === endMs && startMs >= each.startMs + ttlMs)
     : undefined;

@@ -18,7 +18,7 @@ const USUAL_LOAD_MS = 30_000;
 const TIMING = { ...QUIET, deadlineMs: DEADLINE_MS };
 const FAILURES = { late: LoadError, throws: LoadError, stopped: StoppedError, "just in time": null };
 
-/** A loader has all of `loadMs` and no more, however short other operations are. All its callers hear of its end at once. */
+/** A loader gets exactly `loadMs`, regardless of the operation deadline. All its callers must get the outcome promptly. */
 export function checkLoadEnds(pick: RandomInt): Promise<string | null> {
   const story = oneOf(pick, [
     "late",
@@ -34,7 +34,7 @@ export function checkLoadEnds(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: TIMING, connect: createLinks(1).connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const [cache, startsMs] = [oneOf(pick, caches), [] as number[]];
-    // A loader may use a cache itself.
+    // A loader may use a cache itself, and so throw the cache's own error types.
     const thrown = oneOf(pick, [new Error("down"), new UnavailableError("down"), new StoppedError()]);
     const loader = async (): Promise<string> => {
       startsMs.push(clock.now().monoMs);
@@ -61,7 +61,7 @@ export function checkLoadEnds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Callers who cannot read the cache share one load. It stores nothing, and no caller who can read the cache gets its value. */
+/** Callers that cannot read the cache share one load. Its value must not be stored, or given to a caller that can read the cache. */
 export function checkBlindLoads(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING }, async (cluster) => {
     const { caches, network, clock, pass } = cluster;
@@ -99,7 +99,7 @@ export function checkBlindLoads(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** One call of the loader gets exactly the missing keys, and each key gets its own result in the order of the call. */
+/** The batch loader must be called once with exactly the missing keys, and the results must keep the order of the keys. */
 export function checkOneCallForMany(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, connect: createLinks(1).connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {

@@ -1,4 +1,4 @@
-/** With `waitForOthersMs`, nodes stand in line for the load of a key. */
+/** With `waitForOthersMs`, nodes queue up to load a key one at a time. */
 import { type Cache, LoadError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
@@ -8,14 +8,14 @@ import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 2;
-/** One load ends and the next one begins within this time, long before a node repeats a request. */
+/** The next load must start within this time after the previous one ends. This is much shorter than the retry delay. */
 const HANDOVER_MS = 10 * TRIP_MS;
 const LONG_MS = 60_000;
 const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
 /** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
 export function checkLoadLines(pick: RandomInt): Promise<string | null> {
-  // The state of the first replica of one key.
+  // The state of the first replica of `KEY`.
   const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
   const gone = replica === "there" ? undefined : replicasAmong(FIVE)[0];
   const policy = oneOf(pick, gone === undefined ? POLICIES : SAFE_POLICIES);
@@ -67,7 +67,7 @@ async function standInLine(
   }
 }
 
-/** The option adds two round trips to a load and nothing to a hit. One node refreshes a stale value for all. */
+/** `waitForOthersMs` may add two round trips to a load, and none to a hit. Only one node may refresh a stale value. */
 export function checkLineCosts(pick: RandomInt): Promise<string | null> {
   const options = {
     policy: oneOf(pick, POLICIES),

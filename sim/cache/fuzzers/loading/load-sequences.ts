@@ -1,7 +1,6 @@
 /**
- * Calls load a few keys one after the other, with any options, while sources give anything or fail, and others
- * write and delete. Messages take no time. So the docs say exactly what each call does, and what the cache holds
- * at each moment.
+ * Runs sequential loads of a few keys with random options and loaders, mixed with writes and deletes. Messages are instantaneous,
+ * so the documentation determines exactly what each call does and what the cache holds at any time.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -13,7 +12,7 @@ import { type KeyModel, STALE_PAUSE_MS, tryLoad } from "./load-step.ts";
 import { drawPlace, namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
-/** The steps of a run are about the same key. */
+/** Each run is a sequence of steps on a single key. */
 const RUNS = 6;
 const STEPS_PER_RUN = 6;
 const SET_MS = 50;
@@ -26,11 +25,10 @@ interface Scene {
   readonly hasVersions: boolean;
 }
 
-/** Returns what is wrong, or null. */
 export function checkLoadSequences(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "naive"]);
   const hasVersions = policy !== "naive";
-  // Under `naive`, a node that is no replica keeps what it has read beyond its end.
+  // Under `naive`, a non-replica keeps values that it has read past their expiry, so make every node a replica.
   const replication = hasVersions ? oneOf(pick, [1, 3]) : 3;
   const options = { policy, defaultTtlMs: DEFAULT_TTL_MS, replication, timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -62,7 +60,7 @@ async function takeStep(scene: Scene, model: KeyModel): Promise<void> {
   await cluster.pass(drawWaitMs(scene, model, cache));
 }
 
-/** Mostly until just before or at a moment at which something changes. */
+/** Draws a delay that usually ends at, or 1 ms before, the moment when a value goes stale or expires, or a pause ends. */
 function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyModel, cache: Cache): number {
   const pausedUntilMs = (failures.get(cache)?.atMs ?? Infinity) + (pauseMs ?? STALE_PAUSE_MS);
   const { freshUntilMs = Infinity, untilMs = Infinity } = kept ?? {};
@@ -76,10 +74,7 @@ function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyMo
   return waitMs > 0 && waitMs < Infinity ? waitMs : 1;
 }
 
-/**
- * Writes or deletes something, and tells the models. Returns whether that outdates a load of the key with these
- * tags.
- */
+/** Performs a random write or deletion, and updates the models. Returns whether it invalidates a load of the key with these tags. */
 async function disturb(
   scene: Scene,
   model: KeyModel,

@@ -1,4 +1,4 @@
-/** One call that may load, compared with what the docs say: its end, its events and its counts. */
+/** Runs one loading call, and checks its result, events and counters against the documentation. */
 import { type Cache, LoadError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { VirtualTime } from "../harness/virtual-time.ts";
@@ -10,7 +10,7 @@ import { type WatchedLoad, watchLoad } from "./watched-load.ts";
 
 export const STALE_PAUSE_MS = 1000;
 
-/** The counts that the look at the cache adds to. */
+/** The counters that the initial cache lookup increments, by its status. */
 const LOOKED = {
   hit: ["hits", "ownHits"],
   stale: ["hits", "ownHits", "stale"],
@@ -18,13 +18,12 @@ const LOOKED = {
   negative: ["misses", "ownMisses", "negatives"],
 };
 
-/** All that the fuzzer knows of a key. */
 export interface KeyModel {
   readonly key: string;
-  /** All calls for the key have this option. */
+  /** The `pauseMs` option that all calls for this key use. */
   readonly pauseMs: number | undefined;
   kept: Kept | undefined;
-  /** By node, unless a load has ended well there since. */
+  /** The last failed load on each node. A successful load on the node removes its entry. */
   readonly failures: Map<Cache, { readonly atMs: number; readonly thrown: Error | null }>;
 }
 
@@ -33,11 +32,11 @@ interface LoadStep {
   readonly place: Place;
   readonly model: KeyModel;
   readonly drawn: DrawnLoad;
-  /** Happens while the loader runs, and tells the model. Returns whether that makes the load outdated. */
+  /** A concurrent change that runs during the loader and updates the model. Returns whether it invalidates the load. */
   readonly disturb: (() => Promise<boolean>) | null;
 }
 
-/** Makes the call, waits for the end of its load, and tells the model. */
+/** Makes the call, waits for its load to finish, and updates the model. */
 export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep): Promise<void> {
   const { cache, place, model, drawn, disturb } = step;
   const { key, pauseMs, kept, failures } = model;
@@ -65,11 +64,11 @@ export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep
     return;
   }
   failures.delete(cache);
-  // A value whose tag was deleted meanwhile still replaces the stale one.
+  // A loaded value replaces the stale one even if its tag was deleted during the load.
   if (isOutdated && model.kept === kept) model.kept = undefined;
   if (isOutdated) return;
   model.kept = keptOf(drawn, startMs);
-  // A load that only ends a stale value may say either.
+  // `isStored` is unspecified for a load that only removes a stale value.
   if (status === "miss" || drawn.freshMs > 0) {
     mustBeSame(seen.isStored, drawn.freshMs > 0, `${what} isStored was`);
   }

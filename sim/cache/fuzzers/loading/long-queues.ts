@@ -1,7 +1,4 @@
-/**
- * With `waitForOthersMs`, a node waits while another one loads, for its own time at most, and never for a load
- * that is over.
- */
+/** With `waitForOthersMs`, a node waits for another node's load, but at most for that long, and never after the load has ended. */
 import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -15,10 +12,10 @@ import { mustBeSame } from "./same.ts";
 
 const RETRY_MS = 400;
 const TIMING = { ...QUIET, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
-/** All messages before or after a load take less. */
+/** An upper bound on the total message delay before or after a load. */
 const SOON_MS = 25;
 const PATIENT = { waitForOthersMs: 4000, ttlMs: TTL_MS };
-/** What becomes of a value that another node waits for. */
+/** The things that can happen to a loaded value while another node waits for it. */
 const FATES = ["stored", "deleted", "untagged"] as const;
 
 type Fate = (typeof FATES)[number];
@@ -29,7 +26,6 @@ interface Scene extends TimedCluster {
   readonly links: Links;
 }
 
-/** Returns what is wrong, or null. */
 export function checkLongLines(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: links.connect };
@@ -45,7 +41,7 @@ export function checkLongLines(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Returns when the loader was called, which fails after that time. */
+/** Runs a load whose loader fails after `tookMs`. Returns the time at which the loader was called. */
 async function failAfter(
   { pick, clock, pass, place }: Scene,
   cache: Cache,
@@ -70,7 +66,7 @@ function mustBeSoon(atMs: number, dueMs: number, what: string): void {
   );
 }
 
-/** The second in line gives up, and loads by itself. That changes nothing for the others. */
+/** The second node in the queue stops waiting and runs its own loader. The other queued nodes must be unaffected. */
 async function leaveLine(scene: Scene): Promise<void> {
   const { pick, caches, clock, pass } = scene;
   const [first, hasty, ...rest] = shuffled(pick, caches) as [Cache, Cache, ...Cache[]];
@@ -87,7 +83,7 @@ async function leaveLine(scene: Scene): Promise<void> {
   mustBeSoon(Math.max(...restMs), Math.min(...restMs) + SOON_MS, what);
 }
 
-/** Whoever has waited finds what is there by then. If that is nothing, it stores its own value. */
+/** After waiting, a node must read the key again. If there is still no value, it loads and stores its own. */
 async function findValue({ pick, caches, pass, place }: Scene, fate: Fate): Promise<void> {
   const [first, next] = shuffled(pick, caches).map(place.at) as [KeyedOperations, KeyedOperations];
   const [key, options] = [fate, { ...PATIENT, tags: fate === "untagged" ? [fate] : [] }];
@@ -107,7 +103,7 @@ async function findValue({ pick, caches, pass, place }: Scene, fate: Fate): Prom
   mustBeSame(result.status === "hit" ? [result.value, result.version] : result, wanted, `${what} got`);
 }
 
-/** A refresh that has waited for its turn ends the stale value, also if the source has none any more. */
+/** A queued refresh must remove the stale value if the source no longer has a value. */
 async function refreshInLine({ pick, caches, pass, place }: Scene): Promise<void> {
   const [key, options] = ["stale", { ...PATIENT, ttlMs: 1, staleMs: TTL_MS }];
   const ask = (value: string | undefined) =>
@@ -123,7 +119,7 @@ async function refreshInLine({ pick, caches, pass, place }: Scene): Promise<void
   }
 }
 
-/** The node misses that it has its turn. It does not wait for itself then. */
+/** The response that grants a node its turn to load is lost. The node must not end up queueing behind itself. */
 async function loseMessages(scene: Scene): Promise<void> {
   const { pick, caches, clock, place, links } = scene;
   const guest = named(caches, GUEST);
@@ -140,7 +136,7 @@ async function loseMessages(scene: Scene): Promise<void> {
   );
 }
 
-/** The node that was loading has started again, so nobody is loading. */
+/** The loading node restarts, which cancels its load. Other nodes must not wait for it. */
 async function restartInTurn(scene: Scene): Promise<void> {
   const { pick, caches, clock, pass, place, network, restart } = scene;
   void failAfter(scene, named(caches, GUEST), "restarted", TTL_MS);

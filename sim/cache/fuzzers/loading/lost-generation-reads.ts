@@ -1,4 +1,4 @@
-/** A node reaches the replicas of keys, while its questions for the generations of namespaces and tags may be lost. */
+/** Sets up a node that can reach the replicas of keys, but whose reads of namespace and tag generations can be dropped. */
 import type { Namespace } from "../../../../src/index.ts";
 import { isGenerationKey } from "../../../../src/base/key-names.ts";
 import type { Message } from "../../../../src/base/messages.ts";
@@ -14,14 +14,14 @@ export const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 }
 export interface Scene extends TimedCluster {
   readonly pick: RandomInt;
   readonly place: NamedPlace;
-  /** That of the guest, which asks in vain. */
+  /** The namespace as accessed through the guest node, whose generation reads `lose` drops. */
   readonly part: Namespace;
   readonly lose: (isLost: boolean) => void;
 }
 
 const isOfGeneration = (message: Message): boolean => "key" in message && isGenerationKey(message.key);
 
-/** The guest has found a value in the namespace before the work begins. Returns what is wrong, or null. */
+/** Runs `work` after the guest node has read a value from the namespace. Returns a failure description, or null. */
 export function withLostQuestions(
   pick: RandomInt,
   work: (scene: Scene) => Promise<void>,

@@ -1,4 +1,4 @@
-/** A value has up to 16 tags, with any names. Each of them deletes it, and no other tag does. */
+/** A value can have up to 16 tags with arbitrary names. Deleting any of them, and no other tag, must delete the value. */
 import type { Cache } from "../../../../src/index.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -8,11 +8,10 @@ import { drawPlace } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
 const TAGS_MAX = 16;
-/** Every object has such properties, or the text of a record has such characters. */
+/** Tag names that collide with properties of `Object`, or contain characters that the record encoding uses. */
 const ODD_TAGS = ["__proto__", "constructor", "0", "a:b", '"}', "@1:", "é😀"];
 const DELETIONS = 3;
 
-/** Returns what is wrong, or null. */
 export function checkManyTags(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: 1, timing: QUIET };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {

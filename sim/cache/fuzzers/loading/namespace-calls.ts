@@ -1,4 +1,4 @@
-/** Every call for keys, in one form. A call for many keys throws what its first key has failed with. */
+/** Wraps every keyed call in one signature. Batch calls use a single key, and throw that key's error. */
 import type { KeyedOperations, OperationOptions } from "../../../../src/index.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -16,7 +16,7 @@ function valueOf(found: object | undefined): unknown {
   return found !== undefined && "value" in found ? found.value : undefined;
 }
 
-/** Each gives the value. */
+/** Read calls, each of which returns the value that it found. */
 export const READS: Calls = {
   get: (part, key, options) => part.get(key, options),
   lookup: async (part, key, options) => valueOf(firstOf(new Map([[key, await part.lookup(key, options)]]))),
@@ -24,14 +24,14 @@ export const READS: Calls = {
   getMany: async (part, key, options) => valueOf(firstOf(await part.getMany([key], options))),
 };
 
-/** Each gives the value, and its loader has none. */
+/** Loading calls whose loader finds nothing, so each returns only a cached value. */
 export const LOADS: Calls = {
   getOrLoad: (part, key, options) => load(0, part, key, () => undefined, { ...options }),
   lookupOrLoad: (part, key, options) => load(2, part, key, () => undefined, { ...options }),
   getOrLoadMany: (part, key, options) => load(1, part, key, () => undefined, { ...options }),
 };
 
-/** Each leaves the number 1 where there was no value. */
+/** Write calls, each of which stores the number 1 under an empty key. */
 const SETS: Calls = {
   set: (part, key, options) => part.set(key, 1, TTL_MS, options),
   "set with a tag": (part, key, options) => part.set(key, 1, TTL_MS, { ...options, tags: [key] }),
@@ -54,7 +54,7 @@ export const OTHER_WRITES: Calls = {
   touch: (part, key, options) => part.touch(key, TTL_MS, options),
 };
 
-/** All ways to store a value that the policy has. */
+/** Returns all the value-storing calls that the policy supports. */
 export function storesOf(policy: string): Calls {
   if (policy === "paxos") return { ...SETS, ...SWAPS, ...UPDATES };
   return policy === "async-primary" ? { ...SETS, ...SWAPS } : SETS;

@@ -1,6 +1,6 @@
 /**
- * With near copies, a node may find a cleared value for `staleMsMax`, and no longer. It does not find it at all
- * after its own clearing. What it writes after a clearing stays, and it keeps copies of that again.
+ * With near copies, a node may return a cleared value for at most `staleMsMax`, and never after its own clear. Writes after a
+ * clear must survive, and be cached as near copies again.
  */
 import type { Namespace } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -21,11 +21,10 @@ interface Scene extends TimedCluster {
   readonly policy: string;
   readonly links: Links;
   readonly place: NamedPlace;
-  /** That of the node with the copies. */
+  /** The namespace as accessed through the node that keeps near copies. */
   readonly part: Namespace;
 }
 
-/** Returns what is wrong, or null. */
 export function checkNearClearings(pick: RandomInt): Promise<string | null> {
   const [links, policy] = [createLinks(1), oneOf(pick, POLICIES)];
   const options = {
@@ -72,7 +71,7 @@ async function requireCleared({ pick, part }: Scene, what: string): Promise<void
   await Promise.all(reads);
 }
 
-/** The node has asked just before, and hears the answer late. */
+/** Another node clears the namespace while the response to the guest's read is delayed. */
 async function clearElsewhere(scene: Scene): Promise<void> {
   const { pick, caches, pass, links, place, part } = scene;
   const lateMs = oneOf(pick, [1, LATE_MS, LATE_MS]);
@@ -85,7 +84,7 @@ async function clearElsewhere(scene: Scene): Promise<void> {
   await requireCleared(scene, `another node cleared ${place.text} ${STALE_MS} ms ago`);
 }
 
-/** A read may be under way, and the program may use another object for the namespace. */
+/** The guest clears the namespace itself, possibly during a read or through a different `Namespace` object. */
 async function clearHere(scene: Scene): Promise<void> {
   const { pick, caches, pass, place, part } = scene;
   const clearing = pick(2) === 0 ? part : named(caches, GUEST).namespace(place.name);
@@ -95,7 +94,7 @@ async function clearHere(scene: Scene): Promise<void> {
   await reading;
 }
 
-/** The node has not heard of the clearing, and each of its writes goes to the new keys all the same. */
+/** The guest has not learned of the clear yet, but its writes must still go to the new generation. */
 async function writeAfterClearing({ caches, policy, place, part }: Scene): Promise<void> {
   const [other, what] = [place.at(caches[0]), `another node cleared ${place.text}, and the next`];
   await other.clear();

@@ -1,4 +1,4 @@
-/** A namespace is cleared while the answers to an earlier read are on their way. No later read goes by those answers. */
+/** A namespace is cleared while responses to an earlier read are in flight. Later reads must not reuse those responses. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
@@ -9,7 +9,7 @@ import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 
 const STALE_MS = 200;
 
-/** With near copies, only the node that has cleared must know at once. Returns what is wrong, or null. */
+/** With near copies, only the clearing node must see the clear immediately, so the guest does the clearing in that case. */
 export function checkOvertakenQuestions(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);

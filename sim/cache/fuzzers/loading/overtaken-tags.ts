@@ -1,4 +1,4 @@
-/** A slow node needs several steps for a value with tags, and others change the key or delete a tag between them. */
+/** An operation on a tagged value takes a slow node several steps. Other nodes change the key or delete a tag between those steps. */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { hearsLate, saysLate } from "../harness/skew.ts";
@@ -13,13 +13,13 @@ interface Race {
   readonly slow: KeyedOperations;
   readonly fast: KeyedOperations;
   readonly cache: Cache;
-  /** The key, and the name of its tag. */
+  /** The key, which is also used as the name of its tag. */
   readonly key: string;
-  /** Waits until the fast node has its turn. */
+  /** Waits until the moment at which the fast node should act. */
   readonly wait: () => Promise<void>;
 }
 
-/** Runs a race once for each gap between the messages of the slow node, each time with another key. */
+/** Runs the race once for each gap between the slow node's messages, each time on a different key. */
 function inEachGap(
   pick: RandomInt,
   policies: readonly string[],
@@ -46,7 +46,7 @@ const READS: readonly ((part: KeyedOperations, key: string) => Promise<unknown>)
   (part, key) => part.getOrLoad(key, () => "loaded"),
 ];
 
-/** A program replaces a value, and then deletes the old one's tag. A read always finds a value. Returns what is wrong, or null. */
+/** A value is replaced, and then the old value's tag is deleted. A concurrent read must always find a value. */
 export function checkReplacedTags(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, POLICIES, async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });
@@ -61,7 +61,7 @@ export function checkReplacedTags(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A count meets a value whose tag was deleted, and another node writes a new one with that tag. Returns what is wrong, or null. */
+/** An increment finds a value whose tag was deleted, while another node writes a new value with that tag. */
 export function checkRetaggedCounts(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, 10, TTL_MS, { tags: [key] });
@@ -77,7 +77,7 @@ export function checkRetaggedCounts(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Two nodes expect no value where a tag was deleted. Exactly one of them writes. Returns what is wrong, or null. */
+/** After a tag deletion, two nodes run a compare-and-set that expects no value. Exactly one must succeed. */
 export function checkTakenLeftovers(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });
@@ -91,7 +91,7 @@ export function checkTakenLeftovers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A node expects no value where a tag was deleted, and another one deletes the key too. Returns what is wrong, or null. */
+/** After a tag deletion, a compare-and-set that expects no value must succeed, even if another node deletes the key meanwhile. */
 export function checkDeletedLeftovers(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });

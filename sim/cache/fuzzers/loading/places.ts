@@ -1,18 +1,18 @@
-/** Where a fuzzer keeps its keys. Calls take other ways in a namespace, and others again once it has been cleared. */
+/** Chooses where a fuzzer keeps its keys. The root, a new namespace and a cleared namespace each use different code paths. */
 import type { Cache, KeyedOperations, Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** It owns no key, so it must ask others for everything. */
+/** The name of a non-member node. It replicates no keys, so all its operations go over the network. */
 export const GUEST = "guest";
 export const WITH_GUEST = { nodes: ["a", "b", "c", GUEST], members: ["a", "b", "c"] };
 
 export interface Place {
-  /** For messages. */
+  /** A description for failure messages. */
   readonly text: string;
-  /** The name of the namespace, if it is one. */
+  /** The namespace's name, or undefined for the root. */
   readonly name: string | undefined;
-  /** Always the same object for the same node, since each object has its own statistics. */
+  /** Returns this place on a node. It returns the same object each time, since each object keeps its own statistics. */
   readonly at: (cache: Cache) => KeyedOperations;
 }
 
@@ -33,7 +33,7 @@ export function namespaceOf(name: string): NamedPlace {
   return { text: `the namespace "${name}"`, name, at };
 }
 
-/** Clears the namespace up to twice, mostly once or more. */
+/** Creates a namespace with a random name, and clears it zero to two times. */
 export async function drawNamespace(pick: RandomInt, caches: readonly Cache[]): Promise<NamedPlace> {
   const place = namespaceOf(`${API_NAMESPACE} ${pick(1_000_000)}`);
   const clearings = oneOf(pick, [0, 1, 1, 2]);

@@ -1,11 +1,11 @@
-/** Keys in several namespaces, of which each has come to another state. */
+/** Fills several namespaces with keys in random states. */
 import type { Cache } from "../../../../src/index.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 
-/** The first was never deleted, and the second was before any value had it. */
+/** "new tag" was never deleted. "used tag" was deleted before any value was given it. */
 export const LIVE_TAGS = ["new tag", "used tag"];
 const DELETED_TAG = "deleted tag";
 const SHORT_MS = 5;
@@ -24,11 +24,11 @@ const FATES = [
 export interface Inhabitant {
   readonly place: Place;
   readonly key: string;
-  /** All values are the text of their place and their key. */
+  /** A unique text built from the place and the key. */
   readonly value: string;
   readonly fate: (typeof FATES)[number];
   readonly tags: readonly string[];
-  /** Until when a read finds it, if one does. */
+  /** When the value stops being fresh. Meaningful only for live keys. */
   readonly freshUntilMs: number;
 }
 
@@ -37,11 +37,11 @@ export interface Population {
   readonly inhabitants: readonly Inhabitant[];
 }
 
-/** Whether a read finds it. */
+/** Whether a read finds a value for this key. */
 export const isLive = ({ fate }: Inhabitant): boolean =>
   fate === "set" || fate === "endless" || fate === "loaded";
 
-/** Fills the cluster. One namespace was cleared before, and the name of another begins with its name. */
+/** Fills the cluster. One namespace has already been cleared, and its name is a prefix of the other namespace's name. */
 export async function populate(
   pick: RandomInt,
   { caches, clock, pass }: TimedCluster,

@@ -4,12 +4,12 @@ function textOf(value: unknown): string | undefined {
   return JSON.stringify(value, (_name, part: unknown) => (part === Infinity ? "Infinity" : part));
 }
 
-/** Throws unless both are the same as JSON, with their properties in the same order. */
+/** Throws unless both values serialize to the same JSON, including the order of properties. */
 export function mustBeSame(seen: unknown, wanted: unknown, what: string): void {
   must(textOf(seen) === textOf(wanted), `${what} ${textOf(seen)} in place of ${textOf(wanted)}`);
 }
 
-/** By how much each count has grown. It leaves out those that have not. */
+/** Lists the counters that changed, with the amount if it is not 1. */
 export function growthOf(
   before: Readonly<Record<string, number>>,
   after: Readonly<Record<string, number>>,

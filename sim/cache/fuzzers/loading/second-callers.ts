@@ -1,4 +1,4 @@
-/** Something happens to a key while it is being loaded. That decides whether a second caller shares the load. */
+/** Changes or reads a key during its load, and checks whether a second caller shares that load. */
 import { must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
@@ -10,7 +10,6 @@ import { drawPlace, GUEST, NO_NAMESPACE, WITH_GUEST } from "./places.ts";
 
 const LOAD_MS = 5 * TIMING.deadlineMs;
 
-/** Returns what is wrong, or null. */
 export function checkSecondCallers(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, network, pass }) => {

@@ -1,6 +1,6 @@
 /**
- * Several callers share a load that takes longer than an operation may. Each gets its own copy of the value, and
- * hears truly whether the cache has stored it. A value that the cache cannot store is no failure of the source.
+ * Several callers share a load that outlasts the operation deadline. Each must get its own copy of the value and a correct
+ * `isStored`. Failing to store the value must not count as a failure of the source.
  */
 import { type Cache, type Loaded, StoppedError } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -15,7 +15,7 @@ import { mustBeSame } from "./same.ts";
 
 const DEADLINE_MS = 100;
 const SLOW_MS = 3 * DEADLINE_MS;
-/** Longer than a loader may take by default. */
+/** Longer than the default loader timeout. */
 const VERY_SLOW_MS = 32_000;
 const CALLERS = 3;
 const VALUE = { list: ["loaded"] };
@@ -26,7 +26,6 @@ interface Scene extends TimedCluster {
   readonly guest: Cache;
 }
 
-/** Returns what is wrong, or null. */
 export function checkSharedEnds(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS, expiryMs: TTL_MS };
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing, connect: createLinks(3).connect };
@@ -46,7 +45,7 @@ export function checkSharedEnds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Callers come one after the other while the first one's loader runs. */
+/** Starts several callers, staggered so that they arrive while the first caller's loader runs. */
 function share({ pick, pass, place, guest }: Scene, key: string, tookMs: number): Promise<End<Loaded>[]> {
   const options = {
     ttlMs: TTL_MS,
@@ -78,7 +77,7 @@ async function storeLate(scene: Scene): Promise<void> {
   mustBeSame(await place.at(caches[0]).get("slow"), VALUE, `${what} left`);
 }
 
-/** The first load gives what the cache does not keep for so long, or at all. A late caller loads again. */
+/** The first load's result is expired or uncacheable by the time a late caller arrives, so that caller must load again. */
 async function shareTooLate({ pick, pass, place, guest }: Scene, old: string | undefined): Promise<void> {
   const [key, part] = [`late for ${old}`, place.at(guest)];
   const ttlMs = old === undefined ? DEADLINE_MS / 4 : 0;
@@ -109,7 +108,7 @@ async function failToStore(scene: Scene): Promise<void> {
   mustBeSame(next, "next", `${what} the next call gave`);
 }
 
-/** A load begins while the node is cut off. A caller who has seen a deletion since then does not share it. */
+/** A load starts while the node is partitioned. A later caller that has seen a deletion of the key must not share it. */
 async function seeAgain({ pick, caches, pass, network, guest }: Scene): Promise<void> {
   const key = "seen again";
   async function loadAfterDeletion(): Promise<string | undefined> {

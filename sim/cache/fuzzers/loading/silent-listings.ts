@@ -1,6 +1,6 @@
 /**
- * Some nodes are silent, and may be suspected already. A listing or a count has all keys, or else it fails. It
- * does not fail while fewer nodes are silent than confirm a write.
+ * With some nodes unresponsive or suspected, a listing or count must include all keys or fail. It must not fail while the
+ * unresponsive nodes are fewer than a write quorum.
  */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -13,7 +13,6 @@ import { mustBeSame } from "./same.ts";
 const TIMING = { ...QUIET, healthMs: 1000, deadlineMs: 200 };
 const KEYS = keysOf(24).toSorted();
 
-/** Returns what is wrong, or null. */
 export function checkSilentListings(pick: RandomInt): Promise<string | null> {
   const replication = oneOf(pick, [1, 3, 3]);
   const options = { policy: oneOf(pick, POLICIES), replication, nodes: FIVE, timing: TIMING };
@@ -29,7 +28,7 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
       silent.push(self);
       network.cut([cache.self], [self]);
       const mayFail = silent.length > replication / 2;
-      // One node confirms a write there. Once it is suspected, the others take over its keys.
+      // Under `async-primary`, the primary alone acknowledges a write. Other nodes take over its keys only once it is suspected.
       const mayHoldAlone = options.policy === "async-primary";
       await requireAll(cache, mayFail || mayHoldAlone, `${silent.length} nodes were silent`);
       await until(5 * TIMING.healthMs, () => suspects(cache, silent));

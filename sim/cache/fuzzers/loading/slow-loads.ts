@@ -1,6 +1,6 @@
 /**
- * Room is short, so nodes forget deletions early. They must remember one while a slow load of its key is under way, whichever
- * other loads begin and end meanwhile. When all loads are over, they must forget it soon.
+ * Under memory pressure, nodes purge tombstones early. They must keep a tombstone while a slow load of its key runs, regardless
+ * of other loads, and purge it soon after all loads end.
  */
 import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -11,20 +11,19 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const KEY = "slow";
 const ROUND_MS = 40;
-/** In this time, nodes forget what nothing holds back. */
+/** Enough time for nodes to purge a tombstone that no load is protecting. */
 const FORGET_MS = 6 * ROUND_MS;
 const PATIENCE_MS = 5000;
 const OTHERS_MAX = 4;
 const BALLAST = 6;
 const BALLAST_LENGTH = 100;
-/** With the ballast, each of them leaves less than half of the room, and enough for all loads. */
+/** Store limits that the ballast fills more than half, while leaving enough capacity for all loads. */
 const ROOMS = [
   { limits: { recordsMax: 2 * BALLAST } },
   { limits: { bytesMax: 1.5 * BALLAST * BALLAST_LENGTH } },
   { limits: { recordsMax: BALLAST, stubsMax: 1 }, eviction: "lru" },
 ] as const;
 
-/** Returns what is wrong, or null. */
 export function checkSlowLoads(pick: RandomInt): Promise<string | null> {
   const [policy, room] = [oneOf(pick, POLICIES), oneOf(pick, ROOMS)];
   const options = { policy, ...room, timing: { expiryMs: ROUND_MS, retryMs: ROUND_MS / 2 } };
@@ -44,7 +43,7 @@ async function deleteWhileLoading(
     await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), TTL_MS);
   }
 
-  /** It begins before the slow one, or after it, and ends in one of three ways. */
+  /** Loads another key, starting before or after the slow load. The loader throws, finds nothing, or returns a value. */
   async function loadOther(place: number): Promise<void> {
     const [way, end, afterMs, forMs] = [pick(6), pick(3), pick(2) * pick(FORGET_MS), pick(FORGET_MS / 2)];
     const loader = async (): Promise<number | undefined> => {
@@ -60,7 +59,7 @@ async function deleteWhileLoading(
 
   const source = { calls: 0, give: (): void => {} };
   const given = new Promise<string>((resolve) => (source.give = () => resolve("outdated")));
-  // Its caller may give up, and the load goes on.
+  // The load must continue even if its caller times out.
   const ways: readonly LoadOptions[] = [{}, { deadlineMs: 3 * ROUND_MS }, { waitForOthersMs: ROUND_MS }];
   const options = { ttlMs: TTL_MS, ...ways[pick(ways.length)] };
   const asking = endOf(load(pick(6), loading, KEY, () => (source.calls++, given), options));

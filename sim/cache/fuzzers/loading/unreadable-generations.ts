@@ -1,7 +1,4 @@
-/**
- * A node cannot find out whether a namespace was cleared or a tag deleted. Loads go on and store nothing, and
- * other calls fail.
- */
+/** A node cannot read the generations of namespaces and tags. Loads must proceed without storing, and other calls must fail. */
 import { LoadError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -12,7 +9,6 @@ import { type Scene, TIMING, withLostQuestions } from "./lost-generation-reads.t
 import { GUEST, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
-/** Returns what is wrong, or null. */
 export function checkUnheardGenerations(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async (scene) => {
     await loadBlindly(scene);
@@ -25,7 +21,7 @@ export function checkUnheardGenerations(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** The node can still read the keys of the generation that it knows. It must not. Returns what is wrong, or null. */
+/** The node can still reach the keys of the last generation that it knows, but must not return their values. */
 export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async ({ caches, place, part, lose }) => {
     await part.set(KEY, "cleared", TTL_MS);
@@ -47,7 +43,7 @@ export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Each call asks its loader and stores nothing, unless it must read the cache. */
+/** Each call must run its loader and store nothing, or fail if `whenUnavailable` is "fail". */
 async function loadBlindly({ pick, caches, clock, place, part, lose }: Scene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
   const options = {
@@ -78,7 +74,7 @@ function readsOf(part: Namespace): number {
   return hits + misses + getErrors;
 }
 
-/** A call for many keys still has a result for each key, also if it can go through them only once, or is aborted. */
+/** A failed batch call must still return a result for each key, even if its keys are a one-shot iterator or it is aborted. */
 async function failEachKey({ pass, place, part, lose }: Scene): Promise<void> {
   const [keys, giving] = [keysOf(2), new AbortController()];
   lose(true);
@@ -101,8 +97,8 @@ async function failEachKey({ pass, place, part, lose }: Scene): Promise<void> {
 }
 
 /**
- * A tag is deleted while its value is being loaded. A later caller who can ask for the tag, or must, does not get
- * that value.
+ * A tag is deleted while its value is being loaded. A later caller must not get that value if it can read the tag's generation,
+ * or if it uses `whenUnavailable: "fail"`.
  */
 async function doubtTags(
   { pick, caches, pass, lose }: Scene,
@@ -127,7 +123,7 @@ async function doubtTags(
   lose(false);
 }
 
-/** The source gets its whole pause, also while the node reaches nobody, and while the sources of other keys fail. */
+/** After a loader fails, `pauseMs` must apply in full, even while the node is partitioned and other keys' loaders fail. */
 async function pauseBlindly({ pick, caches, pass, network, place, part }: Scene): Promise<void> {
   const parts = [part, named(caches, GUEST)];
   const ask = (key: string, loader: () => unknown) =>

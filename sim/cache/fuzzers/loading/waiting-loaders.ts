@@ -1,6 +1,6 @@
 /**
- * Loaders ask for each other's keys, give up, and end, in any order. The cache refuses a call at once if its load
- * waits for the loader that makes it, and refuses no other call.
+ * Loaders request each other's keys, abort those requests, and finish, in random order. The cache must immediately reject a call
+ * that would deadlock, and no other call.
  */
 import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -19,11 +19,11 @@ interface Wait {
   end?: End<unknown>;
 }
 
-/** One call of a loader. It does what it is told, on its own behalf. */
+/** A running loader invocation. It executes tasks in its own async context, so that the cache attributes them to it. */
 interface Runner {
   readonly keys: readonly string[];
   readonly waits: Wait[];
-  /** Null ends it. */
+  /** Gives the loader a task to execute. Null makes the loader return. */
   notify: (task: (() => void) | null) => void;
 }
 
@@ -46,7 +46,7 @@ class Loaders {
     return [...this.running].find(({ keys }) => keys.includes(key));
   }
 
-  /** Whether the load of the key cannot end before that loader does. */
+  /** Whether the key's load depends on `runner`, directly or through other loads. */
   waitsFor(key: string, runner: Runner): boolean {
     const own = this.of(key);
     return (
@@ -61,11 +61,10 @@ interface Scene extends TimedCluster {
   readonly pick: RandomInt;
   readonly part: KeyedOperations;
   readonly loaders: Loaders;
-  /** What has happened so far, for the message. */
+  /** The steps so far, for the failure message. */
   readonly trail: string[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkWaitingLoaders(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: 1, timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -95,7 +94,7 @@ async function giveUp({ pick, trail }: Scene, runner: Runner): Promise<void> {
   wait.giving.abort();
 }
 
-/** Its keys are deleted, so that they are loaded again. */
+/** Lets the loader return, then deletes its keys so that they can be loaded again. */
 async function finish({ pass, part, trail }: Scene, runner: Runner): Promise<void> {
   trail.push(`${runner.keys.join("+")} ends`);
   runner.notify(null);

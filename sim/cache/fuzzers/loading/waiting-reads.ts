@@ -1,6 +1,6 @@
 /**
- * A read has found a value, and hears only later that its namespace was not cleared. It tells what is true then,
- * and counts once.
+ * A read finds a value, and only later learns that its namespace was not cleared. The result must be up to date at that later
+ * time, and the read must be counted once.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -10,10 +10,9 @@ import { LOADS, READS } from "./namespace-calls.ts";
 import { mustBeSame } from "./same.ts";
 
 const LOST_MS = 45;
-/** What becomes of the value while the read waits. */
+/** The things that can happen to the value while the read waits. */
 const FATES = ["lasts", "ends", "is replaced"] as const;
 
-/** Returns what is wrong, or null. */
 export function checkWaitingReads(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async (scene) => {
     for (const fate of FATES) await readLate(scene, fate);

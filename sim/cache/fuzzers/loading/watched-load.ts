@@ -1,4 +1,4 @@
-/** Makes one call that may load, and notes all that a program can see of it. */
+/** Runs one loading call, and records everything that an application can observe about it. */
 import type { Cache, Loaded, LoadOptions, Namespace } from "../../../../src/index.ts";
 import { type End, endOf } from "../../workload/api/api-call.ts";
 import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -14,24 +14,24 @@ interface LoadCall {
   readonly key: string;
   readonly drawn: DrawnLoad;
   readonly pauseMs: LoadOptions["pauseMs"];
-  /** Happens while the loader runs, if it does. */
+  /** Runs while the loader is in progress. It is skipped if the loader is not called or throws synchronously. */
   readonly meanwhile: () => Promise<void>;
 }
 
 export interface WatchedLoad extends End<Loaded> {
   readonly tookMs: number;
-  /** The keys that the loader was given. */
+  /** The keys that were passed to the loader. */
   readonly asked: readonly string[];
-  /** What the loader threw, if anything. */
+  /** The error that the loader is set up to throw, or null. */
   readonly thrown: Error | null;
   readonly events: readonly string[];
-  /** What the last event says. */
+  /** The `isStored` field of the last `cache.load.completed` event. */
   readonly isStored: boolean | undefined;
-  /** The statistics that grew: see `growthOf`. */
+  /** The counters that increased, as formatted by `growthOf`. */
   readonly counted: readonly string[];
 }
 
-/** Resolves when the call and its load are over. Messages must take no time. */
+/** Resolves when both the call and its load have finished. Requires a network without latency. */
 export async function watchLoad(
   pick: RandomInt,
   { clock, pass }: VirtualTime,

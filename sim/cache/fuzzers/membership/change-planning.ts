@@ -1,4 +1,4 @@
-/** Which changes of members an operator may ask for, and who the members and the replicas of keys are afterwards. */
+/** Checks which membership changes are accepted, and the resulting members and key placement. */
 import { InvalidArgumentError } from "../../../../src/base/errors.ts";
 import { type Cache, createPlacement } from "../../../../src/index.ts";
 import {
@@ -36,7 +36,7 @@ function drawChange(pick: RandomInt): MemberChange {
   return Object.fromEntries(named);
 }
 
-/** The members after a change, and every reason to refuse it. */
+/** Returns the expected members after a change, and every reason to reject the change. */
 function expected(
   members: readonly Member[],
   { add = [], drain = [], remove = [] }: MemberChange,
@@ -65,7 +65,7 @@ function expected(
   };
 }
 
-/** Each refusal and each acceptance. Returns what is wrong, or null. */
+/** Compares `membersAfter` with the expected outcome of random valid and invalid changes. */
 export function checkPlannedMembers(pick: RandomInt): string | null {
   for (let time = 0; time < CHANGES; time++) {
     const members = NODES.filter((id) => id === "n2" || pick(3) > 0).map((id) => zoned(pick, id));
@@ -87,7 +87,7 @@ export function checkPlannedMembers(pick: RandomInt): string | null {
   return null;
 }
 
-/** The replicas of each key lie in as many zones as they can, and hold its value. */
+/** Checks that each key is stored on its replicas, spread over as many zones as possible. Returns a failure description, or null. */
 function misplaced(caches: readonly Cache[], members: readonly Member[], replication: number): string | null {
   const zones = new Map(members.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const])));
   const nodes = members.map(({ id }) => id);
@@ -106,7 +106,7 @@ function misplaced(caches: readonly Cache[], members: readonly Member[], replica
   return null;
 }
 
-/** A running cluster hears that members are in other zones by now. Returns what is wrong, or null. */
+/** Moves the members of a running cluster to other zones. */
 export async function checkChangedZones(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [POLICIES[pick(POLICIES.length)], 1 + pick(3)];
   const members = NODES.map((id) => zoned(pick, id));

@@ -1,4 +1,4 @@
-/** The node that has begun a change of members fails in the middle of it. The others complete the change without it. */
+/** The coordinator of a membership change fails halfway through. The other nodes must complete the change without it. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
@@ -6,10 +6,9 @@ import { FIVE, KEY, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The others notice within a few rounds of repair that nobody conducts the change. */
+/** Enough repair rounds for the other nodes to notice that the change has no coordinator. */
 const COMPLETE_MS = 15_000;
 
-/** Returns what is wrong, or null. */
 export function checkLostConductor(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = ""] = shuffled(pick, FIVE);
   const gate = new Gate();

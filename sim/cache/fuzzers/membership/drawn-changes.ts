@@ -1,4 +1,4 @@
-/** Draws a change of members, the habits of the members, and what a rival has done. */
+/** Draws a membership change, the behaviour of each fake member, and the progress of a competing change. */
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { type Cast, type Habits, REPLICATION, STEP_MS } from "./fake-change.ts";
@@ -12,10 +12,10 @@ const RIVALS = ["promised", "accepted", "under way", "under way", "complete"] as
 export interface Story extends Cast {
   readonly to: readonly string[];
   readonly drained: readonly string[];
-  /** How far another node has come with a change, and to which members. */
+  /** How far a competing change has progressed. `rivalTo` is its target membership. */
   readonly rival: "nowhere" | (typeof RIVALS)[number];
   readonly rivalTo: readonly string[];
-  /** Otherwise the node only completes the rival change. */
+  /** Whether the node requests its own change. If false, it only completes the competing change. */
   readonly isAsked: boolean;
   readonly deadlineMs: number;
 }

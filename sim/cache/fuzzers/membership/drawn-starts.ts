@@ -1,11 +1,11 @@
-/** Draws the members among which a node starts with an empty memory. */
+/** Draws the fake members for a node that starts with empty memory. */
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { answers, type Peer, type Role, type Setting, STEP_MS, WAITS } from "./fake-start.ts";
 
-/** The roles of each kind of story. */
+/** For each kind of scenario, the roles from which its peers are drawn. */
 const CASTS: readonly (readonly Role[])[] = [
   ["empty", "empty", "voter", "partial", "down", "over"],
   ["empty", "voter", "voter", "partial", "down"],
@@ -49,13 +49,13 @@ export function drawSetting(pick: RandomInt): Setting {
 
 export const fallsSilent = ({ role, before }: Peer): boolean => role === "silent" && before !== null;
 
-/** Whether the node cannot simply catch up, and it is certain what it must do instead. */
+/** Whether the node cannot simply catch up, and exactly one alternative is correct. */
 export function hasOneOutcome({ peers, replication }: Setting): boolean {
   const lacking = peers.filter(({ role }) => role !== "voter");
   if (lacking.length <= replication - 1 - neededOf(replication)) return false;
-  // A member that comes back during a roll call may count as silent in that call.
+  // A member that returns during a roll call may still be counted as silent in that round.
   if (peers.some(fallsSilent) && peers.some(({ before }) => before === "over")) return false;
-  // Somebody must be there to tell which incarnations are over.
+  // At least one peer must respond, to report which incarnations have been declared dead.
   const hasEnds = peers.some(({ role, before }) => role === "over" || before === "over");
   return !hasEnds || peers.some((peer) => answers(peer) && peer.before === null);
 }

@@ -1,6 +1,6 @@
 /**
- * A node starts with an empty memory among members of every kind. It catches up, begins blank, deletes what too few remember, goes
- * on without the silent, or waits: each in its case and at its time, as `docs/decisions/0022-restarts.md` says.
+ * A node starts with empty memory among members in every state. It must catch up, start blank, delete keys that too few replicas
+ * remember, proceed without silent members, or wait, exactly as `docs/decisions/0022-restarts.md` specifies.
  */
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -10,15 +10,15 @@ import { mustEqual, playTimes } from "./member-parts.ts";
 import { answers, playArrival, type Played, type Setting, WAITS } from "./fake-start.ts";
 
 const STORIES = 24;
-/** Round trips and lost messages take so long at most. */
+/** The allowance for round trips and lost messages. */
 const SPARE_MS = 220;
-/** So long the fuzzer watches a node that must wait. */
+/** How long to observe a node that is expected to keep waiting. */
 const WATCHED_MS = 1000;
 
 interface Expected {
   readonly deeds: readonly string[];
   readonly fromMs: number;
-  /** Infinity if the node waits. */
+  /** The latest time for the expected actions, or Infinity if the node must keep waiting. */
   readonly untilMs: number;
 }
 
@@ -26,7 +26,10 @@ const WAITING: Expected = { deeds: [], fromMs: 0, untilMs: Infinity };
 
 const silenceMsOf = ({ wasOvertaken }: Setting): number => WAITS.silenceMs * (wasOvertaken ? 2 : 1);
 
-/** All that answer are empty, and enough to go on alone. Returns when they do so at the earliest, or Infinity. */
+/**
+ * Returns the earliest time at which the node may declare the silent members dead. Returns Infinity unless all responding members
+ * are empty and numerous enough to proceed alone.
+ */
 function declaredMs(setting: Setting): number {
   const { peers, silentMax, callMs, isChanging } = setting;
   const present = peers.filter(answers);
@@ -40,7 +43,7 @@ function declaredMs(setting: Setting): number {
   return silenceMs + (hasRestarted ? WAITS.patienceMs.blank : silenceMs);
 }
 
-/** Some remember the node, and too few. It waits for the members before it that are stuck too. */
+/** Returns when the node deletes the keys that too few members remember. It first waits for stuck members with lower names. */
 function buriedMs({ self, peers, replication, isChanging, movedMs }: Setting): number {
   if (isChanging && movedMs === 0) return Infinity;
   const givers = peers.filter(({ role }) => role === "voter" || role === "partial");
@@ -58,14 +61,14 @@ function expectedOf(setting: Setting): Expected {
   const dueMs = declared.length > 0 ? declaredMs(setting) : isRemembered ? buriedMs(setting) : 0;
   if (dueMs === Infinity) return WAITING;
   const untilMs = dueMs + SPARE_MS;
-  // A member that falls silent after its gift misses one round only.
+  // A member that goes silent after sending its records misses only one roll call, so the node may act earlier.
   const fromMs = dueMs - (peers.some(fallsSilent) ? silenceMsOf(setting) : 0);
   if (present.length + 1 < quorum) return { deeds: declared, fromMs, untilMs: untilMs + WATCHED_MS };
   const blank = [...(isChanging ? [] : ["clears"]), ...givers.map(({ node }) => `pulls ${node} again`)];
   return { deeds: [...declared, ...(isRemembered ? ["buries"] : blank), "votes"], fromMs, untilMs };
 }
 
-/** Two rounds have found each member as it is, and the node knows what it may report the past. */
+/** Checks that the node got each member's records and roll call response before voting, and what it knows about past incarnations. */
 function mustHaveAsked(
   { peers }: Setting,
   { deeds, heard, catchUp, incarnations }: Played,
@@ -115,7 +118,6 @@ function arrive(pick: RandomInt): void {
   if (fake.deeds.has("votes")) mustHaveAsked(setting, fake, what);
 }
 
-/** Returns what is wrong, or null. */
 export function checkArrivals(pick: RandomInt): string | null {
   return playTimes(STORIES, () => arrive(pick));
 }

@@ -1,4 +1,4 @@
-/** Nodes restart with an empty memory: from when on they vote, also in larger clusters and while members change. */
+/** Checks when nodes that restart with empty memory may vote again, including in larger clusters and during membership changes. */
 import { type Cache, createPlacement } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -10,12 +10,12 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
 const FIVE = NODES.slice(0, 5);
-/** The docs say "half a second". Nodes notice the end of a wait when they next ask. */
+/** Bounds for the documented half-second wait. Nodes notice that it has ended only at their next retry. */
 const SILENCE = { fromMs: 400, untilMs: 1000 };
 
 /**
- * A bare majority of the replicas confirms a write. Some of them restart while the others are cut off, mostly during a change of
- * members. No read may return the value before. Returns what is wrong, or null.
+ * A bare majority of replicas acknowledges a write. Some of them restart while the rest are partitioned, usually during a
+ * membership change. No read may return the previous value.
  */
 export function checkRareWrite(pick: RandomInt): Promise<string | null> {
   const [added = "", ...others] = shuffled(pick, NODES);
@@ -53,7 +53,7 @@ export function checkRareWrite(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A call needs the vote of a node that catches up. It ends as soon as that node votes. Returns what is wrong, or null. */
+/** A call needs the vote of a node that is catching up. It must finish as soon as that node can vote. */
 export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, SAFE_POLICIES), connect: gate.connect };
@@ -76,8 +76,8 @@ export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Of five nodes some are silent and the others restart, or all but one. They go on by themselves only if all of them are empty and
- * hold a majority of the replicas of every key. Returns what is wrong, or null.
+ * Some of five nodes are unreachable, and all or all but one of the others restart. The restarted nodes may proceed alone only if
+ * all reachable nodes are empty and form a majority of every key's replicas.
  */
 export function checkSilentOfFive(pick: RandomInt): Promise<string | null> {
   const { replication, silentCount, keptCount } = oneOf(pick, [

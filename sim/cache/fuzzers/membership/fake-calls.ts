@@ -1,15 +1,15 @@
-/** The calls of a node whose peers a fuzzer fakes. */
+/** A fake RPC layer for a node whose peers the fuzzer plays. */
 import { NO_VOTES } from "../../../../src/base/votes.ts";
 import type { Standing } from "../../../../src/replication/membership/roll-call.ts";
 import type { PendingCall, Rpc } from "../../../../src/wire/transport/rpc.ts";
 import type { KnownIncarnation, Message, PullReply } from "../../../../src/base/messages.ts";
 
-/** The incarnation of the node. */
+/** The incarnation of the node under test. */
 export const OWN_INCARNATION = 2;
 
 export interface FakeCalls {
   readonly rpc: Rpc;
-  /** By the number of the request. */
+  /** The calls that await a reply, by request number. */
   readonly pending: Map<number, PendingCall>;
 }
 
@@ -33,7 +33,7 @@ export function playCalls({ onSent, onIncarnationsSent = () => {} }: Listeners):
   return { rpc: rpc as never, pending };
 }
 
-/** What a member answers to a roll call. */
+/** Builds a member's reply to a roll call. */
 export function replyOf(standing: Standing, known: readonly KnownIncarnation[], request: number): PullReply {
   const nothing = { records: [], coveredTo: null, votes: NO_VOTES };
   return { type: "pull-reply", request, requester: OWN_INCARNATION, ...standing, known, ...nothing };

@@ -1,4 +1,4 @@
-/** A node conducts a change among members that a fuzzer fakes. This file records what the node does, and when. */
+/** Runs a membership change on one real node among fake members, and records the node's actions and their times. */
 import { createControlledClock } from "@phyxius/clock";
 import type { RunContext } from "@phyxius/effect";
 import { createFailStop } from "../../../../src/base/fail-stop.ts";
@@ -22,17 +22,17 @@ import { OWN_INCARNATION, playCalls, type FakeCalls, replyOf } from "./fake-call
 export const STEP_MS = 10;
 export const RETRIES = { retryMs: 20, retryMsMax: 60 };
 export const REPLICATION = 3;
-/** The node gets so many turns of the promise queue in each step. */
+/** The number of microtask turns that the node gets in each step. */
 const TURNS = 12;
 const PARTS = 100;
 
-/** From when on a member does each thing. */
+/** Scripts a fake member by the time at which each of its behaviours starts. */
 export interface Habits {
-  /** Until then it has restarted, and is away or answers that it catches up. */
+  /** When the member has caught up after a restart. Until then, it is `away` or replies that it is catching up. */
   readonly wholeMs: number;
   readonly away: "down" | "silent" | null;
   readonly takesOverMs: number;
-  /** It misses all news of configurations until then. */
+  /** Until this time, the member misses every announcement of a new configuration. */
   readonly hearsMs: number;
 }
 
@@ -40,7 +40,7 @@ export interface Cast {
   readonly self: string;
   readonly from: readonly string[];
   readonly habits: Readonly<Record<string, Habits>>;
-  /** Otherwise the node learns of restarts from the voters. */
+  /** Whether the node knows of the members' restarts from the start. If false, it learns of them from their replies. */
   readonly knowsRestarts: boolean;
 }
 
@@ -49,11 +49,11 @@ export class FakeChange {
   readonly calls: FakeCalls = playCalls({ onSent: (to, message) => this.inbox.push({ to, message }) });
   readonly parts: MemberParts;
   readonly reconfiguration: Reconfiguration;
-  /** What binds each other voter, by epoch and name. */
+  /** The promised and accepted ballots of each fake voter, keyed by epoch and node name. */
   readonly votes = new Map<string, Votes>();
-  /** When the node first did each thing, such as "proposes" or "tells b of epoch 3". */
+  /** The time of the node's first action of each kind, such as "proposes" or "tells b of epoch 3". */
   readonly deeds = new Map<string, number>();
-  /** The latest epoch that each member has confirmed. */
+  /** The latest epoch that each member has acknowledged. */
   readonly epochs = new Map<string, number>();
   readonly inbox: { readonly to: string; readonly message: Message }[] = [];
   readonly context = {
@@ -107,7 +107,7 @@ export class FakeChange {
     for (let turn = 0; turn < TURNS; turn++) await Promise.resolve();
   }
 
-  /** The operation ends, as at its deadline. */
+  /** Ends the operation by running its finalizers, as its deadline would. */
   end(): void {
     for (const finalizer of this.finalizers.splice(0).toReversed()) finalizer();
   }

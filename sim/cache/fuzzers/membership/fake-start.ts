@@ -1,4 +1,4 @@
-/** A node starts with an empty memory among members that a fuzzer fakes. This file records what the node does, and when. */
+/** Starts one real node with empty memory among fake members, and records the node's actions and their times. */
 import { createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
@@ -10,20 +10,20 @@ import { OWN_INCARNATION, playCalls, replyOf } from "./fake-calls.ts";
 
 export const STEP_MS = 10;
 export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, partial: 700 } };
-/** By then every member has its last role. */
+/** By this time, every fake member has taken its final role. */
 const SETTLED_MS = 40;
 
-/** A partial member votes on some keys. Of one that is over, the others tell so. */
+/** A "partial" member can vote on only some keys. An "over" member has been declared dead, which the other members report. */
 export type Role = "empty" | "partial" | "voter" | "down" | "over" | "silent";
 
 export interface Peer {
   readonly node: string;
   readonly role: Role;
-  /** What it was until the first roll call left, or until it had answered that. */
+  /** The peer's state until the first roll call is sent, or, for "empty until it is called", until it has replied to it. */
   readonly before: "empty" | "empty in another life" | "empty until it is called" | "down" | "over" | null;
   readonly knowsNode: boolean;
   readonly hadNothing: boolean;
-  /** It misses the first roll call, or the first news of declared incarnations. */
+  /** The message that the peer misses: the first roll call, or the first announcement of dead incarnations. */
   readonly misses: "call" | "news" | null;
 }
 
@@ -33,19 +33,19 @@ export interface Setting {
   readonly replication: number;
   readonly quorum: number;
   readonly silentMax: number;
-  /** How long the answer to a roll call takes. */
+  /** The delay of a reply to a roll call. */
   readonly callMs: number;
   readonly isChanging: boolean;
-  /** When a change of members is complete; 0 for never. */
+  /** When the ongoing membership change completes, or 0 for never. */
   readonly movedMs: number;
-  /** Others have declared the last incarnation of the node over. */
+  /** Whether other members have declared the node's previous incarnation dead. */
   readonly wasOvertaken: boolean;
 }
 
 export interface Played extends MemberParts {
-  /** When the node first did each thing, such as "votes" or "declares b". */
+  /** The time of the node's first action of each kind, such as "votes" or "declares b". */
   readonly deeds: Map<string, number>;
-  /** What the members had told in their last role when the node began to vote, such as "gift b" or "call b". */
+  /** The replies that the node got from members in their final role before it voted: "gift b" (a pull) or "call b" (a roll call). */
   readonly heard: Set<string>;
 }
 
@@ -62,7 +62,7 @@ class Stage {
   private readonly setting: Setting;
   private readonly end = endOf(1, this.clock);
   private due: { readonly atMs: number; readonly run: () => void }[] = [];
-  /** What has happened once, such as "missed b". */
+  /** One-time events that have already happened, such as "missed b". */
   private readonly past = new Set<string>();
   nowMs = 0;
 
@@ -101,7 +101,7 @@ class Stage {
     for (const { run } of due) run();
   }
 
-  /** @param request null for a pull */
+  /** Simulates a peer's reply to a roll call, or to a pull if `request` is null. */
   ask(node: string, request: number | null): void {
     const { incarnations, catchUp, heard, membership } = this.fake;
     const peer = this.peerNamed(node);
@@ -182,7 +182,7 @@ class Stage {
   }
 }
 
-/** Ends when the node votes, or after that time. */
+/** Runs the node's startup until it can vote, or until `limitMs` has passed. */
 export function playArrival(setting: Setting, limitMs: number): Played {
   const stage = new Stage(setting);
   const { fake, clock } = stage;

@@ -1,6 +1,6 @@
 /**
- * Two nodes restart empty, so that too few remember some keys, or all. They wait as long as the docs say. Then these keys are
- * deleted, and all others keep their values.
+ * Two nodes restart empty, so that some or all keys survive on too few replicas. After the documented wait, those keys must be
+ * deleted, and all other keys must keep their values.
  */
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { hasRecord, votes } from "../harness/node-states.ts";
@@ -12,10 +12,9 @@ const CLUSTERS = [
   { nodes: ["a", "b", "c", "d"], waitMs: 30_000 },
 ];
 const KEY_COUNT = 6;
-/** Nodes notice the end of a wait when they next ask, and the second one then catches up with the first. */
+/** Nodes notice that a wait has ended only at their next retry, and the second node then has to catch up from the first. */
 const LATE_MS = 4000;
 
-/** Returns what is wrong, or null. */
 export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
   const { nodes, waitMs } = oneOf(pick, CLUSTERS);
   const options = { nodes, policy: oneOf(pick, SAFE_POLICIES), replication: 3 };
@@ -26,7 +25,7 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
     const kept = shuffled(pick, caches);
     const crashed = kept.splice(0, 2);
     const isOfBoth = (key: string): boolean => crashed.every((cache) => hasRecord(cache, key));
-    // A node that held nothing has nothing to wait for.
+    // Add keys until both crashing nodes share one. Otherwise they would have no reason to wait.
     while (!keys.some(isOfBoth)) {
       const key = `more ${keys.length}`;
       keys.push(key);

@@ -1,6 +1,6 @@
 /**
- * The number of an incarnation is above the one that it must exceed, and above those of earlier milliseconds. The number that declares an incarnation
- * over is above all incarnations that have begun, and below those that begin later. No node takes such a number.
+ * A new incarnation number must exceed the given lower bound and all numbers from earlier milliseconds. An end marker, which
+ * declares an incarnation dead, must sort between past and future incarnations, and no node may use it as its own number.
  */
 import type { Clock } from "@phyxius/clock";
 import {
@@ -44,7 +44,6 @@ function drawIncarnations(pick: RandomInt, clock: Clock): void {
   );
 }
 
-/** Returns what is wrong, or null. */
 export function checkIncarnationNumbers(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => drawIncarnations(pick, clock));
 }

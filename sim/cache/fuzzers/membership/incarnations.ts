@@ -1,6 +1,6 @@
 /**
- * What a node knows of the incarnations of others after any order of news: the latest incarnation of each, who is down, who was met, and who has
- * restarted. It keeps nothing of strangers, and reports each change that may let it vote.
+ * Feeds a node random updates about its peers, and compares it with a model: each peer's latest incarnation, and whether it is
+ * down, has been met, or has restarted. The node must ignore non-members, and signal each change that could let it vote.
  */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
@@ -27,10 +27,10 @@ const STORIES = 12;
 
 interface HeardIncarnations {
   latest: number;
-  /** Null if the node was not met. */
+  /** The first incarnation that the node saw of this peer, or null if it has not met the peer. */
   first: number | null;
   isDown: boolean;
-  /** The incarnation before the latest, if this node has declared that end. */
+  /** The peer's incarnation that this node itself has declared dead, or null. */
   declared: number | null;
 }
 
@@ -40,11 +40,11 @@ interface Scene {
   readonly known: Incarnations;
   readonly members: Set<string>;
   readonly model: Map<string, HeardIncarnations>;
-  /** What somebody has told last. The same list may come again. */
+  /** The incarnation list that the node received last. The same list may be delivered again. */
   list: readonly KnownIncarnation[];
 }
 
-/** Returns what happened. */
+/** Applies one random event to the node and the model, and returns its description. */
 type Step = (scene: Scene, node: string, incarnations: HeardIncarnations) => string;
 
 const unknown = (): HeardIncarnations => ({ latest: 1, first: null, isDown: false, declared: null });
@@ -187,7 +187,6 @@ function hearNews(pick: RandomInt, clock: Clock): void {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkHeardIncarnations(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => hearNews(pick, clock));
 }

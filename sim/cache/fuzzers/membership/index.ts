@@ -23,7 +23,7 @@ import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkStoppedChange } from "./stopped-changes.ts";
 import { checkUnheardDecision } from "./unheard-decisions.ts";
 
-/** The fuzzers of changes of members, and of nodes that restart empty. */
+/** The fuzzers of membership changes, and of nodes that restart with empty memory. */
 export const MEMBERSHIP_FUZZERS = {
   arrivals: checkArrivals,
   "awaited-vote": checkAwaitedVote,

@@ -1,4 +1,4 @@
-/** A change of members that is not well formed is refused with the error for wrong arguments. A member without a zone has the zone null. */
+/** A malformed membership change must throw `InvalidArgumentError`. A member added without a zone must get the zone null. */
 import { InvalidArgumentError } from "../../../../src/base/errors.ts";
 import { firstConfiguration, membersAfter } from "../../../../src/base/configuration.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -39,7 +39,6 @@ function refuse(pick: RandomInt): void {
   );
 }
 
-/** Returns what is wrong, or null. */
 export function checkMalformedChanges(pick: RandomInt): string | null {
   return playTimes(STORIES, () => refuse(pick));
 }

@@ -1,4 +1,4 @@
-/** What a node knows of its cluster, without the node. A fuzzer fakes all others, and needs no network and no promise. */
+/** Builds a node's membership components in isolation. Fuzzers fake all peers, so they need no network and run synchronously. */
 import { type Atom, createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
@@ -59,7 +59,7 @@ export const membersNamed = (ids: readonly string[]): Member[] =>
 
 export const idsOf = (members: readonly Member[] | null): string[] => (members ?? []).map(({ id }) => id);
 
-/** Configurations in the order of their epochs. Each stable one has so many members at least. */
+/** Draws a sequence of configurations in epoch order. Each has at least `replication` members. */
 export function drawHistory(pick: RandomInt, replication: number): Configuration[] {
   const draw = (): Member[] => membersNamed(shuffled(pick, FIVE).slice(0, replication + pick(3)));
   let previous = draw();
@@ -72,13 +72,13 @@ export function drawHistory(pick: RandomInt, replication: number): Configuration
   return history;
 }
 
-/** The replicas of a key: while members change, the old ones and then the new ones. */
+/** Returns a key's replica sets: one set, or during a membership change the old set followed by the new one. */
 export function groupsOf({ members, previous }: Configuration, replication: number, key: string): string[][] {
   const lists = previous === null ? [members] : [previous, members];
   return lists.map((list) => [...createPlacement({ nodes: idsOf(list), replication }).ownersOf(key)]);
 }
 
-/** These peers have given the node all that they hold. */
+/** Records that the node has pulled all records from these peers. */
 export function give({ catchUp, incarnations }: MemberParts, peers: readonly string[]): void {
   for (const peer of peers) {
     catchUp.notePulled(peer, { incarnation: incarnations.latestOf(peer), missing: [], known: [] }, NO_VOTES);
@@ -88,7 +88,7 @@ export function give({ catchUp, incarnations }: MemberParts, peers: readonly str
 export const someOf = <Item>(pick: RandomInt, items: readonly Item[]): Item[] =>
   items.filter(() => pick(2) === 0);
 
-/** Plays a cheap story so many times. Returns the first problem that it throws, or null. */
+/** Runs a synchronous scenario repeatedly. Returns a description of the first error that it throws, or null. */
 export function playTimes(times: number, story: () => void): string | null {
   try {
     for (let time = 0; time < times; time++) story();
@@ -98,7 +98,7 @@ export function playTimes(times: number, story: () => void): string | null {
   }
 }
 
-/** The same for a story that awaits something. */
+/** Like `playTimes`, for an asynchronous scenario. */
 export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
   try {
     for (let time = 0; time < times; time++) await story();
@@ -108,7 +108,7 @@ export async function playInTurn(times: number, story: () => Promise<void>): Pro
   }
 }
 
-/** Throws unless both are the same as JSON. */
+/** Throws unless both values serialize to the same JSON. */
 export function mustEqual(found: unknown, wanted: unknown, what: () => string): void {
   const [here, there] = [JSON.stringify(found), JSON.stringify(wanted)];
   if (here !== there) must(false, `${what()}: ${here}, and not ${there}`);

@@ -1,6 +1,7 @@
 /**
- * A member votes on the configuration after its own, and only while it remembers its votes. It grants no ballot below one that it has
- * promised, and tells what it has accepted. It tells whoever is behind of its configuration, and says that it has taken over only if it has.
+ * A member may vote only on the next configuration, and only while it remembers its earlier votes. It must reject ballots below
+ * its promise, report what it has accepted, and send its configuration to outdated peers. It may confirm a takeover only after it
+ * has taken over.
  */
 import type { Clock } from "@phyxius/clock";
 import { compareVersions } from "../../../../src/base/version.ts";
@@ -21,13 +22,13 @@ const STORIES = 8;
 const STEPS = 40;
 const ASKER = { incarnation: 7, request: 9 };
 
-/** What the member must go by. */
+/** The model of the member's state. */
 interface Voter {
   configuration: Configuration;
   votes: Votes;
   remembers: boolean;
   hasTakenOver: boolean;
-  /** How often somebody has waited for it to take over. */
+  /** How many takeover requests arrived before the member had taken over. */
   awaited: number;
 }
 
@@ -37,7 +38,7 @@ const drawBallot = (pick: RandomInt): Ballot => ({
   incarnation: 1 + pick(2),
 });
 
-/** A ballot is for one proposal only. */
+/** Derives the proposal from the ballot, so that each ballot has exactly one proposal. */
 function proposalOf(base: Configuration, { counter, node, incarnation }: Ballot): Configuration {
   return jointOf(base, membersNamed([`${counter}`, node, `life ${incarnation}`]));
 }
@@ -57,7 +58,7 @@ function drawRequest(
   return { type: "vote", ...ASKER, epoch, ballot, configuration };
 }
 
-/** Returns what the answer must say, or null for none. */
+/** Updates the model, and returns the expected reply, or null if the member must not reply. */
 function answerOf(voter: Voter, request: MembershipRequest): object | null {
   const { epoch, members, previous } = voter.configuration;
   if (request.type === "inform" && request.configuration.epoch > epoch) {
@@ -127,7 +128,7 @@ function vote(pick: RandomInt, clock: Clock): void {
   }
 }
 
-/** Whoever takes over the votes of several voters, or proposes after their promises, goes by the highest ballots. */
+/** Merging votes, and choosing a proposal after collecting promises, must both select the highest ballots. */
 function merge(pick: RandomInt): void {
   const own: Configuration = { epoch: 1, members: [], previous: null };
   const ballots = Array.from({ length: 4 }, () => drawBallot(pick)).toSorted(compareVersions);
@@ -148,7 +149,6 @@ function merge(pick: RandomInt): void {
   );
 }
 
-/** Returns what is wrong, or null. */
 export function checkMemberVotes(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => vote(pick, clock)) ?? playTimes(STEPS, () => merge(pick));
 }

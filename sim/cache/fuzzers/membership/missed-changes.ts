@@ -1,6 +1,7 @@
 /**
- * A node moves on through a history of members, and misses parts of it. It keeps no record of a key that it has not owned all the
- * time, and drops no other unless it has missed a whole change. It reports what it drops, and begins each epoch without votes or gifts.
+ * A node advances through a sequence of configurations, and skips some. It must drop each key that it did not own throughout, and
+ * no other key unless it missed a whole change. It must report the dropped keys, and reset its votes and pull state in each
+ * epoch.
  */
 import type { Clock } from "@phyxius/clock";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
@@ -23,7 +24,7 @@ const KEYS = keysOf(8);
 const STORIES = 6;
 const VERSION = { counter: 1, node: SELF, incarnation: 1 };
 
-/** Gives the node records of all that it may hold, a promise and a gift. Returns the keys. */
+/** Gives the node a record for every key that it may hold, a ballot promise and a completed pull. Returns the keys. */
 function fill({ state, membership }: MemberParts): string[] {
   const keys = KEYS.filter((key) => membership.mayHold(key));
   const recordOf = (key: string) => ({ key, version: VERSION, value: "1", expireAtMs: 1, operation: 0 });
@@ -60,7 +61,7 @@ function mustBeIn(
   }
 }
 
-/** @param way all configurations from the present one to the next that the node hears of */
+/** @param way the configurations from the node's current one to the one that it adopts, including those that it skips */
 function move(
   parts: MemberParts,
   way: readonly Configuration[],
@@ -106,7 +107,6 @@ function missChanges(pick: RandomInt, clock: Clock): void {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkMissedChanges(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => missChanges(pick, clock));
 }

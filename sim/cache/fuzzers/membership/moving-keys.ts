@@ -1,4 +1,4 @@
-/** Members change on a slow network without any failure. Meanwhile each read finds the write before it, under every policy. */
+/** Changes the membership on a slow network without faults. Under every policy, each read must see the preceding write. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
@@ -9,7 +9,6 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const DELAYS_MS = [1, 1, 2, 15, 40];
 const AFTERWARDS_MS = 100;
 
-/** Returns what is wrong, or null. */
 export function checkMovingKeys(pick: RandomInt): Promise<string | null> {
   const [added = "", ...others] = shuffled(pick, FIVE);
   const members = others.slice(pick(2));

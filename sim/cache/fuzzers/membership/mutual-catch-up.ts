@@ -1,4 +1,4 @@
-/** Two nodes restart empty, and one of them can catch up only with the help of the other. */
+/** Two nodes restart empty, and one of them can catch up only from the other. */
 import { must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -8,7 +8,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const CAUGHT_UP_MS = 5000;
 
-/** A node must ask again a peer that had nothing to give at first. Returns what is wrong, or null. */
+/** A node must pull again from a peer that was still empty at its first attempt. */
 export function checkLateGiver(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

@@ -1,4 +1,7 @@
-/** Only the node that began a change of members votes for it. The others decide on another change while that node is cut off. */
+/**
+ * A membership change gets only its proposer's vote. The other nodes decide on a different change while the proposer is
+ * partitioned.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -7,7 +10,7 @@ import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** Within this time a node notices that nobody conducts its change, or that the others have moved on. */
+/** Enough time for a node to notice that its change has no coordinator, or that the others have a newer configuration. */
 const NOTICE_MS = 8000;
 
 const membersOf = (cache: Cache): string =>
@@ -17,7 +20,6 @@ const membersOf = (cache: Cache): string =>
     .toSorted()
     .join(", ");
 
-/** Returns what is wrong, or null. */
 export function checkOutvotedChange(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
   const gate = new Gate();

@@ -1,4 +1,4 @@
-/** The members change while a node is in the middle of something. What it heard before counts no more, and it asks the new ones. */
+/** The membership changes during an operation. The node must discard the old members' responses, and contact the new members. */
 import { createPlacement } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { carries, Gate } from "../harness/held-frames.ts";
@@ -10,8 +10,8 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NODES = ["a", "b", "c", "d", "e", "f"];
 
 /**
- * A read finds a value that one replica has, and hears of new members before it writes that back. It may return the value only when a
- * majority of the new replicas has it. Returns what is wrong, or null.
+ * A read finds a value on only one replica, and learns of a membership change before its write-back. It may return the value only
+ * once a majority of the new replicas has it.
  */
 export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
   const [reader = "", holder = "", second = "", third = "", ...add] = shuffled(pick, NODES);
@@ -24,7 +24,7 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     gate.rule = (_from, _to, message) => carries(message, "new");
     await endOf(named(caches, holder).set(key, "new", 60_000, { deadlineMs: 10 }));
     gate.release(holder);
-    // If one answer is prompt and the other lost, the members change within the first step of the read, and not after it.
+    // If one response is prompt and the other is lost, the membership changes during the read's first phase instead of after it.
     const prompt = pick(2) === 0 ? holder : null;
     gate.rule = (from, to, message) =>
       to === reader ? from !== prompt : to !== holder && carries(message, "new");
@@ -37,10 +37,10 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
       NODES.filter((node) => node !== reader),
     );
     await named(caches, second).changeMembers({ add, remove: [holder] });
-    // The answers wait at the gate. Behind them comes the refusal of a repeated request, which names the new members.
+    // The gate holds the responses. Wait for a retry, whose rejection names the new members and queues behind them.
     await pass(400);
     const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
-    // The write-back reaches only the first replica to which it goes.
+    // Deliver the write-back only to the first replica that it is sent to.
     let reached: string | undefined;
     gate.rule = (from, to, message) =>
       carries(message, "new") && (from !== reader || to !== (reached ??= to));
@@ -61,8 +61,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * A node has completed a change, and is cut off before the members confirm that. A second change replaces most of them, and they stop.
- * The first call must end when the node is back. Returns what is wrong, or null.
+ * A node completes a membership change, and is partitioned before the members acknowledge it. A second change then drains and
+ * stops most of those members. The first call must still finish when the node reconnects.
  */
 export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", ...add] = shuffled(pick, NODES);
@@ -90,7 +90,7 @@ export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A cluster shrinks to one member, or grows from one. No node answers by itself in between. */
+/** A cluster shrinks to one member, or grows from one. No node may use the single-node fast path during the change. */
 export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
   const [gate, grows] = [new Gate(), pick(2) === 0];
@@ -101,7 +101,7 @@ export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = named(caches, lone);
     await Promise.all(keys.map((key) => cache.set(key, "old")));
-    // The change stays before the keys move, or after that.
+    // Stall the change either before or after the keys move.
     const held = oneOf(pick, ["pull-reply", "configuration"]);
     gate.rule = (_from, _to, { type }) => type === held;
     const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));

@@ -1,6 +1,6 @@
 /**
- * The replicas of a key are as many as there are copies, and lie in as many zones as they can. They depend on nothing but the key and
- * the members, and a member that goes gives up only its own keys.
+ * A key must have `replication` replicas, spread over as many zones as possible. Placement may depend only on the key and the
+ * members, and removing a member may move only that member's keys.
  */
 import { createPlacement } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -11,7 +11,7 @@ const NODES = ["a", "B", "n10", "n9", "é", "node-6", "z"];
 const ZONES = ["east", "west", "north", "", "a"];
 const STORIES = 40;
 
-/** The best of each zone come first, and then the best of the rest. A node without a zone is one by itself. */
+/** Reorders the ranking so that each zone's best node comes first. A node without a zone counts as its own zone. */
 function spread(ranking: readonly string[], zones: ReadonlyMap<string, string>): string[] {
   const isFirst = (node: string): boolean =>
     !zones.has(node) || ranking.find((other) => zones.get(other) === zones.get(node)) === node;
@@ -39,7 +39,6 @@ function place(pick: RandomInt): void {
   );
 }
 
-/** Returns what is wrong, or null. */
 export function checkPlacedKeys(pick: RandomInt): string | null {
   return playTimes(STORIES, () => place(pick));
 }

@@ -1,7 +1,7 @@
 /**
- * A change of members begins when enough members have all that they own, and is completed when enough new members have taken over. The
- * call resolves when a majority and all drained nodes know, and waits for nobody else. It completes a rival change first, and fails if
- * that has changed the members. Whenever it ends, it leaves no request and no timer.
+ * A membership change must start once enough members have caught up, and complete once enough new members have taken over. The
+ * call must resolve as soon as a majority and all drained nodes know the result. It first completes any competing change, and
+ * fails if that altered the members. It must never leak a request or timer.
  */
 import { ConflictingChangeError } from "../../../../src/base/errors.ts";
 import { finalOf, jointOf } from "../../../../src/base/configuration.ts";
@@ -13,13 +13,13 @@ import { idsOf, membersNamed, mustEqual, playInTurn } from "./member-parts.ts";
 import { FakeChange, REPLICATION, RETRIES, STEP_MS } from "./fake-change.ts";
 
 const STORIES = 20;
-/** So many members may be missing in each step of a change. */
+/** How many members may be unavailable in each step of a change. */
 const SPARE = REPLICATION - majorityOf(REPLICATION);
-/** When the members allow a step, the node takes it within so long. */
+/** The node must take a step within this time after the members make it possible. */
 const STEP_TAKES_MS = 2 * RETRIES.retryMsMax + 8 * STEP_MS;
 const HIGH_BALLOT = { counter: 1000, node: "rival", incarnation: 1 };
 
-/** When so many of these nodes have the habit. */
+/** Returns the time by which `count` of these nodes have reached the given state. */
 function whenEnough(
   { habits }: Story,
   nodes: readonly string[],
@@ -43,17 +43,17 @@ function prepareRival({ parts, votes }: FakeChange, { self, from, rival, rivalTo
   }
 }
 
-/** The members at the end, and whether the call must fail. */
+/** Returns the expected final members, and whether the call must fail with a conflict. */
 function outcomeOf({ self, from, to, rival, rivalTo, isAsked }: Story): [readonly string[], boolean] {
   const hasPart = from.includes(self) || (rival === "under way" && rivalTo.includes(self));
   if (!isAsked) return [hasPart || rival === "under way" ? rivalTo : from, false];
   if (rival === "nowhere" || rival === "promised") return [to, false];
-  // A rival that keeps the members, as a flush does, is no conflict.
+  // A competing change that keeps the same members, such as a flush, is not a conflict.
   const isHarmless = rivalTo.join() === from.join() || (rival === "accepted" && rivalTo.join() === to.join());
   return isHarmless ? [to, false] : [rivalTo, true];
 }
 
-/** Each step of a change without a rival comes neither too early nor too late. */
+/** Checks that each step of an uncontested change happened neither too early nor too late. */
 function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: string): void {
   const { self, from, to, drained } = story;
   const others = to.filter((node) => node !== self);
@@ -71,7 +71,7 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
       ),
     ],
   ];
-  // A member that is away may be needed for a later step.
+  // A later step may have to wait for an unreachable member to return.
   const backMs = Math.max(
     ...Object.values(story.habits).map(({ wholeMs, away }) => (away === null ? 0 : wholeMs)),
   );
@@ -96,7 +96,7 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
   );
 }
 
-/** Returns how the call ended, or null at its deadline. */
+/** Runs the change, and returns the call's outcome, or null if it reached its deadline. */
 async function run(fake: FakeChange, story: Story, what: string): Promise<End<unknown> | null> {
   const { reconfiguration, context, parts } = fake;
   const plan = { from: membersNamed(story.from), to: membersNamed(story.to), drained: story.drained };
@@ -145,7 +145,6 @@ async function conduct(pick: RandomInt): Promise<void> {
   if (story.rival === "nowhere" || story.rival === "promised") mustBeOnTime(fake, story, what);
 }
 
-/** Returns what is wrong, or null. */
 export function checkConductedChanges(pick: RandomInt): Promise<string | null> {
   return playInTurn(STORIES, () => conduct(pick));
 }

@@ -1,6 +1,6 @@
 /**
- * Some old replicas are cut off, just enough to answer a read together, and the others remove them. Then either the change waits for
- * them, or no write may succeed that they would miss.
+ * A read quorum of old replicas is partitioned, and the other nodes remove them. Either the change must wait for them, or no
+ * write that they would miss may succeed.
  */
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -13,7 +13,6 @@ const NODES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const CHANGE_MS = 1000;
 const BRIEF = { deadlineMs: 100 };
 
-/** Returns what is wrong, or null. */
 export function checkLeftReaders(pick: RandomInt): Promise<string | null> {
   const replication = oneOf(pick, [2, 3, 3, 4, 5]);
   const read = 1 + pick(majorityOf(replication));

@@ -1,4 +1,4 @@
-/** A node loses keys to a new member, and owns them again when that has left. What was deleted in between must stay deleted. */
+/** A node hands keys to a new member, and owns them again after that member leaves. Keys deleted in between must stay deleted. */
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
@@ -9,7 +9,7 @@ const NODES = ["a", "b", "c", "d"];
 const GRACE_MS = 4000;
 const REPAIRED_MS = 1500;
 
-/** The node misses some of the changes, or reads its journal afterwards, or both. Returns what is wrong, or null. */
+/** The node misses some of the changes, or restarts from its write-ahead log afterwards, or both. */
 export function checkReturningReplicas(pick: RandomInt): Promise<string | null> {
   const [returning = "", first = "", second = "", added = ""] = shuffled(pick, NODES);
   const away = oneOf(pick, ["never", "for both changes", "until the second change has begun"]);

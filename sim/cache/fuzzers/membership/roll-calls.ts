@@ -1,6 +1,7 @@
 /**
- * A roll call asks each member until it has answered or is down, and ends once. It counts no stranger, and no member that does not
- * know of every incarnation that was declared over. Two rounds agree only if they find the same incarnation in the same state.
+ * A roll call must retry each member until it replies or is down, and finish exactly once. It must ignore non-members, and
+ * members that do not yet know of every dead incarnation. Two rounds agree only if they find the same incarnation in the same
+ * state.
  */
 import {
   isSame,
@@ -83,7 +84,6 @@ function compareRounds(pick: RandomInt): void {
   mustEqual(isSame(before, after), first === second, () => `whether ${first} and ${second} are the same`);
 }
 
-/** Returns what is wrong, or null. */
 export function checkRollCalls(pick: RandomInt): string | null {
   return playTimes(STORIES, () => callRoll(pick)) ?? playTimes(4 * STORIES, () => compareRounds(pick));
 }

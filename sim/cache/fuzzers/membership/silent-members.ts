@@ -1,4 +1,4 @@
-/** A minority of the members is silent. A node that is none of them does not wait for it. */
+/** A minority of the members is unreachable. A non-member that starts must not wait for them. */
 import { must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
@@ -8,7 +8,6 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NODES = [...FIVE, "f"];
 const SOON_MS = 2000;
 
-/** Returns what is wrong, or null. */
 export function checkSilentMembers(pick: RandomInt): Promise<string | null> {
   const [outsider = "", ...others] = shuffled(pick, NODES);
   const members = others.slice(pick(3));

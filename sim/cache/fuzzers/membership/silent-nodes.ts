@@ -1,4 +1,7 @@
-/** Nodes that start with an empty memory while others keep silent: when they go on without them, and what happens when those return. */
+/**
+ * Nodes start with empty memory while others are unreachable. Checks when they proceed alone, and what happens when the others
+ * return.
+ */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
@@ -9,7 +12,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const VALUE = "value";
-/** The docs say "half a second", and "3 s" after a restart. Nodes notice the end of a wait when they next ask. */
+/**
+ * Bounds for the documented waits: half a second, or 3 s after a restart. Nodes notice that a wait has ended only at their next
+ * retry.
+ */
 const FIRST = { fromMs: 450, untilMs: 900 };
 const RESTARTED = { fromMs: 3000, untilMs: 4000 };
 const RETURN_MS = 4000;
@@ -18,16 +24,15 @@ interface Scene extends VirtualTime {
   readonly pick: RandomInt;
   readonly network: InMemoryNetwork;
   readonly nodes: readonly [string, string, string];
-  /** Starts a node, in place of the one that ran under its name. */
+  /** Starts a node, and stops any earlier node with the same name. */
   readonly start: (node: string) => Cache;
-  /** The nodes that have declared another one over. */
+  /** The nodes that have declared another node dead. */
   readonly declarers: readonly string[];
   onFirstDeclared: () => void;
 }
 
 const hasValue = (cache: Cache): boolean => holds(cache, VALUE);
 
-/** Returns what is wrong, or null. */
 export async function checkSilentNodes(pick: RandomInt): Promise<string | null> {
   const [time, network] = [createVirtualTime(), createInMemoryNetwork({ nodes: NODES })];
   const policy = oneOf(pick, POLICIES);
@@ -42,7 +47,7 @@ export async function checkSilentNodes(pick: RandomInt): Promise<string | null> 
       if (what === "declared-over" && declarers.push(node) === 1) scene.onFirstDeclared();
     };
     const cache = createCache({
-      // This network knows how often a node has started, and a real one does not.
+      // Hide the node's start count, which the in-memory network provides but a real network does not.
       transport: { ...network.join(node), starts: undefined },
       clock: time.clock,
       policy,
@@ -64,7 +69,7 @@ function write({ within }: Scene, ...replicas: readonly [Cache, ...Cache[]]): Pr
   return within(RETURN_MS, () => replicas.every((cache) => votes(cache) && hasValue(cache)));
 }
 
-/** Two of three are empty, and go on without the third. That one drops what it held. */
+/** Two of three nodes are empty, and proceed without the third. When the third returns, it must drop its data. */
 async function goOnWithout(scene: Scene): Promise<string | null> {
   const { pick, network, start, pass, until, within } = scene;
   const [a, b, c] = scene.nodes;
@@ -90,7 +95,7 @@ async function goOnWithout(scene: Scene): Promise<string | null> {
     : null;
 }
 
-/** An empty node waits as long as the one that answers has kept its memory, or nobody answers. */
+/** An empty node must keep waiting if its only reachable peer still has data, or if no peer is reachable. */
 async function waitForSilent(scene: Scene): Promise<string | null> {
   const { pick, network, start, declarers, until } = scene;
   const [a, b, c] = scene.nodes;
@@ -108,7 +113,10 @@ async function waitForSilent(scene: Scene): Promise<string | null> {
     : "a node that had waited for a silent one did not catch up";
 }
 
-/** A node declares a silent one over, and nobody hears that. Then the two others declare it over, and their word counts. */
+/**
+ * A node declares a silent peer dead, but its announcement is lost. The other two then declare that node dead, and they must
+ * prevail.
+ */
 async function takeBack(scene: Scene): Promise<string | null> {
   const { pick, network, start, declarers, pass, until, within } = scene;
   const [a, b, c] = scene.nodes;
@@ -126,7 +134,7 @@ async function takeBack(scene: Scene): Promise<string | null> {
   await until(RESTARTED.untilMs, () => declarers.length > 0);
   const [gone, other] = declarers[0] === a ? [first, second] : [second, first];
   await until(RESTARTED.untilMs, () => votes(other) && votes(third));
-  // If both have declared it over at once, the silent one has heard of that.
+  // Skip the case in which both nodes declared the peer dead at the same time, because the peer has then been told.
   const isUnheard = incarnationOf(gone) < (third.getStateSnapshot().incarnations.get(gone.self) ?? 1);
   if (!isUnheard || !(await write(scene, other, third))) return null;
   const [incarnation, ended] = [incarnationOf(third), incarnationOf(gone)];

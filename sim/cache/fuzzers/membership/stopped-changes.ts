@@ -1,4 +1,4 @@
-/** A node stops while its change of members waits for answers. The call ends with it, and says that the outcome is unknown. */
+/** A node stops while its membership change awaits responses. The call must end immediately with an indeterminate error. */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, hasEnded, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -6,7 +6,6 @@ import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** Returns what is wrong, or null. */
 export function checkStoppedChange(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

@@ -1,4 +1,4 @@
-/** A majority votes for a change of members, and only the node that began it hears the result. Then another node begins a change. */
+/** A majority accepts a membership change, but only its proposer learns the result. Then another node proposes a different change. */
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -7,7 +7,7 @@ import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The first change is decided, so the second node must carry it on. Returns what is wrong, or null. */
+/** The first change is already decided, so the second node must complete it. */
 export function checkUnheardDecision(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
   const gate = new Gate();

@@ -1,4 +1,4 @@
-/** A node of a cluster that is compared with a model misses what the others do. */
+/** Model-test events in which one node misses the other nodes' writes. */
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { deleteAll, getAll, setAll } from "./all-keys.ts";
@@ -8,10 +8,10 @@ import { cutOff, hasPrimary, recover } from "./recovery.ts";
 import { drawNode, eventually, reachable, type Session, sparesOf } from "./session.ts";
 import { SILENCE_MS, STALE_MS, TIMING } from "./world.ts";
 
-/** The others have forgotten a deletion by then, if they may. */
+/** Enough time for the other nodes to purge a tombstone, if they are allowed to. */
 const FORGOTTEN_MS = 2 * TIMING.graceMs;
 
-/** A member is cut off for the next steps, or is reachable again. */
+/** Partitions a member for the following steps, or heals the current partition. */
 export async function cut(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, cutOff: before } = session;
   if (world.replication < 3) return null;
@@ -29,11 +29,11 @@ async function changeAll(session: Session, draw: Draw): Promise<void> {
   else await setAll(session, cache, Infinity);
 }
 
-/** A node reads everything, is away while everything changes, and reads again when it has been back for a while. */
+/** A node reads all keys, is partitioned while they all change, and reads them again shortly after it returns. */
 export async function absence(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   await recover(session);
-  // A node that is no member owns no key, so it has only near copies.
+  // Favour non-members, which own no keys and so hold only near copies.
   const members = world.replication < 3 ? [] : cluster.members();
   const nodes = [...members, ...members.flatMap(() => sparesOf(session)), ...sparesOf(session)];
   if (nodes.length === 0) return null;
@@ -52,7 +52,7 @@ export async function absence(session: Session, draw: Draw): Promise<string | nu
   return `${node} is reachable again`;
 }
 
-/** A member answers and can keep nothing, for longer than the others must remember a deletion. */
+/** A member stays responsive but cannot store anything, for longer than the tombstone grace period. */
 export async function fullDisk(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   if (world.replication < 3 || hasPrimary(session)) return null;
@@ -70,7 +70,7 @@ export async function fullDisk(session: Session, draw: Draw): Promise<string | n
   return `${cache.self} has room again`;
 }
 
-/** What one node sends to another arrives when all others have replaced it, or only when its writer sends it again. */
+/** A write reaches one replica only after the other replicas have overwritten it, because it was delayed or had to be resent. */
 export async function lateWrites(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (world.replication < 3 || hasPrimary(session)) return null;
@@ -82,7 +82,7 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
     "owner",
     reachable(session).filter((node) => node !== writer),
   );
-  // A message may take an eighth of the grace.
+  // The cache tolerates message delays of up to an eighth of the grace period.
   const lateMs = world.room === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
   const isLost = world.room === "ample" && draw.uniform("lost") < 0.7;
   const isMeant = (from: string, to: string): boolean => from === writer && to === replica;

@@ -1,4 +1,4 @@
-/** Calls for all keys of a cluster that is compared with a model. */
+/** Model-test operations that act on all keys. */
 import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
@@ -11,12 +11,11 @@ import { skewMsOf } from "./world.ts";
 
 const SHORT = { deadlineMs: 25 };
 
-/** While calls may fail, keys take turns, so that some come before the trouble and some after it. */
+/** During an outage, process one key at a time, so that some keys come before the fault and some after it. */
 function optionsOf(trouble: Trouble | null): { readonly concurrency?: number; readonly deadlineMs?: number } {
   return trouble === null ? {} : { concurrency: 1, ...trouble.limit };
 }
 
-/** Writes all keys with one call. */
 export async function setAll(
   session: Session,
   cache: Cache,
@@ -49,7 +48,7 @@ export async function deleteAll(session: Session, cache: Cache): Promise<void> {
   session.model.delete(() => true);
 }
 
-/** Reads all keys with one call, twice, since the first may only make near copies. */
+/** Reads all keys with `getMany`. With near copies it reads twice, since the first read only creates the copies. */
 export async function getAll(session: Session, cache: Cache, trouble: Trouble | null = null): Promise<void> {
   const { world } = session;
   const options = optionsOf(trouble);
@@ -74,7 +73,7 @@ export async function getAll(session: Session, cache: Cache, trouble: Trouble | 
   }
 }
 
-/** A node that reaches only some others may fail to read a key, and must not be wrong. */
+/** Reads all keys on a node that reaches only some peers. A read may fail, but must not return a wrong value. */
 export async function getSome(session: Session, draw: Draw, cache: Cache): Promise<void> {
   const { world, cluster, trail } = session;
   const silent = world.nodes.filter((node) => node !== cache.self && draw.uniform(`silent ${node}`) < 0.5);
@@ -88,7 +87,7 @@ export async function getSome(session: Session, draw: Draw, cache: Cache): Promi
   cluster.linkDelays = null;
 }
 
-/** Goes through the pages of all keys. That may fail while a primary is cut off, which may hold a key alone. */
+/** Lists all keys page by page. This may fail while a primary is partitioned, since it may hold the only copy of a key. */
 export async function listAll(session: Session, draw: Draw): Promise<void> {
   try {
     await requireListed(session, draw);
@@ -101,7 +100,7 @@ async function requireListed(session: Session, draw: Draw): Promise<void> {
   const { world, model } = session;
   const cache = drawNode(session, draw);
   const options = { namespace: world.namespace, count: draw.pick("count", [1, 2, 100]) };
-  // A node that has missed a change lists what it holds.
+  // A node that has missed a write may list outdated keys, so some checks apply only if all replicas agree.
   const isRepaired = session.cutOff === null && disagreeing(session) === null;
   session.trail.push(`listKeys at ${cache.self}`);
   const count = (): Promise<number> => cache.countKeys({ namespace: world.namespace });
@@ -112,7 +111,7 @@ async function requireListed(session: Session, draw: Draw): Promise<void> {
       const page = await cache.listKeys({ ...options, from });
       keys.push(...page.keys);
       from = page.next;
-      // Nodes remember one list, and somebody else may want another one meanwhile.
+      // A node caches only one key list, so sometimes evict it with another listing.
       if (draw.at(keys.length).uniform("other") < 0.3) await cache.listKeys({ namespace: "unused" });
     }
     return keys;
@@ -124,9 +123,9 @@ async function requireListed(session: Session, draw: Draw): Promise<void> {
   if (!isRepaired) return;
   const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
   must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
-  // Where replicas disagree on the time, a value may have ended for the one that counts it, and not for one that lists it.
+  // With clock differences, a value may have expired on the replica that counts it but not on the one that lists it.
   if (world.isRelative || skewMsOf(world) > 0 || session.setBackMs > 0) return;
-  // Values may end meanwhile.
+  // Values may expire during the listing, so bound its size by the counts before and after it.
   const [{ size }, countAfter] = [new Set(listed), await count()];
   const counted = `${cache.self} counted ${countBefore} keys, listed ${size}, and counted ${countAfter}`;
   must(countBefore >= size && size >= countAfter, counted);

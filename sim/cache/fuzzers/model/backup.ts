@@ -1,4 +1,4 @@
-/** All members of a cluster that is compared with a model export their values. A new node imports them, and must answer as the model does. */
+/** A model-test event in which all members export their values. A new node imports them, and must then match the model. */
 import type { Cache } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -18,7 +18,7 @@ async function requireRestored(session: Session, cache: Cache, key: string): Pro
     "after an import, a load",
   );
   if (found.status === "hit") return;
-  // A file does not say that there is no value.
+  // Exports do not include negative entries.
   const kept = model.entryOf(key)?.value === undefined ? "absent" : model.keptOf(key, span);
   const isRight =
     found.status === "stale"

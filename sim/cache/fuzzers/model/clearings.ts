@@ -1,4 +1,4 @@
-/** The namespace of a cluster that is compared with a model is cleared. */
+/** Model-test events that clear the namespace. */
 import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { generationKeyOf } from "../../../../src/base/key-names.ts";
@@ -10,12 +10,15 @@ import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts
 import { drawNode, partOf, type Session, sparesOf } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
-/** Another node has just read the namespace. Its reads may be stale for a moment, but its writes must not go to what was cleared. */
+/**
+ * Clears the namespace just after another node has read it. That node's reads may be briefly stale, but its writes must use the
+ * new generation.
+ */
 export async function clear(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
-  // A replica of the generation hears of the clearing at once, and a node that is no member is none.
+  // Include non-members: unlike the replicas of the generation, they do not learn of the clear immediately.
   const other = cluster.cacheOf(
     draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
   );
@@ -30,10 +33,10 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
 }
 
 const LOOK = { deadlineMs: 40 };
-/** With these, a primary answers clients, and passes nothing on. */
+/** The message types that let a primary respond to clients without replicating anything. */
 const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
 
-/** A primary takes a clearing along that one node has met. That node must go back to the keys that all others use. */
+/** A primary crashes and loses a clear that one node has already seen. That node must return to the generation that the others use. */
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   const { namespace, replication } = world;

@@ -1,4 +1,4 @@
-/** The nodes of a drawn world, in one program. They share its clock, which the program can move for all of them at once. */
+/** Runs the nodes of a model test in one simulated program. They share its clock, which the test can shift for all nodes at once. */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, messageTypeOf } from "../../../../src/index.ts";
 import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -16,46 +16,46 @@ import { aheadOf, type Shift, shifted } from "../harness/skew.ts";
 import { createTestCluster, randomOf, type Start } from "../harness/test-cluster.ts";
 import { BACKING_MS, setupOf, sizesOf, type World } from "./world.ts";
 
-/** After how many milliseconds each copy of a message leaves. No copy does if it is lost. */
+/** Returns the delay in milliseconds of each copy of a message. An empty list drops the message. */
 export type LinkDelays = (from: string, to: string, type: string) => readonly number[];
 
 export interface Cluster {
   readonly network: InMemoryNetwork;
-  /** By how much the clocks of the nodes differ from that of the machine. */
+  /** The offset of all nodes' clocks from the machine's clock. */
   readonly shift: Shift;
-  /** Null while each message leaves at once. */
+  /** Delays, duplicates or drops messages. Null means normal delivery. */
   linkDelays: LinkDelays | null;
-  /** Says which message was sent without end while no time passed. From then on, none arrives. */
+  /** Describes a message loop that ran without time advancing, or null. Once it is set, all messages are dropped. */
   flood: string | null;
   cacheOf(node: string): Cache;
-  /** Gives the disk of a node a problem, or takes that away. */
+  /** Injects a fault into the node's disk. Null clears the fault. */
   spoilDisk(node: string, problem: DiskProblem | null): void;
-  /** Whether every crash would leave this text in the journal of the node. */
+  /** Whether the synced part of the node's write-ahead log contains this text. */
   isSafe(node: string, text: string): boolean;
-  /** As the first node knows them. */
+  /** Returns the current members, according to the first node. */
   members(): readonly string[];
   /**
-   * The node crashes, and comes back with nothing but its journal, if it has one and that is kept. A cramped disk has no room for a
-   * second journal, unless the node refuses to start without that.
+   * Crashes and restarts the node. Only its write-ahead log survives, unless the disk is "lost". A "cramped" disk has no space
+   * for a second log file. If the node cannot start on it, the restart is repeated with a normal disk.
    */
   restart(node: string, disk: "kept" | "cramped" | "lost"): Promise<void>;
-  /** What the node holds only while something is under way. */
+  /** Returns gauges of the resources that the node should hold only while operations are in progress. */
   holdingsOf(node: string): readonly Gauge[];
-  /** Starts a node that is a cluster of its own, and reads the same files. */
+  /** Starts a separate single-node cache that shares the cluster's files. */
   openAlone(): Promise<Cache>;
   stop(): Promise<void>;
 }
 
 export interface ClusterOptions {
   readonly clock: Clock;
-  /** One of so many. */
+  /** Returns a random integer from 0 to `count - 1`. */
   readonly pick: (count: number) => number;
   readonly open: (setup: CacheSetup) => Promise<Cache>;
 }
 
-/** Without latency, nodes that answer each other for ever would keep the run from ending. */
+/** The limit on messages sent at one instant. Without latency, a message loop would otherwise hang the run. */
 const AT_ONCE_MAX = 50_000;
-/** A copy is confirmed late, and withdrawn later still. */
+/** Message delays when `backsLate` is set: a near copy is confirmed late, and invalidated even later. */
 const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   "watch-reply": BACKING_MS,
   invalidate: 2 * BACKING_MS,
@@ -84,7 +84,7 @@ export async function startCluster(world: World, { clock, pick, open }: ClusterO
 
   function connect(transport: Transport): Transport {
     const node = transport.self;
-    // The network has forgotten the former incarnation already, so nobody hears what it says last.
+    // Stop the previous incarnation. The network has already disconnected it, so its shutdown messages are lost.
     if (holdings.has(node)) void running.node(node).stop();
     return {
       ...transport,

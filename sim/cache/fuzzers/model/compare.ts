@@ -1,6 +1,7 @@
 /**
- * Draws a whole cluster, uses it, disturbs it, and compares every answer with a model. Other API operations try one feature each. Here
- * features meet in any combination, and as one program makes all calls, it knows exactly what each of them must return.
+ * The model test: builds a random cluster, runs operations and faults on it, and compares every response with a model. Other
+ * fuzzers test one feature each, while this one combines them. A single program makes all calls, so it knows exactly what each
+ * must return.
  */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, openCache } from "../../../../src/index.ts";
@@ -23,7 +24,7 @@ import { drawNode, eventually, partOf, type Session } from "./session.ts";
 import { drawWorld, type EventName, skewMsOf, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
 
 export const STEPS = 32;
-/** With long values, each step takes much time. */
+/** The number of steps in a world with long values, where each step is expensive. */
 const LONG_STEPS = 15;
 const KINDS = [
   "use",
@@ -42,24 +43,28 @@ const KINDS = [
   "stale",
 ] as const;
 const WAITS_MS = [30, 200, 1300];
-/** After any other event, a follower may hear that everything has changed, in place of what has. */
+/** Events that must not disturb the change feed. After any other event, it may report "everything changed" instead of the keys. */
 const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
-/** A follower has heard of a change by then. */
+/** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 30;
 const LAST_TTL_MS = 100;
-/** How many steps the message of a wrong answer names. */
+/** How many of the last steps a failure message lists. */
 const SHOWN = 12;
 
 export interface Comparison {
   readonly policy: string;
   readonly clock: Clock;
-  /** Decides everything. */
+  /** The seed of all random choices. */
   readonly id: string;
-  /** Default: the cache as it is. */
+  /** Opens each node. Defaults to `openCache`. */
   readonly open?: (setup: CacheSetup) => Promise<Cache>;
 }
 
-/** The machine must not stand still meanwhile. @throws Error if an answer is wrong, or an operation fails */
+/**
+ * Runs one model test. The machine must not pause while it runs.
+ *
+ * @throws Error if a response is wrong, or an operation fails
+ */
 export async function compareWithModel({ policy, clock, id, open = openCache }: Comparison): Promise<void> {
   const draw = createDraw(mixString(0, id));
   const world = drawWorld(policy, draw.at("world"));
@@ -93,7 +98,10 @@ export async function compareWithModel({ policy, clock, id, open = openCache }: 
   }
 }
 
-/** Each transfer takes its time and four thousandths of the time since the last message off a relative time to live, and a record may move often. */
+/**
+ * Returns how early a value may expire. Each transfer shortens a relative TTL by the latency plus 0.4% of the time since the last
+ * message, and a record may be transferred many times.
+ */
 function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
   const { isRelative, latencyMs } = world;
   const transfers = 10;
@@ -105,7 +113,7 @@ function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
   const { world, clock, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
-  // Calls wait for a cluster that starts. A follower would hear only later that everything may have changed.
+  // Check that calls wait for a starting cluster. Subscribe only afterwards, since startup causes a late "everything changed".
   if (!world.isStartGiven) {
     await useKeys(session, draws.at(0));
     await recover(session);
@@ -123,7 +131,7 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
   }
 }
 
-/** Resolves with the keys that have changed. */
+/** Runs one random step, and resolves with the keys that it changed. */
 async function takeStep(session: Session, draw: Draw): Promise<readonly string[]> {
   const kind = draw.uniform("event") < session.world.eventShare ? "disturb" : draw.pick("kind", KINDS);
   if (kind === "use") return useKeys(session, draw);
@@ -140,11 +148,11 @@ async function takeStep(session: Session, draw: Draw): Promise<readonly string[]
   return [];
 }
 
-/** Changes all keys, and then one key more often than a node with small sizes remembers. */
+/** Changes all keys, then changes one key often enough to overflow a small change log. */
 async function changeMuch(session: Session, cache: Cache): Promise<readonly string[]> {
   const { changesTold = 0 } = session.world.sizes;
   const again = () => partOf(session, cache).set("often", 0, LAST_TTL_MS);
-  // Followers hear of the first change at once, and then rest for a moment.
+  // The change feed delivers the first change immediately, and then pauses briefly.
   await again();
   const changed = await setAll(session, cache, LAST_TTL_MS);
   for (let count = 0; count < 2 * changesTold; count++) await again();

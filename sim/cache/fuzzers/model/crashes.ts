@@ -1,4 +1,4 @@
-/** Nodes of a cluster that is compared with a model crash and come back. */
+/** Model-test events in which nodes crash and restart. */
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -8,16 +8,16 @@ import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts
 import { drawNode, eventually, type Session } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
-/** Within this time, a node without a journal stops waiting for nodes that are down. */
+/** Enough time for a node that lost its write-ahead log to stop waiting for nodes that are down. */
 const GIVEN_UP_MS = 2600;
-/** Journals have noted by then which records their nodes have voted for. */
+/** Enough time for nodes to record their votes in the write-ahead log. */
 const NOTED_MS = 1200;
 
 export async function restart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
   if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
-  // A node that starts may meet one that is silent, and must wait for it if it has forgotten something.
+  // Sometimes keep the partition: a node that has lost data must then wait for the unreachable member.
   if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
   else await eventually(session, () => unready(session));
   const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
@@ -29,7 +29,7 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
   return `${node} restarts ${isKept ? "with its journal" : "empty"}`;
 }
 
-/** A node loses its journal while another one is down, whose journal is whole. */
+/** A node loses its write-ahead log while another node, whose log is intact, is down. */
 export async function loseJournal(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (world.replication < 2 || hasPrimary(session) || !mayRestart(session)) return null;
@@ -59,7 +59,7 @@ export async function powerLoss(session: Session): Promise<string | null> {
   return "all lose power";
 }
 
-/** All nodes come back to disks on which they can only go on with their old journals. What they add there must outlast a crash. */
+/** All nodes restart on disks too full to rewrite their logs. Entries that they append to the old logs must survive a crash. */
 export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (!mayRestart(session)) return null;
@@ -74,13 +74,13 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
   return "all lose power, and have room again";
 }
 
-/** All nodes come back to full disks. Reads go on, of whatever was written a while before. */
+/** All nodes restart on full disks. They must still serve reads of values that were written some time before. */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
-  // An election must write.
+  // A `multi-paxos` election has to write to disk.
   if (world.policy === "multi-paxos") return null;
-  // Under `paxos`, a read must write if a replica has only a copy. Nothing here writes generations anew.
+  // Under `paxos`, a read has to write if a replica holds an unvoted copy. This event rewrites all keys, but not the generations.
   const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
   if (world.policy === "paxos" && hasGenerations) return null;
   await recover(session);
@@ -95,8 +95,8 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
 }
 
 /**
- * Two of three restart empty. The third cannot know that its values are the latest, so all are deleted after a while. If it ends
- * too, the others go on without it.
+ * Two of three nodes restart empty. The third cannot know that its values are the latest, so all values are eventually deleted.
+ * If it crashes too, the others proceed without it.
  */
 export async function forget(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, model } = session;
@@ -105,7 +105,7 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   await Promise.all(others.map((node) => cluster.restart(node, "lost")));
-  // The first node may end only where members never change, since nobody else would know the present ones.
+  // The first node may crash only if the membership never changes, since otherwise only it knows the current members.
   const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
   if (isLast) {
     await clock.sleep(ms(draw.pick("after", [0, 30, 500])));

@@ -1,4 +1,4 @@
-/** Calls of several steps run out of time in a cluster that is compared with a model. Each ends by its deadline, whichever step is the last. */
+/** A model-test event in which multi-step calls time out. Each call must end by its deadline, whichever step it has reached. */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown } from "../../workload/api/api-call.ts";
@@ -15,7 +15,7 @@ const TAGS = ["slow"];
 
 type Call = (part: KeyedOperations, key: string, cache: Cache) => Promise<unknown>;
 
-/** The value has a tag, so most calls take one more step. */
+/** The calls to time out. Their value is tagged, which adds a step to most of them. */
 const CALLS: Readonly<Record<string, Call>> = {
   set: (part, key) => part.set(key, 1, KEPT_MS, { tags: TAGS, ...LIMIT }),
   get: (part, key) => part.get(key, LIMIT),

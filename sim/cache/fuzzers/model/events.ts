@@ -1,4 +1,4 @@
-/** What happens to a cluster that is compared with a model, between the calls of its clients. */
+/** The faults and other events that the model test injects between client calls. */
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
@@ -18,10 +18,10 @@ import { drawNode, type Session, TAGS } from "./session.ts";
 import { twoForget } from "./majority-amnesia.ts";
 import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
 
-/** Resolves with what has happened, or with null if that cannot happen now. */
+/** Runs an event, and resolves with its description, or with null if it is not possible in the current state. */
 type Event = (session: Session, draw: Draw) => Promise<string | null>;
 
-/** All machines sleep. Not every monotonic clock counts that time, and relative times to live need one that does. */
+/** Suspends all machines. Some monotonic clocks do not count suspended time, but relative TTLs require one that does. */
 async function sleep(session: Session, draw: Draw): Promise<string> {
   const { world, cluster } = session;
   const sleptMs = draw.pick("for", [700, SLEEP_MS_MAX]);
@@ -31,12 +31,12 @@ async function sleep(session: Session, draw: Draw): Promise<string> {
   return `all sleep for ${sleptMs} ms`;
 }
 
-/** Of all steps together. Nodes keep ended records so much longer. */
+/** The limit on all backward clock steps combined. Nodes keep expired records for this much extra time. */
 const SET_BACK_MS_MAX = 2500;
 
 async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
-  // Under `quorum`, a node that has not looked at its clock between two steps knows only their sum.
+  // Under `quorum`, a node that does not read its clock between two clock steps sees only their sum.
   const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
   if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
   const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);
@@ -86,7 +86,7 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   crampedRestart,
 };
 
-/** Keys change in these. */
+/** The events that write keys. */
 const WRITING: ReadonlySet<EventName> = new Set([
   "move",
   "lose",
@@ -96,7 +96,7 @@ const WRITING: ReadonlySet<EventName> = new Set([
   "crampedRestart",
 ]);
 
-/** Resolves with the event of the world that has happened, or with null if none can. */
+/** Runs a random one of the world's events. Resolves with its name, or with null if none is possible. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {
   for (const name of draw.shuffle("events", session.world.events)) {
     const happened = await EVENT[name](session, draw);
@@ -108,7 +108,7 @@ async function happen(session: Session, draw: Draw): Promise<EventName | null> {
   return null;
 }
 
-/** Lets an event happen. Often a node reads everything just before and just after. */
+/** Runs a random event. Half of the time, one node reads all keys just before and just after it. */
 export async function disturb(session: Session, draw: Draw): Promise<void> {
   const { world, cluster } = session;
   const reader = draw.uniform("reads") < 0.5 ? drawNode(session, draw.at("reader")).self : null;

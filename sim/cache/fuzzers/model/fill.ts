@@ -1,4 +1,4 @@
-/** A client fills a cluster that is compared with a model. Full nodes refuse new keys and nothing else, until room is made. */
+/** A model-test event that fills the cluster. Full nodes must reject new keys, and nothing else, until space is freed. */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -10,20 +10,20 @@ import { recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { TIGHT_BYTES, TIGHT_RECORDS } from "./world.ts";
 
-/** A client fills the cluster in less time than this. */
+/** A TTL that is longer than it takes to fill the cluster. */
 const SHORT_MS = 1500;
-/** A node may store a load before it has heard that room is short. */
+/** How many loaded values a node may store before it learns that the replicas are full. */
 const UNASKED_MAX = 1;
 
-/** Whether the write has certainly not happened. @throws what has another reason than room */
+/** Whether a failed write definitely had no effect. Rethrows errors that are not caused by a full store. */
 function isRefusal({ world }: Session, error: unknown): boolean {
   if (error instanceof StoreFullError) return true;
-  // There a write takes one round trip, in which some replicas may store it.
+  // A `quorum` write takes one round trip, in which some replicas may store the value.
   if (world.policy === "quorum" && error instanceof IndeterminateError) return false;
   throw error;
 }
 
-/** Resolves with whether the key was stored. */
+/** Tries to store a key, and resolves with whether it was stored. */
 type Filler = (session: Session, part: KeyedOperations, key: string, ttlMs: number) => Promise<boolean>;
 
 const FILLERS: readonly Filler[] = [
@@ -39,7 +39,7 @@ const FILLERS: readonly Filler[] = [
   },
 ];
 
-/** Where all members hold the same keys, one client that waits for each answer hardly touches their reserve. */
+/** If all members hold the same keys, one sequential client must use almost none of their reserve capacity. */
 function requireReserve({ world, cluster }: Session, countBefore: number): void {
   if (cluster.members().length > world.replication) return;
   const count = mostRecords({ cluster });
@@ -51,7 +51,7 @@ function mostRecords({ cluster }: Pick<Session, "cluster">): number {
   return Math.max(...cluster.members().map((node) => cluster.cacheOf(node).getStateSnapshot().records.size));
 }
 
-/** Resolves with the keys that were stored, and last with the one that was not. */
+/** Writes new keys until one is rejected. Resolves with all the keys, of which the last is the rejected one. */
 async function fillUp(
   session: Session,
   part: KeyedOperations,
@@ -71,7 +71,7 @@ async function fillUp(
   }
 }
 
-/** One value takes all the bytes. It may be replaced by a smaller one, and not by a larger one. */
+/** Fills the byte limit with one value. Replacing it with a smaller value must succeed, and with a larger one must fail. */
 async function grow(session: Session, part: KeyedOperations): Promise<string> {
   const key = newName(session, "filler");
   const write = (length: number): Promise<void> => part.set(key, "x".repeat(length), LASTING_MS);

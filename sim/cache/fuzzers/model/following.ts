@@ -1,19 +1,19 @@
-/** Programs that follow the changes of a cluster that is compared with a model, through its first node. */
+/** The model test's change feed subscribers, which all subscribe through the first node. */
 import type { Cache } from "../../../../src/index.ts";
 import type { Session } from "./session.ts";
 
 export interface Followers {
-  /** They forget what they have heard. If their node has restarted, they follow the new one. */
+  /** Clears the received notifications, and resubscribes if the node has restarted. */
   begin(): Promise<void>;
-  /** Whether one has heard that every key may have changed. */
+  /** Whether any subscriber was told that every key may have changed. */
   areLost(): boolean;
-  /** One of these keys that one of them still takes for unchanged. */
+  /** Returns one of these keys whose change some subscriber has not been told about. */
   unreported(keys: readonly string[]): string | undefined;
   end(): void;
 }
 
 export function createFollowers({ world, cluster }: Session): Followers {
-  /** What each has heard. Null stands for all keys. */
+  /** The keys reported to each subscriber. Null means "all keys". */
   const heard = Array.from({ length: world.followerCount }, () => new Set<string | null>());
   let followed: Cache | null = null;
   let ends: readonly (() => void)[] = [];

@@ -1,4 +1,4 @@
-/** One member of a cluster that is compared with a model is full. Its keys are written all the same, since the other replicas have room. */
+/** A model-test event that fills one member. Writes to its keys must still succeed, since the other replicas have capacity. */
 import { createPlacement } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -10,14 +10,14 @@ import { TIGHT_RECORDS } from "./world.ts";
 
 const WRITES_WHILE_FULL = 4;
 const CANDIDATES = 12;
-/** Some records may still be on their way to a replica. */
+/** A replica with at most this many records can take another. The margin covers records that are still in flight. */
 const ROOMY_RECORDS = TIGHT_RECORDS - 3;
 
 function recordsAt({ cluster }: Session, node: string): number {
   return cluster.cacheOf(node).getStateSnapshot().records.size;
 }
 
-/** A new key of the node whose other replicas have the most room. Null if they have too little. */
+/** Returns a new key of the full node whose other replicas have the most free capacity, or null if they have too little. */
 function nextKey(session: Session, full: string): string | null {
   const { cluster, world } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });

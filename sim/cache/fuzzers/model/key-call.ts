@@ -1,14 +1,14 @@
-/** An operation on one key of a cluster that is compared with a model, and the steps that several operations share. */
+/** The context of a single-key operation in the model test, and steps that several operations share. */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { Span } from "./model.ts";
 import { type Limit, requireFound, requireSafe, type Session, TAGS, timed, valueText } from "./session.ts";
 
-/** How a key is used while calls may fail. */
+/** Settings for calls during an outage, when they are allowed to fail. */
 export interface Trouble {
   readonly limit: Limit;
-  /** Told that the key may have changed in a way that the model does not know. */
+  /** Marks a key whose value may have changed in a way that the model does not know. */
   readonly doubt: (key: string) => void;
 }
 
@@ -18,7 +18,7 @@ export interface Call {
   readonly cache: Cache;
   readonly part: KeyedOperations;
   readonly key: string;
-  /** What to write, which nobody else does. */
+  /** A unique value for the operation to write. */
   readonly value: string;
   readonly ttlMs: number;
   /** Null if every call must succeed. */
@@ -33,13 +33,13 @@ export function ask<Result>(
   return timed(session, () => call(limit), limit);
 }
 
-/** The answers so far do not say what the key holds. */
+/** Writes a new value to bring the key back to a known state, when earlier responses leave its value uncertain. */
 export function overwrite(call: Call): Promise<boolean> {
   call.trouble?.doubt(call.key);
   return set(call);
 }
 
-/** Resolves with the version of the value. */
+/** Reads and checks the key, and resolves with its version. */
 export async function readVersion(call: Call): Promise<string | null> {
   const { session, cache, part, key } = call;
   const [{ value, version }, span] = await ask(call, (limit) => part.read(key, limit));

@@ -1,4 +1,4 @@
-/** A node that has missed some writes lists the keys of a cluster that is compared with a model, and others are silent in turn. */
+/** A model-test event in which a node that has missed some writes lists the keys, while its peers are unreachable in turn. */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -7,7 +7,7 @@ import { hasPrimary, recover } from "./recovery.ts";
 import { drawNode, newName, partOf, reachable, type Session } from "./session.ts";
 
 const NEW_KEYS = 3;
-/** A page waits so long for a silent node, and for as long as some messages take. */
+/** A page's deadline is `PAGE_MS` plus the latency of `PAGE_MESSAGES` messages. */
 const PAGE_MS = 10;
 const PAGE_MESSAGES = 8;
 
@@ -15,7 +15,7 @@ function silence({ cluster }: Session, node: string | null): void {
   cluster.linkDelays = node === null ? null : (from, to) => (from === node || to === node ? [] : [0]);
 }
 
-/** Resolves with null if too few nodes answered for a page. */
+/** Lists all keys with one key per page. Resolves with null if a page failed because too few nodes responded. */
 async function listInPages(
   session: Session,
   cache: Cache,
@@ -40,7 +40,7 @@ async function listInPages(
   }
 }
 
-/** Nodes still have what they told the listing before, which had none of the new keys. */
+/** Lists twice. The second listing must include new keys, although the nodes have cached their key lists from the first. */
 export async function listAgain(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
   if (world.replication < 3 || hasPrimary(session) || world.room === "tight") return null;

@@ -1,4 +1,4 @@
-/** Loads of single keys in a cluster that is compared with a model. They leave values that become stale, or the word that there is none. */
+/** Single-key loads in the model test. They produce stale values and negative entries. */
 import type { Cache, Loaded } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -8,18 +8,18 @@ import type { Span } from "./model.ts";
 import { eventually, nowMs, requireFound, type Session, valueText } from "./session.ts";
 
 const STALES_MS = [0, 0, 400, 60_000, 60_000];
-/** The next step finds most of these stale. */
+/** TTLs so short that the value is usually stale by the next step. */
 const BRIEF_TTLS_MS = [20, 20, 150];
 const NOTHING_SHARE = 0.25;
 
-/** A load waits neither for replicas that its node suspects, nor for that node to catch up. Both need an earlier fault. */
+/** Whether a load may skip storing its value, because its node suspects a peer or is catching up. Both require an earlier fault. */
 function mayGiveUp({ happened, cutOff }: Session, cache: Cache): boolean {
   if (cutOff === null && happened.size === 0) return false;
   const { nodes, catchUp } = cache.getStateSnapshot();
   return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
 }
 
-/** Checks the answer of a load that has found something in the cache. */
+/** Checks the result of a load that was served from the cache. */
 function requireKept({ session, cache, key }: Call, loaded: Loaded<string>, span: Span): void {
   const { model } = session;
   const what = `a load at ${cache.self}`;
@@ -41,7 +41,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const [wasImpatient, heldBefore] = [mayGiveUp(session, cache), countRecords(session, key)];
   let calls = 0;
   const loader = (): string | undefined => (calls++, value);
-  // A load goes on when its caller has given up.
+  // A load continues after its caller times out, so the key may change later.
   trouble?.doubt(key);
   const [loaded, answered] = await ask(call, (limit) =>
     lookUpOrLoad(draw.int("way", 0, 1), part, key, loader, { ...options, ...limit }),
@@ -59,9 +59,9 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   if (isStale) await eventually(session, () => loading(session, cache.self));
   must(calls === 1, `${what} asked the source ${calls} times`);
   const span = { ...answered, untilMs: nowMs(session) };
-  // Where the old value had not ended for all replicas, either may stay.
+  // If the old value had not expired on all replicas, either value may win.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // A replica that forgets what the load has met cannot order the two.
+  // A replica that has purged the record that the load saw cannot order the load after it, so the store may be skipped.
   const isExcused = wasImpatient || mayGiveUp(session, cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);
@@ -71,7 +71,7 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   return value !== undefined;
 }
 
-/** Most keys have a value, so a load would hardly ever store anything without this. */
+/** Deletes the key, then loads it. Most keys have a value, so loads would otherwise rarely store anything. */
 export async function loadAnew(call: Call): Promise<boolean> {
   const wasThere = await remove(call);
   const hasChanged = await getOrLoad({ ...call, ttlMs: call.draw.pick("brief", BRIEF_TTLS_MS) });

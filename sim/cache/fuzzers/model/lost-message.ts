@@ -1,4 +1,4 @@
-/** One message of an operation is lost in a cluster that is compared with a model. That costs one wait for a retry, and no more. */
+/** A model-test event that drops one message of an operation. The loss may cost at most one retry delay. */
 import type { KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -9,7 +9,7 @@ import { drawNode, eventually, newName, partOf, type Session, timed } from "./se
 import { TIMING } from "./world.ts";
 
 export const OF_OPERATIONS = /^(read|store|policy)(-reply)?$/;
-/** No operation takes more, with those for its namespace. */
+/** The most round trips that an operation needs, including those for its namespace. */
 const ROUND_TRIPS_MAX = 6;
 const SPARE_MS = 3;
 
@@ -25,7 +25,7 @@ export async function loseOne(session: Session, draw: Draw): Promise<string> {
   await recover(session);
   await eventually(session, () => unhealthy(session));
   const key = newName(session, "retried");
-  // The limit has no room for elections.
+  // The time limit does not allow for an election, so make every node find the leader first.
   if (world.policy === "multi-paxos")
     for (const node of cluster.members()) await partOf(session, cluster.cacheOf(node)).read(key);
   const limitMs = TIMING.retryMs + ROUND_TRIPS_MAX * 2 * (world.latencyMs + (world.syncMs ?? 0)) + SPARE_MS;

@@ -1,6 +1,6 @@
 /**
- * Two members of a cluster that is compared with a model lose their memory together. Keys of which they were the majority may be
- * lost. None may get an outdated value back, and all others keep theirs.
+ * A model-test event in which two members lose their memory together. Keys for which they were the majority may be lost. No key
+ * may revert to an older value, and all other keys must keep their values.
  */
 import { ms } from "@phyxius/clock";
 import { type Cache, createPlacement } from "../../../../src/index.ts";
@@ -14,12 +14,12 @@ import { hasPrimary, mayRestart, recover } from "./recovery.ts";
 import { drawNode, eventually, type Limit, partOf, type Session, sparesOf, valueText } from "./session.ts";
 import { STALE_MS, TIMING } from "./world.ts";
 
-/** The first of the two deletes what it cannot know after 30 rounds of repairs. */
+/** After 30 repair rounds, the first of the two nodes deletes the keys that it cannot recover. */
 const DELETED_MS = 30 * TIMING.repairMs;
 const CHANGE_MS = 4 * DELETED_MS;
 const LOOK = { deadlineMs: 40 };
 
-/** Replaces all values, in such a way that one node may not hear of it. */
+/** Overwrites all values while the `missing` node, if any, is unreachable. */
 async function writeWithout(session: Session, draw: Draw, missing: string | null): Promise<void> {
   const { cluster } = session;
   await setAll(session, drawNode(session, draw), Infinity);
@@ -29,9 +29,9 @@ async function writeWithout(session: Session, draw: Draw, missing: string | null
   await setAll(session, cluster.cacheOf(draw.pick("writer", others)), Infinity);
 }
 
-/** The keys of which too few replicas will know the latest value. */
+/** Returns the keys whose latest value may survive on too few replicas. */
 function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly string[]): readonly string[] {
-  // The generations of namespaces and tags have replicas of their own.
+  // The generations of namespaces and tags have their own replicas, so losing one can affect any key.
   if (happened.has("clear") || happened.has("deleteTag")) return world.keys;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
   const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);

@@ -1,4 +1,4 @@
-/** Members of a cluster that is compared with a model come and go. */
+/** Model-test events that change the membership. */
 import { ms } from "@phyxius/clock";
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -12,9 +12,10 @@ import { TIMING } from "./world.ts";
 type Change = Readonly<Partial<Record<"add" | "drain" | "remove", readonly string[]>>>;
 
 /**
- * Clients go on meanwhile, unless a primary could lose what they write, or what a node takes over could fill it.
+ * Changes the membership. Clients keep running meanwhile, unless a primary could lose their writes or a takeover could fill a
+ * node.
  *
- * @param fault happens at some step of the change
+ * @param fault runs at a random step of the change
  */
 async function changeMembers(
   session: Session,
@@ -32,7 +33,7 @@ async function changeMembers(
   await Promise.all([first.changeMembers(change, { deadlineMs: PATIENCE_MS }), meanwhile()]);
 }
 
-/** One node becomes a member, or one leaves, or both. Another one may be cut off meanwhile, or restart. */
+/** Adds a member, drains one, or both. Another member may be partitioned or restarted during the change. */
 export async function move(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
   await recover(session);
@@ -45,7 +46,7 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   async function fault(): Promise<void> {
     const kind = draw.pick("fault", ["none", "none", "cut", "restart"] as const);
     if (kind === "none" || world.replication < 3) return;
-    // A change waits for a node that is drained.
+    // Never choose the drained node, because the change would wait for it.
     const node = draw.pick(
       "victim",
       members.slice(1).filter((member) => !drain.includes(member)),
@@ -61,7 +62,7 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   return `${add[0] ?? "nobody"} joins and ${drain[0] ?? "nobody"} leaves`;
 }
 
-/** Two operators ask different nodes for different changes at once. One may be refused, and what is confirmed is made. */
+/** Requests two different changes on two nodes at once. One may be rejected, but an acknowledged change must take effect. */
 export async function rivals(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
   await recover(session);
@@ -89,7 +90,7 @@ export async function rivals(session: Session, draw: Draw): Promise<string | nul
   return `the members are ${cluster.members().join(", ")}`;
 }
 
-/** A member is lost for good, and removed. A new machine then gets its name, and may become a member later. */
+/** A member fails permanently and is removed. A new machine then takes its name, and may become a member later. */
 export async function lose(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster } = session;
   if (world.replication < 3 || !mayRestart(session)) return null;
@@ -106,7 +107,10 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
   return `${add[0] ?? "nobody"} takes the place of ${node}`;
 }
 
-/** A new member restarts empty, and at first reaches only a node that has missed its arrival. That one's word is not enough. */
+/**
+ * A new member restarts empty, and reaches only a node that does not know it has joined. It must not finish catching up from that
+ * node alone.
+ */
 export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   const [newcomer] = sparesOf(session);

@@ -1,21 +1,21 @@
 /**
- * What a cluster must hold if nobody changes a key while somebody else does: a map of values with their ends. An end is a range,
- * because a write takes time, and relative times to live lose some with each message.
+ * The expected contents of a cluster without concurrent writes to a key: a map of values and their expiry times. Each expiry is a
+ * range, because writes take time and relative TTLs shrink with each message.
  */
 
 export interface Entry {
-  /** Undefined if a loader has found that there is none. */
+  /** Undefined for a negative entry, which records that a loader found no value. */
   readonly value: string | undefined;
   readonly tags: readonly string[];
-  /** For how long after its end loads still return it. */
+  /** How long after its expiry the value is still returned to loads as stale. */
   readonly staleMs: number;
-  /** Until then every read finds it. */
+  /** Every read before this time must find the value. */
   readonly sureUntilMs: number;
-  /** From then on none does. */
+  /** No read from this time on may find the value. */
   readonly goneFromMs: number;
 }
 
-/** From the call of an operation to its end, in time that has really passed. */
+/** The interval from an operation's start to its end, in true elapsed time. */
 export interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -27,24 +27,24 @@ type More = Partial<Pick<Entry, "tags" | "staleMs">>;
 
 export interface Model {
   entryOf(key: string): Entry | undefined;
-  /** What an operation in that time may find. */
+  /** Whether a read during `span` must find the key's value, must not find it, or may do either. */
   presenceOf(key: string, span: Span): Presence;
-  /** The same for a load, which also finds stale values, and that there is no value. */
+  /** Like `presenceOf`, but for a load, which also finds stale values and negative entries. */
   keptOf(key: string, span: Span): Presence;
   write(key: string, value: string | undefined, ttlMs: number, span: Span, more?: More): void;
-  /** An update has replaced the value, and kept everything else. */
+  /** Records an update that changed the value but kept its expiry and tags. */
   replace(key: string, value: string): void;
-  /** A touch has found the value. */
+  /** Records a successful touch. */
   extend(key: string, ttlMs: number, span: Span): void;
   delete(isMeant: (key: string, entry: Entry) => boolean): void;
-  /** Wall clocks were set back. A record that moves to another node may then live so much longer. */
+  /** Records a backward step of the wall clocks. A record that moves to another node may then live `byMs` longer. */
   delay(byMs: number): void;
 }
 
-/** @param earlyMs by how much a value with this time to live may end early */
+/** @param earlyMs returns how early a value with this TTL may expire */
 export function createModel(earlyMs: (ttlMs: number) => number): Model {
   const entries = new Map<string, Entry>();
-  /** @param ttlMs with the time in which the value is stale */
+  /** @param ttlMs the TTL including the stale period */
   const endsOf = (ttlMs: number, staleMs: number, { fromMs, untilMs }: Span) => ({
     sureUntilMs: ttlMs === Infinity ? Infinity : fromMs + ttlMs - staleMs - earlyMs(ttlMs),
     goneFromMs: untilMs + ttlMs - staleMs + ROUNDED_MS,
@@ -88,5 +88,5 @@ function presenceIn(entry: Entry, { fromMs, untilMs }: Span, laterMs: number): P
   return untilMs < entry.sureUntilMs + laterMs - ROUNDED_MS ? "present" : "either";
 }
 
-/** Clocks tell whole milliseconds. */
+/** The tolerance for clocks, which round to whole milliseconds. */
 const ROUNDED_MS = 1;

@@ -1,4 +1,4 @@
-/** Several clients of a cluster that is compared with a model meet at one key, which no other step uses. */
+/** Model-test steps in which several clients work on one key that no other step uses. */
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import type { KeyedOperations } from "../../../../src/index.ts";
@@ -8,13 +8,13 @@ import { unhealthy } from "./quiescence.ts";
 import { hasPrimary } from "./recovery.ts";
 import { drawNode, newName, partOf, type Session } from "./session.ts";
 
-/** Longer than these steps take. */
+/** A TTL that outlasts each of these steps. */
 export const KEPT_MS = 3000;
 const READERS = 8;
-/** Their sums are exact. */
+/** Increments whose sums are exact in floating point. */
 const STEPS = [1, -3, 0.5, -0.25, 1e12];
 
-/** Whatever has happened since its last holder, a lock is free, keeps others out, and has a higher token. */
+/** After any earlier events, the lock must be free, be exclusive, and have a higher fencing token than before. */
 export async function passLock(session: Session, draw: Draw): Promise<void> {
   if (!hasConsensus(session.world.policy)) return;
   const [holder, other] = [drawNode(session, draw), drawNode(session, draw.at("other"))];
@@ -27,7 +27,7 @@ export async function passLock(session: Session, draw: Draw): Promise<void> {
   await lock?.release();
 }
 
-/** Reads overlap, and may share their questions. Those that have time get an answer, though others give up. */
+/** Runs overlapping reads, which may share requests. Reads without a short deadline must succeed even if others time out. */
 async function readTogether(session: Session, draw: Draw, part: KeyedOperations, key: string): Promise<void> {
   const { clock, world } = session;
   if (world.latencyMs === 0) return;
@@ -40,7 +40,7 @@ async function readTogether(session: Session, draw: Draw, part: KeyedOperations,
   await Promise.all(reads);
 }
 
-/** Many calls go through one node at once. All must succeed, one compare-and-set wins, and the node counts each call. */
+/** Runs many concurrent calls on one node. All must succeed and be counted, and exactly one compare-and-set must win. */
 export async function crowd(session: Session, draw: Draw): Promise<void> {
   const { policy } = session.world;
   const cache = drawNode(session, draw);
@@ -74,9 +74,9 @@ export async function crowd(session: Session, draw: Draw): Promise<void> {
   must(counted === made, `${cache.self} counted ${counted}, and had made ${made}`);
 }
 
-/** However a client asks how long a loaded value has left, the time in which it will be stale does not count. */
+/** Every way of reading a loaded value's remaining TTL must exclude its stale period. */
 export async function timeLeft(session: Session, draw: Draw): Promise<void> {
-  // A load is not stored while replicas are taken for gone.
+  // A load does not store its value while replicas are suspected.
   if (unhealthy(session) !== null) return;
   const cache = drawNode(session, draw);
   const [part, key] = [partOf(session, cache), newName(session, "stale")];

@@ -1,4 +1,4 @@
-/** What clients do to single keys of a cluster that is compared with a model. Each operation checks its answer, and tells the model. */
+/** Single-key operations in the model test. Each checks its response, and updates the model. */
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
@@ -9,13 +9,13 @@ import { getOrLoad, loadAnew } from "./loads.ts";
 import { drawNode, newName, partOf, requireFound, type Session, timed, valueText } from "./session.ts";
 import { BACKING_MS, CALLS_PER_KEY, DEFAULT_TTL_MS } from "./world.ts";
 
-/** Resolves with whether the key has another value now, or none any more. */
+/** Runs an operation, and resolves with whether it changed or deleted the key's value. */
 type KeyOperation = (call: Call) => Promise<boolean>;
 
 export const TTLS_MS = [150, 600, 3000, 60_000, Infinity];
 export const LASTING_MS = 60_000;
 const CUT_OFF_MS = 50;
-/** No node has this name. */
+/** A version that never matches, because no node has this name. */
 const NO_VERSION = "1.nobody@1";
 
 async function get(call: Call): Promise<boolean> {
@@ -39,7 +39,7 @@ async function compareAndSet(call: Call): Promise<boolean> {
   const [swap, span] = await ask(call, (limit) => part.compareAndSet(key, expected, value, ttlMs, limit));
   const presence = session.model.presenceOf(key, span);
   const what = `"${key}" was ${presence}, and a compare-and-set at ${cache.self} that expected ${expected}`;
-  // It may have ended since it was read.
+  // The outcome is certain only if the value cannot have expired since the read.
   const isSure = presence === "present" || (presence === "absent" && version === null);
   if (isSure)
     must(swap.isSet === (expected === version), `${what} in place of ${version} said ${swap.isSet}`);
@@ -52,7 +52,7 @@ async function touch(call: Call): Promise<boolean> {
   const { session, cache, part, key, ttlMs } = call;
   const [isFound, span] = await ask(call, (limit) => part.touch(key, ttlMs, limit));
   const { model } = session;
-  // A touch extends a stale value too.
+  // A touch also extends a stale value.
   const presence = model.entryOf(key)?.value === undefined ? "absent" : model.keptOf(key, span);
   if (presence === "either") return overwrite(call);
   // A touch still finds a value whose tag was deleted.
@@ -114,7 +114,7 @@ const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
 };
 const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
 
-/** Replicas confirm a near copy after the read that has made it. */
+/** Waits for the replicas to confirm near copies, which happens after the read that created them. */
 export async function awaitCopies({ clock, world }: Session): Promise<void> {
   await clock.sleep(ms(1 + 4 * world.latencyMs));
 }
@@ -123,14 +123,14 @@ export function newValue(session: Session, key: string): string {
   return newName(session, key).padEnd(session.world.valueLength, ".");
 }
 
-/** Gives the key a new value that lasts. */
+/** Overwrites the key with a new long-lived value. */
 export async function replace(session: Session, cache: Cache, key: string): Promise<void> {
   const value = newValue(session, key);
   const [, span] = await timed(session, () => partOf(session, cache).set(key, value, LASTING_MS));
   session.model.write(key, value, LASTING_MS, span);
 }
 
-/** One operation through any node. Resolves with whether the key has changed. */
+/** Runs one random operation on a random node. Resolves with whether the key changed. */
 export async function useKey(
   session: Session,
   draw: Draw,
@@ -142,9 +142,9 @@ export async function useKey(
   const [value, ttlMs] = [newValue(session, key), draw.pick("ttl", TTLS_MS)];
   const call = { session, draw, cache, part: partOf(session, cache), key, value, ttlMs, trouble };
   session.trail.push(`${name} "${key}" at ${cache.self}`);
-  // A node sees at once what it has written, also if it had a near copy.
+  // Sometimes read before and after the operation: a node must see its own write at once, even if it had a near copy.
   const readsAround = draw.uniform("again") < 0.6;
-  // So does another one, once it has read that from the replicas.
+  // Another node must see the write too, once it has read it from the replicas.
   const other = drawNode(session, draw.at("other"));
   const watching = { ...call, cache: other, part: partOf(session, other) };
   const isWatched = readsAround && session.world.hasNear;
@@ -171,10 +171,10 @@ export async function useKey(
   }
 }
 
-/** Some keys get one operation each or several, at the same time. Resolves with those that have changed. */
+/** Runs one or more operations on each of several keys, with the keys in parallel. Resolves with the keys that changed. */
 export async function useKeys(session: Session, draw: Draw): Promise<readonly string[]> {
   const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 3, 8]));
-  // Near copies need time between two calls.
+  // Near copies may be briefly stale, so with them each key gets only one call per step.
   const times = session.world.hasNear ? 1 : draw.pick("times", [1, CALLS_PER_KEY]);
   const changed = await Promise.all(
     keys.map(async (key) => {
@@ -188,10 +188,10 @@ export async function useKeys(session: Session, draw: Draw): Promise<readonly st
   return keys.filter((_key, place) => changed[place]);
 }
 
-/** A node that reaches nobody may fail, and must not make up an answer from what it holds. */
+/** Reads a key on the partitioned node. The read may fail, but must not return outdated local data. */
 export async function getCutOff(session: Session, draw: Draw): Promise<void> {
   const { world, cluster, cutOff } = session;
-  // A primary does not know that it has a successor.
+  // A partitioned primary does not know that it has been replaced, so it may serve outdated values.
   if (cutOff === null || world.policy === "async-primary") return;
   const [cache, key] = [cluster.cacheOf(cutOff), draw.pick("key", world.keys)];
   const trouble = { limit: { deadlineMs: CUT_OFF_MS }, doubt() {} };

@@ -1,6 +1,6 @@
 /**
- * For a moment anything may go wrong in a cluster that is compared with a model, while clients with little time use it. Calls may
- * fail then. Each must end in time, and a write must not have happened unless its error says that it may have.
+ * A model-test event that injects brief faults while clients make calls with short deadlines. Calls may fail, but each must meet
+ * its deadline, and a failed write may take effect only if its error is indeterminate.
  */
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";
@@ -17,14 +17,14 @@ import { hasPrimary, mayRestart, recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
-/** All are shorter than the time between two pings, so that nobody is taken for gone. */
+/** Outage durations. All are shorter than the ping interval, so that no node becomes suspected. */
 const LASTS_MS = [15, 50, 150, 150];
 const DEADLINES_MS = [3, 10, 30, 70, 70, 400];
-/** Calls and the trouble begin within this time. */
+/** Calls and faults start at random times within this window. */
 const SPREAD_MS = 20;
 const DELAY_MS_MAX = 30;
 
-/** Begins, and says what goes wrong. Null if that cannot. */
+/** Injects a fault, and resolves with its description, or with null if the fault is not possible in this world. */
 type Outage = (session: Session, draw: Draw) => Promise<string | null>;
 
 async function badLinks(session: Session, draw: Draw): Promise<string> {
@@ -48,7 +48,7 @@ async function badLinks(session: Session, draw: Draw): Promise<string> {
   return `${percent} % of ${name} are ${fate}`;
 }
 
-/** The network is slow and then silent, so a call of several steps fails in the middle. */
+/** Delays some messages and then drops all others, so that a multi-step call fails halfway. */
 async function fading(session: Session, draw: Draw): Promise<string> {
   const [count, lateMs] = [draw.int("messages", 0, 40), draw.int("late", 2, 8)];
   let sent = 0;
@@ -77,7 +77,7 @@ async function crash(session: Session, draw: Draw): Promise<string | null> {
   return `${nodes.join(", ") || "nobody"} crashed`;
 }
 
-/** One or two of these follow each other. */
+/** An outage consists of one or two of these faults in sequence. */
 const OUTAGES: readonly Outage[] = [badLinks, badLinks, fading, fading, badDisks, badDisks, crash];
 
 async function goWrong(session: Session, draw: Draw): Promise<void> {
@@ -95,7 +95,7 @@ async function goWrong(session: Session, draw: Draw): Promise<void> {
   for (const node of world.nodes) cluster.spoilDisk(node, null);
 }
 
-/** Waits for the moment of a call, and draws its deadline. */
+/** Waits for a call's random start time, and draws its deadline. */
 async function troubleOf({ clock }: Session, draw: Draw, doubted: Set<string>): Promise<Trouble> {
   await clock.sleep(ms(draw.int("after", 0, SPREAD_MS)));
   return { limit: { deadlineMs: draw.pick("deadline", DEADLINES_MS) }, doubt: (key) => doubted.add(key) };
@@ -117,18 +117,18 @@ async function useAll(session: Session, draw: Draw, doubted: Set<string>): Promi
   else await setAll(session, cache, draw.pick("ttl", TTLS_MS), trouble).catch(failKnown);
 }
 
-/** Each increment adds to a digit of its own, so the sum tells how often each one has counted. */
+/** Each increment adds to a different decimal digit, so the sum shows how often each one was applied. */
 const INCREMENTS = 12;
 const amountOf = (place: number): number => Number(`1e${place}`);
 const digitOf = (sum: number, place: number): number => Math.floor(sum / amountOf(place)) % 10;
 
-/** Resolves with what checks the sum when the trouble is over. */
+/** Runs concurrent increments, and resolves with a function that checks their sum after the outage. */
 async function countTogether(session: Session, draw: Draw): Promise<() => Promise<void>> {
   const key = newName(session, "counter");
   const increments = Array.from({ length: INCREMENTS }, async (_, place) => {
     const own = draw.at(place);
     const { limit } = await troubleOf(session, own, new Set());
-    // Most go through the same node, where they wait for each other.
+    // Send most increments through the same node, where they queue behind each other.
     const part = partOf(session, drawNode(session, own.uniform("same") < 0.7 ? draw : own));
     const end = await endOf(
       timed(session, () => part.increment(key, amountOf(place), LASTING_MS, limit), limit),

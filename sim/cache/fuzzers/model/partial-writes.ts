@@ -1,4 +1,4 @@
-/** Writes reach only some replicas in a cluster that is compared with a model. Clients must agree on whether they have happened. */
+/** A model-test event in which writes reach only some replicas. Clients must agree on whether each write happened. */
 import { hasConsensus } from "./consensus.ts";
 import { IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -9,7 +9,7 @@ import { awaitCopies } from "./operations.ts";
 import { recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, reachable, type Session } from "./session.ts";
 
-/** Each says whether the key has a value. */
+/** Calls that each reveal whether the key has a value. */
 const LOOKS: Readonly<Record<string, (part: KeyedOperations, key: string) => Promise<boolean>>> = {
   read: async (part, key) => (await part.read(key)).value !== undefined,
   remainingMs: async (part, key) => (await part.remainingMs(key)) !== undefined,
@@ -19,14 +19,14 @@ const LOOKERS = 3;
 const HALF_WRITES = 4;
 const HALF_MS = 25;
 
-/** A write reaches some replicas, and may fail. Resolves with its error, or null. */
+/** Runs a write that reaches only some replicas. Resolves with its error, or null. */
 async function writeHalf(session: Session, draw: Draw, key: string, isDeleted: boolean): Promise<unknown> {
   const { world, cluster, trail } = session;
   const writer = drawNode(session, draw);
   const part = partOf(session, writer);
   if (isDeleted) await partOf(session, drawNode(session, draw.at("first"))).set(key, "old", KEPT_MS);
   await awaitCopies(session);
-  // Under `paxos`, questions look like writes from outside.
+  // Under `paxos`, prepare requests have the same message type as writes, so let more messages through.
   let left = draw.int("messages", 0, hasConsensus(world.policy) ? 2 * world.replication : 1);
   cluster.linkDelays = (from, _to, type) => {
     const isWrite = from === writer.self && (type === "store" || type === "policy");
@@ -41,7 +41,7 @@ async function writeHalf(session: Session, draw: Draw, key: string, isDeleted: b
   return error;
 }
 
-/** Clients look at the key, each without one node. Once one has seen the write, all that follow must. */
+/** Clients read the key, each time with one node unreachable. Once one has seen the write, all later clients must see it. */
 async function lookAtHalf(session: Session, draw: Draw): Promise<void> {
   const { cluster, trail } = session;
   const [key, isDeleted] = [newName(session, "half"), draw.uniform("deletes") < 0.6];
@@ -74,7 +74,7 @@ export async function halfWrites(session: Session, draw: Draw): Promise<string |
   const { world } = session;
   if (world.replication < 3 || !["abd", "paxos", "multi-paxos"].includes(world.policy)) return null;
   await recover(session);
-  // Where room is tight, what has not ended yet must leave some.
+  // With tight capacity, write only one key, so that unexpired keys do not fill the store.
   for (let count = world.room === "tight" ? 1 : HALF_WRITES; count > 0; count--)
     await lookAtHalf(session, draw.at(count));
   await eventually(session, () => disagreeing(session));

@@ -1,4 +1,4 @@
-/** What must become true of a cluster that is left alone. Each function returns what is not true yet, or null. */
+/** Conditions that an idle cluster must eventually meet. Each function describes an unmet condition, or returns null. */
 import { type CacheRecord, createPlacement, formatVersion } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { nowMs, reachable, type Session, sparesOf, valueText } from "./session.ts";
@@ -8,19 +8,19 @@ function firstProblem(names: readonly string[], problemOf: (name: string) => str
   return names.map(problemOf).find((problem) => problem !== null) ?? null;
 }
 
-/** Without those that tell the generations of namespaces and tags, which stay. */
+/** Returns the node's records, except the generations of namespaces and tags, which never expire. */
 function recordsOf({ cluster }: Session, node: string): readonly CacheRecord[] {
   const { records } = cluster.cacheOf(node).getStateSnapshot();
   return [...records.values()].filter(({ key }) => namedKeyOf(key) !== null);
 }
 
-/** How many records of the key all nodes hold together. */
+/** Counts the key's records across all nodes. */
 export function countRecords(session: Session, key: string): number {
   const records = session.world.nodes.flatMap((node) => recordsOf(session, node));
   return records.filter((record) => namedKeyOf(record.key)?.key === key).length;
 }
 
-/** Members take each other for healthy. */
+/** Reports a member that does not consider another member healthy. */
 export function unhealthy({ cluster }: Session): string | null {
   const members = cluster.members();
   return firstProblem(members, (node) => {
@@ -30,7 +30,7 @@ export function unhealthy({ cluster }: Session): string | null {
   });
 }
 
-/** Members have caught up, and do not change. */
+/** Reports a member that is still catching up, or is in the middle of a membership change. */
 export function unready({ cluster }: Session): string | null {
   return firstProblem(cluster.members(), (node) => {
     const { catchUp, membership } = cluster.cacheOf(node).getStateSnapshot();
@@ -38,7 +38,10 @@ export function unready({ cluster }: Session): string | null {
   });
 }
 
-/** Other nodes know that they are no members. If one joined before, it would count as one more that has lost its memory. */
+/**
+ * Reports a spare node that has not yet learned that it is not a member. If it joined now, it would count as a member that lost
+ * its memory.
+ */
 export function unsettled(session: Session): string | null {
   return firstProblem(sparesOf(session), (node) => {
     const { isDone } = session.cluster.cacheOf(node).getStateSnapshot().catchUp;
@@ -46,7 +49,7 @@ export function unsettled(session: Session): string | null {
   });
 }
 
-/** The others take the node that is cut off for gone. Clients also use those that are no members. */
+/** Reports a node that does not yet suspect the partitioned node. Non-members are included, since clients use them too. */
 export function unsuspected({ world, cluster, cutOff }: Session): string | null {
   return firstProblem(cutOff === null ? [] : world.nodes.filter((node) => node !== cutOff), (node) => {
     const { nodes } = cluster.cacheOf(node).getStateSnapshot();
@@ -54,7 +57,7 @@ export function unsuspected({ world, cluster, cutOff }: Session): string | null 
   });
 }
 
-/** The replicas of each key that reach each other hold the same record. A write that was half made can then do nothing more. */
+/** Reports a key whose reachable replicas hold different records. Once they agree, a partial write can have no further effect. */
 export function disagreeing(session: Session): string | null {
   const { world, cluster } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
@@ -71,7 +74,7 @@ export function disagreeing(session: Session): string | null {
   });
 }
 
-/** Members with tight room have some left. */
+/** Reports a member that is more than three quarters full, in a world with tight capacity. */
 export function crowded({ cluster }: Session): string | null {
   return firstProblem(cluster.members(), (node) => {
     const { size } = cluster.cacheOf(node).getStateSnapshot().records;
@@ -79,7 +82,7 @@ export function crowded({ cluster }: Session): string | null {
   });
 }
 
-/** No node holds anything that is under way. */
+/** Reports a node that still holds resources for operations in progress. */
 export function busy({ world, cluster }: Session): string | null {
   return firstProblem(world.nodes, (node) => {
     const over = cluster.holdingsOf(node).find(({ level, max }) => level > max);
@@ -87,13 +90,13 @@ export function busy({ world, cluster }: Session): string | null {
   });
 }
 
-/** The loads of a node are over, also those that nobody waits for. */
+/** Reports whether the node is still running a load, including one whose callers have given up. */
 export function loading({ cluster }: Session, node: string): string | null {
   const loads = cluster.holdingsOf(node).find(({ name }) => name === "keys that are being loaded");
   return loads?.level === 0 ? null : `${node} still loads`;
 }
 
-/** Each replica holds each value, though nobody reads it. */
+/** Reports a replica that lacks a value. Background repair must copy every value without the help of reads. */
 export function unrepaired(session: Session): string | null {
   const { world, cluster, model } = session;
   const members = cluster.members();
@@ -111,10 +114,11 @@ export function unrepaired(session: Session): string | null {
   });
 }
 
-/** Once all values have ended, no node holds a record. */
+/** Reports a record that remains after all values have expired. */
 export function leftOver(session: Session): string | null {
   const { world, happened } = session;
-  // What was cleared stays for as long as it would have lived, and what leaves enough room for all of the grace.
+  // Cleared values stay until their original expiry. With tight capacity, records stay for the long grace period while space
+  // lasts.
   if (happened.has("clear") || world.room === "tight") return null;
   return firstProblem(world.nodes, (node) => {
     const [record] = recordsOf(session, node);
@@ -123,10 +127,10 @@ export function leftOver(session: Session): string | null {
   });
 }
 
-/** Why a message is refused that no node should have sent. */
+/** The frame rejection reasons that mean a node sent a malformed message. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
-/** This must be true at any time. */
+/** Reports a node that has rejected a malformed message. Unlike the other conditions, this one must hold at all times. */
 export function unread({ world, cluster }: Session): string | null {
   return firstProblem(world.nodes, (node) => {
     const { rejectedFrames } = cluster.cacheOf(node).getStats();

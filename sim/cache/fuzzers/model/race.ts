@@ -1,4 +1,4 @@
-/** Callers load one new key from a slow source, while others write and delete it, each at a moment and through a node of its own. */
+/** A model-test step in which callers load one key from a slow source while others write and delete it, at random times and nodes. */
 import { ms } from "@phyxius/clock";
 import { AbortedError, type Cache, type LoadOptions, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -9,25 +9,25 @@ import type { Span } from "./model.ts";
 import { drawNode, eventually, newName, nowMs, partOf, type Session, timed } from "./session.ts";
 import { skewMsOf } from "./world.ts";
 
-/** A call of the loader, a write, or a call that returned a value. */
+/** One event of the race: a loader call, a write, or a call that returned a value. */
 export interface Act extends Span {
   readonly node: string;
-  /** Undefined for a deletion, and for a read that found nothing. */
+  /** Undefined for a deletion, and for a read that missed. */
   readonly value: string | undefined;
-  /** Of a loaded value that no deletion of the tag concerns. */
+  /** True for a loaded value without the tag, which tag deletions do not affect. */
   readonly isUntagged?: boolean;
-  /** Of a deletion that concerns only values with the tag. */
+  /** True for a tag deletion, which affects only tagged values. */
   readonly isOfTag?: boolean;
 }
 
 export interface Race {
   readonly ttlMs: number;
-  /** By how much a value may end early because clocks differ. */
+  /** How early a value may expire because of clock skew. */
   readonly earlyMs?: number;
-  /** Whether nodes wait for the loads of others, and find their values afterwards. */
+  /** Whether only one node may run the loader, because the others wait for its load and then find the value. */
   readonly isOnce: boolean;
   readonly hasNear: boolean;
-  /** Otherwise a load may not be stored, since it does not wait for replicas that are taken for gone. */
+  /** Whether no node is suspected. If false, a load may skip storing its value. */
   readonly isHealthy: boolean;
   readonly loads: Act[];
   readonly writes: Act[];
@@ -50,14 +50,14 @@ const KINDS = [
 const TAG = "race";
 const SPREAD_MS = 90;
 const HURRY_MS = 25;
-/** Longer than all loads together. */
+/** A value for `waitForOthersMs` that is longer than all loads combined. */
 const WAIT_MS = 450;
-/** Where room is short, replicas would forget a deletion within this time if they did not wait for the load. */
+/** A load long enough that, under memory pressure, replicas would purge a tombstone unless they waited for the load. */
 const LONG_LOAD_MS = 500;
-/** The time of a value may begin so long before its loader is called. */
+/** A loaded value's TTL may start this long before its loader is called. */
 const BEFORE_LOADER_MS = 15;
 
-/** Returns what is wrong, or null. */
+/** Checks a recorded race for outdated values and redundant loads. Returns a failure description, or null. */
 export function judgeRace({
   ttlMs,
   earlyMs = 0,
@@ -77,7 +77,7 @@ export function judgeRace({
     if (loaded !== undefined && answer.fromMs > loaded.fromMs + ttlMs + 1) {
       return `${what} to a call that began ${answer.fromMs - loaded.fromMs} ms after its load, with ${ttlMs} ms to live`;
     }
-    // A loader reads its source when it is called.
+    // A loaded value dates from the start of its loader, which is when the source is read.
     const madeMs = loaded?.fromMs ?? source.untilMs;
     const later = writes.find(({ node, fromMs, untilMs, isOfTag }) => {
       if (isOfTag === true && source.isUntagged === true) return false;
@@ -93,7 +93,8 @@ export function judgeRace({
       return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - earlyMs - BEFORE_LOADER_MS;
     });
     if (first === undefined) continue;
-    // What another load has stored meanwhile may have replaced a deletion, even if it has ended already.
+    // Another load that finished in between justifies a new load: its value may have replaced a tombstone, even if it has
+    // expired.
     const isNewer = loads.some((other) => {
       return (
         other !== first && other.untilMs >= first.fromMs - BEFORE_LOADER_MS && other.untilMs <= second.fromMs
@@ -193,6 +194,6 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     problem === null,
     `${problem}; loads take ${loadMs} ms, values live for ${ttlMs} ms${waits ? ", and nodes wait for each other" : ""}`,
   );
-  // A load goes on when its callers have given up, and would store its value amid the next step.
+  // Wait for abandoned loads, which would otherwise store their values during the next step.
   for (const node of world.nodes) await eventually(session, () => loading(session, node));
 }

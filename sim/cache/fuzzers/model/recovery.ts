@@ -1,16 +1,16 @@
-/** How faults of a cluster that is compared with a model begin and end, so that every call between them must succeed. */
+/** Starts and ends faults in the model test, and waits until the cluster can serve every call again. */
 import { ms } from "@phyxius/clock";
 import { crowded, disagreeing, unhealthy, unready, unsuspected } from "./quiescence.ts";
 import { eventually, type Session } from "./session.ts";
 import { TIMING } from "./world.ts";
 
-/** Its primary confirms a write alone, and may take it along. */
+/** Whether the policy has a primary that acknowledges writes alone, and can therefore lose them in a crash. */
 export const hasPrimary = ({ world }: Session): boolean => world.policy === "async-primary";
 
-/** A node that starts knows nothing of a step back of the clocks, and refuses the timestamps that are ahead since. */
+/** Restarts are ruled out after a backward clock step: a new node would reject the existing timestamps as being in the future. */
 export const mayRestart = ({ happened }: Session): boolean => !happened.has("setBack");
 
-/** Ends a partition, and waits until all members can vote, and know who leads. */
+/** Heals any partition, and waits until all members can vote and agree on the primaries. */
 export async function recover(session: Session): Promise<void> {
   const { world, cluster } = session;
   if (hasPrimary(session)) await eventually(session, () => disagreeing(session));
@@ -18,17 +18,17 @@ export async function recover(session: Session): Promise<void> {
   session.cutOff = null;
   await eventually(session, () => unready(session));
   if (hasPrimary(session)) await eventually(session, () => unhealthy(session) ?? disagreeing(session));
-  // A journal brings back records that were forgotten since it was written anew.
+  // A restart restores records that were purged since the last log rewrite, so wait for them to be purged again.
   if (world.room === "tight") await eventually(session, () => crowded(session));
 }
 
-/** The same after a restart. A write that is sent to the former incarnation of a primary fails, so all must have heard of the new one. */
+/** Like `recover`, but first waits for all nodes to learn of a restart. A write sent to a primary's old incarnation would fail. */
 export async function recoverFromCrash(session: Session): Promise<void> {
   if (hasPrimary(session)) await session.clock.sleep(ms(TIMING.healthMs + 1));
   await recover(session);
 }
 
-/** Resolves when all keys can be used without the node. */
+/** Partitions the node, and resolves once all keys are available without it. */
 export async function cutOff(session: Session, node: string): Promise<void> {
   const { world, cluster } = session;
   cluster.network.cut(

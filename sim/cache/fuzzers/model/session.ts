@@ -1,4 +1,4 @@
-/** What all steps know of a cluster that is compared with a model. */
+/** The state that all steps of a model test share. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
@@ -12,41 +12,41 @@ export interface Session {
   readonly world: World;
   readonly cluster: Cluster;
   readonly model: Model;
-  /** That of the machine. */
+  /** The machine's clock, without the shifts applied to the nodes' clocks. */
   readonly clock: Clock;
-  /** Programs keep the object of a namespace, and it remembers what it has heard. */
+  /** Each node's `Namespace` object. It is reused, as in a real application, because it caches the namespace's generation. */
   readonly namespaces: Map<Cache, KeyedOperations>;
-  /** The kinds of events that have happened. */
+  /** The kinds of events that have happened so far. */
   readonly happened: Set<EventName>;
-  /** By key and version, the value that was read. A version identifies a write. */
+  /** The value read for each key and version, to check that a version identifies a single write. */
   readonly versions: Map<string, unknown>;
-  /** The node that reaches no other. */
+  /** The node that is currently partitioned from all others, if any. */
   cutOff: string | null;
   sleptMs: number;
   setBackMs: number;
-  /** Numbers values and keys that nobody has used before. */
+  /** A counter for generating unique keys and values. */
   lastNumber: number;
-  /** That of the last holder of the lock. */
+  /** The fencing token of the lock's last holder. */
   lastToken: number;
-  /** What was done last, to say what led to a wrong answer. */
+  /** The steps so far, for the failure message. */
   readonly trail: string[];
 }
 
 export const TAGS = ["x", "y"];
 const LOOK_MS = 50;
-/** Nodes have got over anything by then. */
+/** The time within which the cluster must recover from any fault. */
 export const PATIENCE_MS = 8000;
 
 export function nowMs({ clock, sleptMs }: Session): number {
   return clock.now().monoMs + sleptMs;
 }
 
-/** The options of a call: none, or its deadline. */
+/** Call options that contain at most a deadline. */
 export interface Limit {
   readonly deadlineMs?: number;
 }
 
-/** However the call ends, it must do so within its limit. */
+/** Runs a call, and returns its result and time span. Whether it succeeds or fails, the call must meet its deadline. */
 export async function timed<Result>(
   session: Session,
   call: () => Promise<Result>,
@@ -60,7 +60,7 @@ export async function timed<Result>(
   return [result, { fromMs, untilMs: nowMs(session) }];
 }
 
-/** A key or a value that nobody else has. */
+/** Returns a unique key or value. */
 export function newName(session: Session, name: string): string {
   return `${++session.lastNumber} ${name}`;
 }
@@ -69,19 +69,19 @@ export function reachable({ cluster, cutOff }: Session): readonly string[] {
   return cluster.members().filter((node) => node !== cutOff);
 }
 
-/** The nodes that are no members. */
+/** Returns the nodes that are not members. */
 export function sparesOf({ world, cluster }: Session): readonly string[] {
   return world.nodes.filter((node) => !cluster.members().includes(node));
 }
 
-/** A member that reaches the others. */
+/** Draws a member that is not partitioned. */
 export function drawNode(session: Session, draw: Draw): Cache {
   const [nodes, { favourite }] = [reachable(session), session.world];
   const isFavoured = favourite !== null && nodes.includes(favourite) && draw.uniform("favoured") < 0.8;
   return session.cluster.cacheOf(isFavoured ? favourite : draw.pick("node", nodes));
 }
 
-/** Where the keys are. */
+/** Returns the node's view of the keys under test: the world's namespace, or the cache itself. */
 export function partOf({ world: { namespace }, namespaces }: Session, cache: Cache): KeyedOperations {
   if (namespace === undefined) return cache;
   const part = namespaces.get(cache) ?? cache.namespace(namespace);
@@ -89,7 +89,7 @@ export function partOf({ world: { namespace }, namespaces }: Session, cache: Cac
   return part;
 }
 
-/** @param problemNow says what is not yet as it must be in the end, or null */
+/** Polls until `problemNow` returns null. Throws its last description after `PATIENCE_MS`. */
 export async function eventually({ clock }: Session, problemNow: () => string | null): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
     const problem = problemNow();
@@ -99,12 +99,12 @@ export async function eventually({ clock }: Session, problemNow: () => string | 
   }
 }
 
-/** Values begin with what tells them apart. */
+/** Formats a value for a failure message, without its padding. */
 export function valueText(value: unknown): string {
   return typeof value === "string" ? `"${value.replace(/\.+$/, "")}"` : "nothing";
 }
 
-/** Checks that no power loss could take away a write that was just confirmed. */
+/** Checks that an acknowledged write is synced to enough write-ahead logs to survive a power loss. */
 export function requireSafe({ world, cluster }: Session, value: string): void {
   if (world.syncMs === null) return;
   const count = world.nodes.filter((node) => cluster.isSafe(node, JSON.stringify(value))).length;
@@ -112,7 +112,7 @@ export function requireSafe({ world, cluster }: Session, value: string): void {
   must(count >= needed, `${valueText(value)} was confirmed, and was safe in ${count} journals`);
 }
 
-/** Checks what an operation has found of a key. */
+/** Checks the value that an operation found against the model. */
 export function requireFound({ model }: Session, key: string, found: unknown, span: Span, by: string): void {
   const presence = model.presenceOf(key, span);
   const expected = presence === "absent" ? undefined : model.entryOf(key)?.value;

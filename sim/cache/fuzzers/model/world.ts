@@ -1,4 +1,4 @@
-/** What is drawn for a cluster that is compared with a model: its options, and what may happen to it. */
+/** The random configuration of a model test: the cluster's options, and the events that may happen to it. */
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { SMALL_SIZES } from "../../adapter/cache-settings.ts";
@@ -34,7 +34,7 @@ export const EVENTS = [
   "crampedRestart",
 ] as const;
 export type EventName = (typeof EVENTS)[number];
-/** These need a node that is no member. */
+/** The events that need a spare, non-member node. */
 const WITH_SPARE: ReadonlySet<EventName> = new Set([
   "move",
   "lose",
@@ -54,14 +54,14 @@ const WITH_JOURNAL: ReadonlySet<EventName> = new Set([
   "crampedRestart",
 ]);
 
-/** The first node follows changes, and stays a member. */
+/** The node names. The first node hosts the change feed subscribers, and always remains a member. */
 export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
 
 export const DEFAULT_TTL_MS = 900;
 export const BACKING_MS = 25;
 const SKEW_MS = 10;
 export const STALE_MS = 120;
-/** With small sizes, replicas forget a node with near copies that is silent for so long. */
+/** With small sizes, replicas stop tracking a node's near copies after it has been silent for this long. */
 export const SILENCE_MS = 300;
 export const TIMING = {
   retryMs: 20,
@@ -72,45 +72,45 @@ export const TIMING = {
   repairMs: 200,
 };
 export const SLEEP_MS_MAX = 2 * TIMING.graceMs;
-/** Nobody waits so long. Whatever nodes forget, they forget because room is short. */
+/** A grace period longer than any test, so that tombstones are purged only because of memory pressure. */
 const LONG_GRACE_MS = 100_000;
 const ALWAYS_SHORT_PERCENT = 400;
-/** Nodes forget ended records when half of this is used, so only a client that fills them meets the limit. */
+/** The record limit with tight capacity. Nodes purge tombstones when half full, so only the fill events reach the limit. */
 export const TIGHT_RECORDS = 32;
 export const TIGHT_BYTES = 4000;
-/** Three values of this length are more than one message holds. */
+/** Three values of this length do not fit in one message. */
 const LONG_VALUE = 250_000;
-/** A step makes at most so many calls for one key. */
+/** The most calls that one step makes on a key. */
 export const CALLS_PER_KEY = 3;
-/** A call may delete a value and load it anew. If a node remembered fewer changes, followers could be told that they have missed some. */
+/** One call can delete and reload a value, which is two changes. With a smaller change log, subscribers could miss changes. */
 const CHANGES_PER_KEY = 2 * CALLS_PER_KEY;
 
-/** With `short`, nodes always find that room is short. With `tight`, a client can fill them. */
+/** The nodes' capacity. With `short`, they always act as if under memory pressure. With `tight`, a client can really fill them. */
 export type Room = "ample" | "short" | "tight";
 
 export interface World {
   readonly policy: string;
-  /** The first of them are the members. */
+  /** The node names. The first `memberCount` of them are the initial members. */
   readonly nodes: readonly string[];
-  /** The number of the first incarnation of each. */
+  /** The initial incarnation number of each node. */
   readonly incarnations: readonly number[];
   readonly memberCount: number;
   readonly replication: number;
   readonly latencyMs: number;
-  /** How long a sync of a journal takes. Null without journals. */
+  /** How long a sync of the write-ahead log takes, or null if the nodes have no logs. */
   readonly syncMs: number | null;
   readonly isRelative: boolean;
-  /** By how much the wall clock of each node is ahead. */
+  /** How far each node's wall clock is ahead. */
   readonly aheadsMs: readonly number[];
   readonly isHedged: boolean;
   readonly hasNear: boolean;
-  /** Nodes then find out by themselves that a near copy is outdated. */
+  /** Whether invalidation messages are dropped, so that nodes must detect outdated near copies themselves. */
   readonly losesInvalidations: boolean;
-  /** Replicas confirm near copies late, so that something can come in between. */
+  /** Whether replicas confirm near copies late, so that a write can race with the confirmation. */
   readonly backsLate: boolean;
-  /** Whether nodes are told that they are new, or have forgotten something. Otherwise they find that out. */
+  /** Whether nodes are told that they are new or rejoining. If false, they must find that out from their peers. */
   readonly isStartGiven: boolean;
-  /** The node that clients use most, so that what it remembers of a key meets the next call. */
+  /** The node that gets most calls, so that its cached state about a key affects the next call. */
   readonly favourite: string | null;
   readonly followerCount: number;
   readonly room: Room;
@@ -118,9 +118,9 @@ export interface World {
   readonly keys: readonly string[];
   readonly namespace: string | undefined;
   readonly valueLength: number;
-  /** Most are left out, so that one does not hide what another does. */
+  /** The events enabled in this world. Most are disabled, so that one event does not mask another's effects. */
   readonly events: readonly EventName[];
-  /** Which share of the steps are events. */
+  /** The fraction of steps that are events. */
   readonly eventShare: number;
 }
 
@@ -130,20 +130,20 @@ export function drawWorld(policy: string, draw: Draw): World {
   const isLong = isSo("long", 0.07);
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
   const hasJournal = !isLong && isSo("journal", 0.4);
-  // A long value that is lost on its way is waited for, and nothing is forgotten meanwhile.
+  // With long values, capacity is ample: a node waits for a long value that was lost in transit, and purges nothing meanwhile.
   const room = isLong ? "ample" : draw.pick<Room>("room", ["ample", "ample", "short", "short", "tight"]);
   const share = draw.pick("events", [0.25, 0.5]);
   const events = EVENTS.filter((name) => {
-    // With a spare, a single member is hardly ever alone.
+    // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
     if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
     if (name === "fill" || name === "oneFull") return room === "tight";
-    // What was cleared takes up room for as long as it would have lived.
+    // Cleared values occupy space until their original expiry, so worlds with tight capacity have no clears.
     if (name === "loseClearing" && policy !== "async-primary") return false;
     if (CLEARING.has(name) && room === "tight") return false;
     if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
-  // Names decide which nodes own keys, and the generation of the namespace.
+  // Vary the names, because they determine which nodes replicate the keys and the namespace's generation.
   const firstKey = draw.int("first key", 10, 90);
   const hasSpare = events.some((name) => WITH_SPARE.has(name));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));
@@ -197,7 +197,7 @@ export function sizesOf({ sizes, room }: World): World["sizes"] {
   return room === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
 }
 
-/** The options that all its nodes have. */
+/** Returns the cache options that all nodes of the world share. */
 export function setupOf(world: World): CacheSetup {
   return {
     policy: world.policy,

@@ -1,4 +1,4 @@
-/** Which near copies a node keeps when it has too many, and for how long it serves one when it hears only some of the replicas. */
+/** Tests which near copies a full node evicts, and how long it serves a copy when it reaches only some replicas. */
 import type { Cache } from "../../../../src/index.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
@@ -15,7 +15,7 @@ const USES = 50;
 
 const hasCopy = (cache: Cache, key: string): boolean => cache.peek(key)?.staleMsMax !== undefined;
 
-/** A node drops the copy that it has used least recently, and only when it has too many. Returns what is wrong, or null. */
+/** A node must evict the least recently used copy, and only when it is over its limit. */
 export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   const recordsMax = oneOf(pick, [1, 2, 2, 3, 3, 4]);
   const keys = Array.from({ length: recordsMax + 1 + pick(2) }, (_, number) => `key ${number}`);
@@ -27,7 +27,7 @@ export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const [reader] = caches;
     for (const key of keys) await oneOf(pick, caches).set(key, pick(2) === 0 ? key : [key], TTL_MS);
-    /** The latest use comes last. */
+    /** The keys expected to have near copies, from least to most recently used. */
     let kept: string[] = [];
     for (let use = 0; use < USES; use++) {
       const [key, way] = [oneOf(pick, keys), pick(12)];
@@ -44,7 +44,7 @@ export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A node has few or many copies, and misses an invalidation. The next one shows the gap. Returns what is wrong, or null. */
+/** A node misses an invalidation. It must detect the sequence gap at the next one, however many copies it has. */
 export function checkMissedInvalidation(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {
@@ -74,7 +74,7 @@ export function checkMissedInvalidation(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** Returns the options, and how many replicas must back a copy according to the docs. */
+/** Returns random cluster options, and the documented number of replicas that must back a near copy. */
 function drawBacking(
   pick: RandomInt,
   policy: Policy,
@@ -97,8 +97,8 @@ function drawBacking(
 }
 
 /**
- * The network splits. With enough replicas on its side a reader keeps its copy. With one less, the others can replace the value,
- * and the copy must end in time, also if the network heals. Returns what is wrong, or null.
+ * Partitions the network. A reader with enough replicas on its side must keep its near copy. With one fewer, the other side can
+ * replace the value, so the copy must expire in time, even if the partition heals.
  */
 export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
   const staleMsMax = 90 + pick(200);
@@ -116,7 +116,7 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
 
     const replicas = (kits[0] as PolicyKit).placement.ownersOf(key);
     const others = replicas.filter((replica) => replica !== reader.self);
-    // The first replica is the last to join the reader, since it may be the only one that writes.
+    // Cut off the first replica before any other, since it may be the only one that can write.
     const away = others.slice(0, replicas.length - needed + pick(2));
     const heard = replicas.length - away.length;
     network.cut(
@@ -131,7 +131,7 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
     }
     if ((await endOf(writer.set(key, "new", TTL_MS))).error !== null) return;
     if (pick(3) === 0) network.heal();
-    // A read in between must not make the copy last longer.
+    // A read in the meantime must not extend the copy's lifetime.
     const readMs = pick(staleMsMax);
     await pass(readMs);
     reader.peek(key);

@@ -1,6 +1,6 @@
 /**
- * A node answers each follower with just the changes that it has not heard of, in their order and as soon as there is one. It says
- * that every key may have changed only to a follower that is new, far behind, or was silent for long. Each answer fits into a message.
+ * A node must send each subscriber exactly the changes that it has not seen, in order and without delay. It may report
+ * "everything changed" only to a subscriber that is new, far behind, or was silent for long. Each response must fit in a message.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type ControlledClock, createControlledClock } from "@phyxius/clock";
@@ -18,23 +18,23 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const STORIES = 8;
 const STEPS = 60;
 const INCARNATION = 5;
-/** A follower takes a node for silent after that time. */
+/** A subscriber considers a node silent if it has not responded within this time. */
 const ANSWER_MS = 2000;
 const SILENCE_MS = 30_000;
-/** With the smallest values, an answer has room for so many characters of keys. */
+/** The total key length that fits in one response under the smallest value limit. */
 const CHARACTERS_MAX = 8192;
 const TURNS = 4;
-/** A node keeps a few keys of that length, and not some hundreds. */
+/** The change log can retain a few keys of this length, but not hundreds. */
 const HUGE_KEY_LENGTH = 100_000;
 const HUGE_KEYS = 300;
 
 interface Follower {
   position: Json;
-  /** How many changes it knows of. Null if it has never heard from this incarnation. */
+  /** How many changes the subscriber has seen, or null if it has had no response from this incarnation. */
   heard: number | null;
   askedMs: number;
   isWaiting: boolean;
-  /** Whether the node may have given up on it. */
+  /** Whether the subscriber was silent for so long that the node may have dropped it. */
   wasSilent: boolean;
   answer: Json | undefined;
 }
@@ -47,7 +47,6 @@ interface Story {
   readonly changes: RecordChange[];
 }
 
-/** Returns what is wrong, or null. */
 export async function checkReportedChanges(pick: RandomInt): Promise<string | null> {
   return (
     (await runStories("a node with many changes", 1, (trail) => overflow(pick, trail))) ?? reportAll(pick)
@@ -79,7 +78,7 @@ function reportAll(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A node keeps only so many characters of keys, and none when nobody asks. */
+/** The change log must bound the total length of its keys, and retain nothing when it has no subscribers. */
 async function overflow(pick: RandomInt, trail: string[]): Promise<void> {
   const clock = createControlledClock();
   const log = createChangeLog(clock, INCARNATION, 1);
@@ -119,7 +118,7 @@ function change({ pick, log, changes, sizes }: Story): string {
     const key = "k".repeat(oneOf(pick, [1, 2, CHARACTERS_MAX / 2, CHARACTERS_MAX + 1]));
     const [old, record] = [recordOf(key, 1), recordOf(key, counter)];
     const stub = { ...record, value: null };
-    // Under `paxos`, another node may store a change again.
+    // Under `paxos`, another node may store the same change again under a new ballot.
     const again = { ...record, version: { ...record.version, node: "b" }, changes: [record.version] };
     const [before, now] = oneOf(pick, [
       [undefined, record],
@@ -134,7 +133,7 @@ function change({ pick, log, changes, sizes }: Story): string {
     ] as const);
     changes.push([key, `${counter}.a@1`, `a@1#${counter}`, typeof now?.value === "string"]);
     if (log.isFollowed) log.note(before, now);
-    // These two change nothing that a program can read.
+    // These two transitions are invisible to applications, and must not be reported.
     if (log.isFollowed) log.note(record, again);
     if (log.isFollowed) log.note(stub, undefined);
   }

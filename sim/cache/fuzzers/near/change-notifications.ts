@@ -1,6 +1,6 @@
 /**
- * Each replica of a key tells a follower of each change once: with the key, its namespace, the version that reads give, and the
- * operation. Nothing else is told. That goes on when a listener throws, another one ends, and members leave and come back.
+ * Each replica of a key must notify a subscriber once per change, with the key, namespace, version and operation, and of nothing
+ * else. This must continue when a listener throws, another unsubscribes, and members leave and return.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Cache, KeyChange } from "../../../../src/index.ts";
@@ -13,20 +13,19 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const KEYS = keysOf(6);
 const NOTIFICATION_MS = 50;
 const LATE_MS = 5;
-/** By then a follower has stopped asking a node that is no member. */
+/** Enough time for a subscriber to stop polling a removed member. */
 const LEFT_MS = 1100;
 
 interface Story {
   readonly pick: RandomInt;
   readonly cluster: TimedCluster;
   readonly replication: number;
-  /** Under `async-primary`, a replica does not know the operations of other nodes. */
+  /** Whether notifications name the operation. Under `async-primary`, a replica does not know other nodes' operations. */
   readonly namesOperations: boolean;
-  /** What each follower has heard lately. */
+  /** The notifications that each subscriber has received since the last check. */
   readonly heard: (KeyChange | null)[][];
 }
 
-/** Returns what is wrong, or null. */
 export function checkHeardChanges(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), 1 + pick(2)];
   const members = ["a", "b", "c"].slice(0, 2 + pick(2));

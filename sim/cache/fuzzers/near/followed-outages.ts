@@ -1,4 +1,4 @@
-/** A program follows changes through several events in a row. Each time it must hear that every key may have changed. */
+/** A change feed subscriber goes through several disruptions in a row. Each must cause an "everything changed" notification. */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";
@@ -6,12 +6,12 @@ import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cl
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const EVENTS = 2;
-/** A follower notices a silent node within that time. */
+/** A subscriber must notice an unresponsive node within this time. */
 const NOTIFICATION_MS = 5000;
-/** In that time it reaches a node that is back, though its last question was lost. */
+/** Enough time for a subscriber to reconnect to a returned node, even if its last poll was lost. */
 const BACK_MS = 4000;
 
-/** Begins an event. Returns what ends it. */
+/** Starts a disruption, and returns the function that ends it. */
 type Event = (cluster: TimedCluster, follower: Cache) => Promise<() => unknown>;
 
 const EVENTS_BY_NAME: Readonly<Record<string, Event>> = {
@@ -29,7 +29,6 @@ const EVENTS_BY_NAME: Readonly<Record<string, Event>> = {
   },
 };
 
-/** Returns what is wrong, or null. */
 export function checkFollowedOutages(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: QUIET };
   const events = Object.entries(EVENTS_BY_NAME);
@@ -51,7 +50,7 @@ export function checkFollowedOutages(pick: RandomInt): Promise<string | null> {
       if (number === EVENTS) return;
       await end();
       await cluster.pass(BACK_MS);
-      // The same event a second time shows what a follower remembers wrongly.
+      // Usually repeat the same event, which exposes state that the subscriber wrongly kept from the first time.
       if (pick(4) === 0) [name, begin] = oneOf(pick, events);
     }
   });

@@ -1,4 +1,4 @@
-/** A value is replaced by one whose version is close to its own: of a write at the same time, or of a load after its end. */
+/** A value is replaced by one with a nearly identical version, from a concurrent write or from a load after its expiry. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { carries, Gate } from "../harness/held-frames.ts";
 import { holds } from "../harness/node-states.ts";
@@ -6,10 +6,10 @@ import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** A follower hears of a change within that time. */
+/** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 500;
 
-/** A follower must hear of the second value too. Returns what is wrong, or null. */
+/** The subscriber must be notified of the second value too. */
 export function checkFollowedRivals(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...POLICIES, "abd"]), connect: gate.connect };

@@ -1,4 +1,4 @@
-/** A program follows changes while a node is down and comes back. It must hear of what changes there at once. */
+/** A node crashes and restarts during a change feed subscription. Writes made right after the restart must be reported. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -7,7 +7,6 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const WRITES = 8;
 const NOTIFICATION_MS = 4000;
 
-/** Returns what is wrong, or null. */
 export function checkFollowedRestart(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: 1 };
   return inTimedCluster(pick, options, async ({ caches, network, pass, within, restart }) => {

@@ -11,7 +11,7 @@ import { checkSilentTellers } from "./silent-publishers.ts";
 import { checkSleptCopies } from "./suspend.ts";
 import { checkReportedChanges } from "./change-feed.ts";
 
-/** The fuzzers of near copies, and following changes. */
+/** The fuzzers of near copies and the change feed. */
 export const NEAR_FUZZERS = {
   "dropped-copies": checkDroppedCopies,
   "followed-outages": checkFollowedOutages,

@@ -1,7 +1,7 @@
 /**
- * A node serves a near copy just as long as enough replicas back it, and no replica has said that its time is over. Both count from the
- * sending of a question. Replicas answer at different speeds, hold other versions, disagree on the end, catch up, and fall silent.
- * Whatever ends a copy also ends one in the making, and nothing is left of either.
+ * A node must serve a near copy exactly while enough replicas back it and none has reported it expired. Both times count from
+ * when the request was sent. Replicas respond at different speeds, hold other versions, disagree on the expiry, catch up and go
+ * silent. Anything that ends a copy must also cancel a pending one, and leave no state behind.
  */
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -15,7 +15,7 @@ import { NearWorld, NODES, READER, USUAL_SETTINGS } from "./near-world.ts";
 const STORIES = 40;
 const STALE_MS = USUAL_SETTINGS.staleMsMax;
 const STEP_MS = 5;
-/** An answer comes before the next question. */
+/** Response delays. All are shorter than the interval between two requests. */
 const DELAYS_MS = [0, 5, 10, 20];
 const WATCHED_MS = 3 * STALE_MS;
 const OLDER = recordOf(KEY, 1);
@@ -33,11 +33,11 @@ interface Replica {
   readonly name: string;
   readonly held: CacheRecord | undefined;
   readonly delayMs: number;
-  /** It has restarted, and has not caught up. */
+  /** Whether the replica has restarted and not yet caught up. */
   readonly isBehind: boolean;
-  /** It hears no question from then on. */
+  /** The time from which the replica receives no more requests. */
   readonly silentMs: number;
-  /** When the last question was sent whose answer has come. */
+  /** The send time of the latest request to this replica whose response has arrived. */
   askedMs: number | null;
 }
 
@@ -46,12 +46,11 @@ interface Story {
   readonly startMs: number;
   readonly world: NearWorld;
   readonly replicas: readonly Replica[];
-  /** For how long before its end the value is stale. */
+  /** The length of the stale period at the end of the value's TTL. */
   readonly staleMs: number;
   answers: { readonly replica: Replica; readonly askedMs: number; readonly letter: Letter }[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkLeasedCopies(pick: RandomInt): Promise<string | null> {
   return runStories("a near copy", STORIES, (trail) => {
     const story = begin(pick, trail);
@@ -62,7 +61,7 @@ export function checkLeasedCopies(pick: RandomInt): Promise<string | null> {
     for (let passedMs = 0; passedMs < endMs; passedMs += STEP_MS) {
       carry(story);
       if (pick(3) > 0) look(story, passedMs);
-      // Neither the same value nor an older one disturbs it.
+      // Seeing the same or an older version must not affect the copy.
       if (pick(4) === 0) near.noteNewer(KEY, oneOf(pick, [OLDER, COPY]).version);
       if (pick(8) === 0 && near.peek(KEY) !== undefined) near.offer(KEY, "0", OLDER.version, "older", 0);
       timers.advanceBy(STEP_MS);
@@ -115,14 +114,14 @@ function begin(pick: RandomInt, trail: string[]): Story {
   return { pick, startMs: world.nowMs(), world, replicas, staleMs, answers: [] };
 }
 
-/** The reader knows the replicas from an earlier copy. */
+/** Makes the reader open channels to the replicas, by creating and dropping an unrelated copy. */
 function meetReplicas(world: NearWorld): void {
   world.near.offer("earlier", "1", COPY.version, null, 0);
   world.deliverAll();
   world.near.drop("earlier");
 }
 
-/** Questions arrive at once, and answers take their time and may come twice. */
+/** Delivers requests immediately, and responses after each replica's delay. Responses may be duplicated. */
 function carry(story: Story): void {
   const { world, replicas } = story;
   const nowMs = world.nowMs();
@@ -139,7 +138,7 @@ function carry(story: Story): void {
   });
 }
 
-/** Until when these replicas allow the copy. */
+/** Returns the time until which the replicas selected by `counts` allow the copy to be served. */
 function allowedMs({ world, replicas, staleMs }: Story, counts: (replica: Replica) => boolean): number {
   const heard = replicas.filter(({ askedMs }) => askedMs !== null);
   const backers = heard.filter(({ held = COPY }) => !isNewer(held, COPY));

@@ -1,26 +1,26 @@
-/** Writes and reads in a `NearWorld`, and compares each near copy that is served with what the docs guarantee. */
+/** Writes and reads in a `NearWorld`, and checks each served near copy against the documented guarantees. */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { NearWorld } from "./near-world.ts";
 
-/** Each kind of JSON. */
+/** One value of each JSON type. */
 const VALUES: readonly unknown[] = ["text", -1, 0, true, false, null, [1], { list: [1] }];
 
 export interface Written {
   readonly record: CacheRecord;
   readonly acknowledgedMs: number;
-  /** For how long before its end it is stale. */
+  /** The length of the stale period at the end of the value's TTL. */
   readonly staleMs: number;
 }
 
 export class NearClient {
   hits = 0;
-  /** The number of each is its counter less one. */
+  /** All writes so far. A write's index is its version counter minus one. */
   readonly written: Written[] = [];
-  /** By key, the highest counter that the reader has met. */
+  /** The highest version counter that the reader has seen, by key. */
   readonly seen = new Map<string, number>();
-  /** The keys that it has read since it last dropped them. */
+  /** The keys that the reader has offered as near copies, and not dropped since. */
   readonly offered = new Set<string>();
   private readonly world: NearWorld;
   private readonly pick: RandomInt;
@@ -32,7 +32,7 @@ export class NearClient {
 
   writesOf = (key: string): Written[] => this.written.filter(({ record }) => record.key === key);
 
-  /** Only as many replicas get it as must. Returns them. */
+  /** Writes a new value to a minimal write quorum, and returns those replicas. */
   write(key: string, ttlMs: number, staleMs = 0): readonly string[] {
     const { world, pick } = this;
     const { acknowledgedBy } = world.settings;
@@ -47,7 +47,7 @@ export class NearClient {
     return holders;
   }
 
-  /** A read of the reader has found this. Some values get no copy. */
+  /** Simulates a read that found this write. The value is offered as a near copy only if `isOffered` is true. */
   found({ record: { key, value, version }, staleMs }: Written, isOffered: boolean): void {
     const { near } = this.world;
     this.seen.set(key, Math.max(version.counter, this.seen.get(key) ?? 0));
@@ -57,7 +57,7 @@ export class NearClient {
     near.offer(key, value as string, version, String(version.counter), staleMs);
   }
 
-  /** Returns whether there is a copy. */
+  /** Reads and checks the key's near copy. Returns whether there was one. */
   read(key: string): boolean {
     const { world } = this;
     const hit = world.near.read<unknown>(key);
@@ -79,7 +79,7 @@ export class NearClient {
     must(this.offered.has(key), `${served} after it was dropped`);
     const isRight = record.key === key && JSON.stringify(hit.value) === record.value;
     must(isRight && hit.staleMsMax === staleMsMax && hit.source === "local", `${served} wrongly`);
-    // A program may change what it has read.
+    // Mutate the result, as an application might. Later reads must be unaffected.
     if (typeof hit.value === "object" && hit.value !== null) Reflect.set(hit.value, "0", "changed");
     Reflect.set(hit, "value", "changed");
     return true;

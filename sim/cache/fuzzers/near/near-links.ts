@@ -1,4 +1,4 @@
-/** Requests and replies between the parts of near copies. A fuzzer decides which message arrives when, and how often. */
+/** Carries near copy requests and replies. The fuzzer decides when, and how often, each message arrives. */
 import type { PendingCall, Rpc } from "../../../../src/wire/transport/rpc.ts";
 import { isReply, type Message, type RequestMessage } from "../../../../src/base/messages.ts";
 
@@ -8,11 +8,11 @@ export interface Letter {
   readonly message: Message;
 }
 
-/** The end of one incarnation of a node. */
+/** The RPC endpoint of one incarnation of a node. */
 export class NearLink {
   readonly rpc: Rpc;
   readonly calls = new Map<number, PendingCall>();
-  /** The latest incarnation of each peer that it has heard of. */
+  /** The latest known incarnation of each peer. */
   private readonly incarnations = new Map<string, number>();
 
   constructor(from: string, incarnation: number, post: (letter: Letter) => void) {
@@ -27,7 +27,7 @@ export class NearLink {
     } as unknown as Rpc;
   }
 
-  /** Returns a request that the node must handle. What comes from a former incarnation, or is meant for one, is dropped. */
+  /** Dispatches a reply, or returns a request for the node to handle. Drops messages from or to an earlier incarnation. */
   receive({ from, message }: Letter): RequestMessage | null {
     if (message.incarnation < (this.incarnations.get(from) ?? 0)) return null;
     this.incarnations.set(from, message.incarnation);

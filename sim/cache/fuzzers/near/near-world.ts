@@ -1,4 +1,4 @@
-/** A reader with near copies and the replicas that back them, without the rest of the cache. That makes thousands of steps cheap. */
+/** A reader with near copies and the replicas that back them, without the rest of the cache, so that thousands of steps are cheap. */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_LIMITS } from "../../../../src/index.ts";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -41,7 +41,7 @@ interface Node {
   readonly link: NearLink;
   readonly watches: Watches;
   readonly held: Map<string, CacheRecord>;
-  /** What it has forgotten in a crash, until it has caught up. */
+  /** The records that the node lost in a crash, or null once it has caught up. */
   missing: readonly CacheRecord[] | null;
 }
 
@@ -49,11 +49,11 @@ export class NearWorld {
   readonly timers = createControlledClock({ initialTime: 1_000_000 });
   readonly letters: Letter[] = [];
   readonly nodes = new Map<string, Node>();
-  /** The replicas of all keys. While members change, the old ones and the new ones. */
+  /** The replica set that all keys share. During a membership change, the old set followed by the new one. */
   groups: readonly (readonly string[])[];
   near: NearCopies;
   readonly settings: NearSettings;
-  /** While the reader sleeps, its monotonic clock stands still. */
+  /** Clock offsets that simulate a suspend, during which the reader's monotonic clock does not advance. */
   private readonly shifts = { reader: { wallMs: 0, monoMs: 0 }, others: { wallMs: 0, monoMs: 0 } };
   private readonly ttl = { remainingMs: ({ expireAtMs }) => expireAtMs - this.nowMs() } as TtlClock;
 
@@ -67,7 +67,7 @@ export class NearWorld {
   nowMs = (): number => this.timers.now().wallMs + this.shifts.others.wallMs;
   nodeOf = (name: string): Node => this.nodes.get(name) as Node;
 
-  /** For how long the reader will serve its copy if it hears nothing more. */
+  /** Returns how long the reader will serve its copy if it receives no more messages. */
   servedMs = (key: string): number => (this.near.peek(key)?.untilMs ?? 0) - this.timers.now().monoMs;
 
   sleep(durationMs: number): void {

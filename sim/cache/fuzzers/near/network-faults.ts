@@ -1,6 +1,7 @@
 /**
- * Messages of near copies are lost, repeated and overtaken, while nodes restart, sleep, and hand keys to other replicas. No copy is ever
- * too stale, expired, or older than what its node has seen. When all is calm again, copies come about, last, and end with a write.
+ * Near copy messages are lost, duplicated and reordered while nodes restart, suspend and change replicas. A copy must never be
+ * too stale, expired, or older than a version that its node has seen. After the faults, copies must be created, kept and
+ * invalidated normally.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { runStories } from "../harness/stories.ts";
@@ -20,15 +21,14 @@ interface Story {
   readonly keys: readonly string[];
 }
 
-/** Returns what it has done. */
+/** Performs one random action, and returns its description. */
 type Step = (story: Story) => string;
 
 const USUAL: readonly Step[] = [write, find, copy, wait, wait, wait];
-/** A story has some of them. */
+/** The rarer steps. Each scenario enables a random subset. */
 const UNUSUAL: readonly Step[] = [restart, restart, move, sleep, spread, spread, reset, drop];
 const FATES = ["arrives", "arrives", "arrives", "waits", "waits", "is lost", "is repeated"] as const;
 
-/** Returns what is wrong, or null. */
 export function checkRoughCopies(pick: RandomInt): Promise<string | null> {
   return runStories("a node with near copies", STORIES, (trail) => {
     const settings = drawSettings(pick);
@@ -58,7 +58,7 @@ function drawSettings(pick: RandomInt): NearSettings {
   };
 }
 
-/** @param fates what may become of invalidations, and of other messages */
+/** @param fates the possible outcomes for invalidations (first list) and for other messages (second list) */
 function carry({ pick, world }: Story, fates: readonly [string[], string[]]): void {
   for (const letter of world.letters.splice(0)) {
     const fate = oneOf(pick, fates[letter.message.type === "invalidate" ? 0 : 1]);
@@ -72,14 +72,14 @@ function write({ pick, client, keys }: Story): string {
   return `write ${key} for ${ttlMs} ms to [${client.write(key, ttlMs, pick(2) * STALE_MS).join()}]`;
 }
 
-/** A slow read may bring a value that was replaced meanwhile. */
+/** Simulates a read, which may be slow enough to return a value that has since been replaced. */
 function find({ pick, client, keys }: Story): string {
   const found = client.writesOf(oneOf(pick, keys)).at(pick(4) === 0 ? -2 : -1);
   if (found !== undefined) client.found(found, pick(6) > 0);
   return `read version ${found?.record.version.counter}`;
 }
 
-/** The reader gets the latest value, and all messages arrive. */
+/** The reader reads the latest value, and all pending messages are delivered. */
 function copy({ pick, world, client, keys }: Story): string {
   const found = client.writesOf(oneOf(pick, keys)).at(-1);
   if (found !== undefined) client.found(found, true);
@@ -87,7 +87,7 @@ function copy({ pick, world, client, keys }: Story): string {
   return `copy version ${found?.record.version.counter}`;
 }
 
-/** The reader begins to write. */
+/** Drops the reader's copy, as happens when the reader starts a write. */
 function drop({ pick, world, client, keys }: Story): string {
   const key = oneOf(pick, keys);
   world.near.drop(key);
@@ -132,7 +132,7 @@ function reset({ pick, world }: Story): string {
   return `the connection to ${name} is reset`;
 }
 
-/** A change of members begins, or it ends when the new replicas have all. */
+/** Starts a membership change, or completes the current one by copying all records to the new replicas. */
 function move({ pick, world, client }: Story): string {
   const [old = [], next] = world.groups;
   for (const { record } of client.written) for (const name of next ?? []) world.hold(name, record);

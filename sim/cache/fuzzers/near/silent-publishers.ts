@@ -1,7 +1,7 @@
 /**
- * A follower hears that every key may have changed 3 s after a node has fallen silent, and every 10 s from then on. Of a node that is
- * known to be down it hears so once for each outage. It hears nothing before it has begun, and begins only when each node tells or is
- * silent. When it has ended, its node stops asking.
+ * A subscriber must get "everything changed" 3 s after a node goes silent and then every 10 s, but only once per outage for a
+ * node known to be down. A subscription becomes active, and gets its first notification, only after each node has responded or
+ * timed out. After unsubscribing, the node must stop polling.
  */
 import { must, SPARE_MS } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -12,17 +12,16 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const TOPIC = "cache.changes";
 const SILENCE_MS = 3000;
 const AGAIN_MS = 10_000;
-/** A follower decides that when a question has ended, and pauses between two. */
+/** The length of one polling round: a request's timeout plus the pause before the next request. */
 const ROUND_MS = SILENCE_MS + 500;
 const WATCHED_MS = SILENCE_MS + AGAIN_MS + ROUND_MS;
 
 interface Story extends TimedCluster {
   readonly isSilentAtFirst: boolean;
-  /** When the follower has heard that every key may have changed. */
+  /** The times at which the subscriber was told that every key may have changed. */
   readonly notifiedMs: number[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkSilentTellers(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, POLICIES), timing: QUIET, connect: gate.connect };

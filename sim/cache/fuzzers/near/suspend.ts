@@ -1,14 +1,16 @@
-/** A value ends while the machines sleep, and their monotonic clocks stand still. However short the sleep, no near copy outlasts it. */
+/**
+ * A value expires while the machines are suspended and their monotonic clocks stop. No near copy may outlive it, even after a
+ * short suspend.
+ */
 import { must } from "../../workload/api/api-call.ts";
 import { KEY } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TTL_MS = 400;
-/** A node notices a longer sleep. */
+/** The shortest suspend that a node can detect. */
 const SLEEP_MS_MIN = 12;
 
-/** Returns what is wrong, or null. */
 export function checkSleptCopies(pick: RandomInt): Promise<string | null> {
   const nearCopies = { staleMsMax: oneOf(pick, [100, 1000]) };
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 2, 3]), nearCopies };

@@ -1,6 +1,6 @@
 /**
- * A replica backs a copy unless it holds something newer, and tells each peer once when it stops backing one: when the value is replaced,
- * or the peer has too many. It numbers these messages without a gap. Whenever it forgets a peer, their channel gets a new number.
+ * A replica must back a near copy unless it holds a newer version. It must send one invalidation when the value is replaced or
+ * the peer has too many copies, with consecutive sequence numbers. Whenever it forgets a peer, it must use a new channel number.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -21,15 +21,15 @@ const SILENCE_MS = 100;
 interface Peer {
   readonly name: string;
   incarnation: number;
-  /** Null until the replica has answered this incarnation. */
+  /** The peer's channel number, or null until the replica has responded to this incarnation. */
   channel: number | null;
-  /** Those that it has had, in any incarnation. */
+  /** All channel numbers that the peer has had, in any incarnation. */
   readonly channels: Set<number>;
   sequence: number;
   askedMs: number;
-  /** Whether the replica may have given up on it. */
+  /** Whether the peer was silent for so long that the replica may have dropped it. */
   wasSilent: boolean;
-  /** The one that was backed last comes last. */
+  /** The peer's backed copies, from least to most recently backed. */
   readonly copies: Map<string, CacheRecord>;
 }
 
@@ -39,7 +39,6 @@ interface Story {
   readonly peers: readonly Peer[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkKeptWatches(pick: RandomInt): Promise<string | null> {
   return runStories("an owner that backs near copies", STORIES, (trail) => {
     const sizes = { ...USUAL_SETTINGS.sizes, watcherSilenceMs: SILENCE_MS };
@@ -55,7 +54,7 @@ function createPeer(name: string): Peer {
   return { name, incarnation: 1, channel: null, channels, sequence: 0, askedMs: 0, wasSilent: false, copies };
 }
 
-/** It is close to the one that the replica holds. */
+/** Draws a record whose version is close to the one that the replica holds. */
 function drawRecord({ pick, world }: Story): CacheRecord {
   const key = oneOf(pick, KEYS);
   const counter = world.nodeOf(REPLICA).held.get(key)?.version.counter ?? 1;
@@ -116,7 +115,7 @@ function forget({ pick, world, peers }: Story): string {
   return `${key} ends`;
 }
 
-/** The replica hears of that only with the next question. */
+/** Restarts a peer. The replica learns of the restart only from the peer's next request. */
 function restart(story: Story): string {
   const peer = oneOf(story.pick, story.peers);
   Object.assign(peer, { incarnation: peer.incarnation + 1, channel: null });
@@ -134,7 +133,7 @@ function noteChannel(world: NearWorld, peer: Peer, { channel }: WatchReply | Ren
   Object.assign(peer, { channel, askedMs: world.nowMs(), wasSilent: false });
 }
 
-/** A peer that was silent may hear nothing, and then it must get another channel. */
+/** Checks the invalidations sent to each peer. A silent peer may get none, but must then be given a new channel. */
 function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonly string[]): void {
   const letters = world.letters.splice(0);
   for (const peer of peers) {

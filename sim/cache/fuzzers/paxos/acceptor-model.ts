@@ -1,4 +1,4 @@
-/** What a replica has said about one key, and what it therefore must never say: see `docs/decisions/0023-paxos.md`. */
+/** Records an acceptor's responses for one key, and checks each new response against them. See `docs/decisions/0023-paxos.md`. */
 import type { Store } from "../../../../src/storage/store/store.ts";
 import {
   compareMaybeVersions,
@@ -12,11 +12,11 @@ import type { Exchange } from "./lone-acceptor.ts";
 export const after = (ballot: Version): Version => ({ ...ballot, counter: ballot.counter + 1 });
 
 export class GivenWords {
-  /** Each with the record that the replica told of. */
+  /** The acceptor's promises, each with the version of the record that it reported. */
   private readonly promises: { readonly ballot: Version; readonly reported: Version | null }[] = [];
-  /** The last one. */
+  /** The ballot that the acceptor accepted last. */
   private vote: Version | null = null;
-  /** No new record gets a vote up to this counter. */
+  /** The acceptor must not accept a new ballot whose counter is at or below this one. */
   private barred = 0;
   private readonly key: string;
   private readonly store: Store;
@@ -26,7 +26,7 @@ export class GivenWords {
     this.store = store;
   }
 
-  /** The highest promise that no record in the store stands for. */
+  /** The highest promised ballot if it is above the stored record's version, and otherwise null. */
   get open(): Version | null {
     const highest =
       this.promises
@@ -40,7 +40,7 @@ export class GivenWords {
     return this.store.get(this.key)?.version ?? null;
   }
 
-  /** Whether the replica has given its word to refuse a new request with this ballot. A vote promises the next ballot too. */
+  /** Whether the acceptor is bound to reject a new request with this ballot. Accepting a ballot implicitly promises the next one. */
   rulesOut(ballot: Version): boolean {
     const { vote, held, open } = this;
     if (compareMaybeVersions(ballot, held) === 0) return false;
@@ -49,12 +49,12 @@ export class GivenWords {
     );
   }
 
-  /** Nobody accepts a ballot in another configuration than it was prepared in. */
+  /** Records a membership change. A ballot may be accepted only in the configuration in which it was prepared. */
   noteMove(): void {
     this.barred = Math.max(this.barred, this.open?.counter ?? 0);
   }
 
-  /** All replicas have dropped the record. */
+  /** Records that all replicas have purged the record. */
   noteDrop(): void {
     this.vote = null;
   }
@@ -86,7 +86,7 @@ export class GivenWords {
     } else must(answer !== null && kind !== "look", what);
   }
 
-  /** Whoever has a promise for a higher ballot must have heard of the record. Otherwise both could win. */
+  /** Every promise to a higher ballot must have reported this record. Otherwise both proposals could be chosen. */
   private requireFreeVote(version: Version, what: string): void {
     for (const { ballot, reported } of this.promises) {
       const isHidden = compareVersions(ballot, version) > 0 && compareMaybeVersions(reported, version) < 0;

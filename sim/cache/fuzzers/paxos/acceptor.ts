@@ -1,6 +1,6 @@
 /**
- * A replica keeps its word, in whatever order ballots, copies, its disk and changes of members come. And it refuses nobody without
- * a reason.
+ * An acceptor must keep its promises under any interleaving of ballots, repairs, disk writes and membership changes. It must not
+ * reject a request without a reason.
  */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { formatVersion, type Version } from "../../../../src/base/version.ts";
@@ -15,11 +15,11 @@ import { after, GivenWords } from "./acceptor-model.ts";
 import { type Exchange, LoneReplica } from "./lone-acceptor.ts";
 
 const STEPS = 500;
-/** Counters grow so slowly that many ballots differ only in their node or its incarnation. */
+/** Counters grow slowly, so that many ballots differ only in their node or incarnation. */
 const STEPS_PER_COUNTER = 12;
 const KEYS = keysOf(4);
 const DROPPED = "dropped key";
-/** For a record that it holds, and for a promise. */
+/** A proposer can be rejected twice: once because of a stored record, and once because of a promise. */
 const REFUSALS_MAX = 2;
 
 interface Turn {
@@ -65,14 +65,17 @@ function drop({ replica, words, key }: Turn): void {
   words.noteDrop();
 }
 
-/** Whoever catches up from this replica learns a counter that covers all its promises. */
+/** A node that catches up from this acceptor must receive a counter that covers all its promises. */
 function handOn({ replica: { node, kit }, words }: Turn): void {
   const reported = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
   const promised = words.open?.counter ?? 0;
   must(reported >= promised, `an owner had promised the counter ${promised}, and would hand on ${reported}`);
 }
 
-/** A proposer without rivals goes above what it was refused with. Then it gets every vote, and its votes go on counting. */
+/**
+ * An uncontested proposer retries above the counter that rejected it. It must then get every vote, and the acceptor must report
+ * them.
+ */
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
   replica.mayVote = true;
@@ -89,7 +92,7 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
     answer = ask("prepare", ballot);
   }
   must(answer?.outcome === "holds", "an owner refused a ballot above the counters that it had named");
-  // The number that stands for dropped promises may bar the next ballot.
+  // The watermark that replaces evicted promises may rule out the next ballot.
   if (store.isFull() || ballot.counter <= store.promisedUpTo()) return;
   const votes = [ask("accept", ballot), ask("accept", ballot)];
   if (pick(3) === 0) {
@@ -114,7 +117,6 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
 const USUAL = [asking("look"), asking("prepare"), asking("accept"), asking("accept"), copy, endWrite, handOn];
 const RARE = [move, drop, drop, proposeAlone];
 
-/** Returns what is wrong, or null. */
 export function checkReplicaRules(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("paxos");
   const hooks = { ...NO_HOOKS, sizes: { promisedKeys: oneOf(pick, [2, 3, 100]) } };

@@ -1,4 +1,4 @@
-/** Nodes take turns with one key. Each call takes no more round trips than `docs/decisions/0023-paxos.md` says. */
+/** Nodes take turns on one key. No call may take more round trips than `docs/decisions/0023-paxos.md` states. */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -18,7 +18,7 @@ const CHANGES: readonly ((cache: Cache) => Promise<unknown>)[] = [
   (cache) => cache.touch(KEY, TTL_MS),
 ];
 
-/** Makes calls one after the other, and counts their round trips. */
+/** Returns a function that awaits a call, and checks that it took at most `tripsMax` round trips. */
 function createMeter({ clock, pass }: TimedCluster) {
   const story: string[] = [];
   return async (tripsMax: number, what: string, call: Promise<unknown>): Promise<void> => {
@@ -44,7 +44,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
       cluster.shift.wallMs -= SKEW_MS;
       last = null;
     }
-    // A replica knows of every ballot. Any other node may have to be refused first.
+    // A replica has seen every ballot. A non-replica may need an extra round trip, in which its first ballot is rejected.
     const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
     if (pick(4) === 0) {
       await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));
@@ -55,7 +55,7 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
   }
 }
 
-/** Clocks differ and go back, and one replica may be away for so long that the others suspect it. Returns what is wrong, or null. */
+/** Clocks are skewed and step backwards, and one replica may be unreachable for long enough to be suspected. */
 export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
   const links = createLinks(TRIP_MS / 2);
   const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);

@@ -1,4 +1,4 @@
-/** A crowd of calls on one key, and whether some order of them explains all that they were told. */
+/** Records concurrent calls on one key, and checks that they are linearizable. */
 import { type Cache, IndeterminateError, type OperationOptions } from "../../../../src/index.ts";
 import { createAutomaton } from "../../../engine/check/model-search/automaton.ts";
 import { createDepthFirstSearch } from "../../../engine/check/model-search/depth-first-search.ts";
@@ -6,7 +6,7 @@ import type { Call } from "../../../engine/check/models/call.ts";
 import { endOf, failKnown, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 
-/** Null for no value. */
+/** The key's value, or null if it has none. */
 type State = number | null;
 
 interface Kind {
@@ -52,7 +52,7 @@ function step(state: State, { f, input, output, isAnswered }: Call): State | und
 }
 
 export class Crowd {
-  /** Those that may have happened. */
+  /** The calls that succeeded or ended indeterminately. */
   private readonly calls: { readonly call: Call; readonly callAt: number; readonly returnAt: number }[] = [];
   private readonly story: string[] = [];
   private readonly key: string;
@@ -61,7 +61,7 @@ export class Crowd {
     this.key = key;
   }
 
-  /** Returns its error, or null. */
+  /** Runs and records a call. Returns its error, or null. */
   async call(cache: Cache, f: KindName, input: number, options: OperationOptions): Promise<unknown> {
     const name = `${f} ${input} at ${cache.self}`;
     const callAt = this.story.push(`${name} began`);

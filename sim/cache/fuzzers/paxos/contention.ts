@@ -1,6 +1,6 @@
 /**
- * Calls for one key wait for each other at their node, while some give up and something goes wrong. They are linearizable, a write
- * that has certainly failed never shows, and a caller with enough time gets its turn.
+ * Calls on one key queue at their node while some time out and faults occur. They must be linearizable, a definitely failed write
+ * must never be visible, and a call with a long deadline must not starve.
  */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -11,12 +11,12 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { Crowd, type KindName } from "./concurrent-calls.ts";
 
 const TIMING = { ...NO_REPAIR, retryMs: 15, retryMsMax: 30 };
-/** The calls begin within so long, which is a few round trips. */
+/** The calls start within this window, which is a few round trips long. */
 const SPAN_MS = 12;
 const CALLS = 9;
 const ROUNDS = 4;
 const KEY_BYTES = "key 0".length;
-/** All other inputs have three digits, and no sum has more than four. */
+/** Added to make a value too large to store. All other inputs have three digits, and their sums have at most four. */
 const LARGE = 100_000;
 const MIXES: readonly (readonly KindName[])[] = [
   ["set", "set", "set", "delete", "get"],
@@ -29,7 +29,7 @@ interface Scene extends TimedCluster {
   readonly links: Links;
 }
 
-/** Only a caller who gives up, or a value that does not fit, may fail. The outcome of writes that are joined with those may be open. */
+/** Runs concurrent calls. Only timeouts and oversized values may fail, but writes batched with those may end indeterminately. */
 async function gather(
   { pick, caches, clock, pass }: Scene,
   crowd: Crowd,
@@ -58,7 +58,7 @@ async function gather(
   await Promise.all(calls);
 }
 
-/** For a while, the node loses what it says or what it hears, or any message may get lost. */
+/** For a while, drops the node's outgoing messages, its incoming messages, random messages, or none. */
 async function loseMessages({ pick, links, pass }: Scene, { self }: Cache): Promise<void> {
   const usual = links.delayOf;
   const isLost = oneOf<(from: string, to: string) => boolean>(pick, [
@@ -85,7 +85,7 @@ function linksOf(pick: RandomInt): Links {
   return links;
 }
 
-/** Messages get lost, and the nodes may be full or have journals. Returns what is wrong, or null. */
+/** Messages are lost, and the nodes may be full or have write-ahead logs. */
 export function checkCrowdedKeys(pick: RandomInt): Promise<string | null> {
   const [links, isFull] = [linksOf(pick), pick(3) === 0];
   const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
@@ -104,7 +104,7 @@ export function checkCrowdedKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The only member answers at once. It hands its keys to another node. Returns what is wrong, or null. */
+/** The only member, which uses the single-node fast path, hands its keys to another node during the calls. */
 export function checkCrowdedMoves(pick: RandomInt): Promise<string | null> {
   const links = linksOf(pick);
   const options = { policy: "paxos", members: ["a"], timing: TIMING, connect: links.connect };

@@ -1,4 +1,4 @@
-/** Under `paxos`, a replica with a journal restarts between its promise and the votes. It keeps what it has promised. */
+/** Under `paxos`, a replica with a write-ahead log restarts between the prepare and accept phases. It must keep its promise. */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
@@ -6,10 +6,10 @@ import { KEY, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** A journal notes promises a second ahead. */
+/** The log reserves promises one second ahead, so try pauses on both sides of that. */
 const PAUSES_MS = [10, 500, 1500];
 
-/** Two nodes count, and reach only that replica. The one with the lower ballot asks for its vote first. */
+/** Two nodes increment a key, and each reaches only the restarting replica. The lower ballot's accept request arrives first. */
 export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR, connect: gate.connect };

@@ -1,4 +1,4 @@
-/** Under `paxos`, a journal tells the next incarnation of a node what it has voted for, also after a rewrite. */
+/** Under `paxos`, a node must recover its votes from the write-ahead log, even after the log was rewritten. */
 import { must } from "../../workload/api/api-call.ts";
 import { carries, Gate } from "../harness/held-frames.ts";
 import { votes } from "../harness/node-states.ts";
@@ -6,10 +6,10 @@ import { KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** Nodes note their votes together, about once a second. */
+/** Enough time for nodes to log their votes, which they do in batches about once a second. */
 const NOTED_MS = 2500;
 
-/** All nodes restart, and the first read writes nothing. Returns what is wrong, or null. */
+/** After all nodes restart, the first read must not need to write. */
 export function checkKeptVotes(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

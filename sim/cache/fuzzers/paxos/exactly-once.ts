@@ -1,4 +1,4 @@
-/** A record tells truly which changes led to it: see "A change is made once" in `docs/decisions/0023-paxos.md`. */
+/** A record must list the changes that led to it correctly. See "A change is made once" in `docs/decisions/0023-paxos.md`. */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import {
@@ -20,24 +20,24 @@ const STEPS = 40;
 
 type Changed = { readonly [Field in "version" | "changes"]: CacheRecord[Field] };
 
-/** The last change that a node has tried to make. */
+/** The last change that a node has attempted. */
 interface Effort {
   readonly attempts: readonly { readonly version: Version }[];
-  /** The attempt that got through, if any. */
+  /** The version of the attempt that succeeded, if any. */
   readonly made: Version | null;
-  /** The other nodes that have changed the key since that attempt, or else since the first. */
+  /** The other nodes that have changed the key since the successful attempt, or since the first attempt if none succeeded. */
   readonly overtakers: Set<string>;
 }
 
 class History {
   private record: Changed | null = null;
   private counter = 0;
-  /** The ballots of the last change, and of the last one that was no touch. */
+  /** `changed` is the ballot of the last change. `written` is the ballot of the last change that was not a touch. */
   private changed: Version | null = null;
   private written: Version | null = null;
   private readonly efforts = new Map<string, Effort>();
 
-  /** The node tries once, or once more if its last attempt was lost. */
+  /** Makes the node attempt a new change, or retry if its last attempt was lost. */
   attempt(pick: RandomInt, node: string): void {
     const { record } = this;
     const ballot = this.ballotOf(pick, node);
@@ -50,7 +50,7 @@ class History {
       this.efforts.set(node, { attempts, made: null, overtakers: goesOn ? before.overtakers : new Set() });
       return;
     }
-    // An earlier attempt may win after a later one has left.
+    // An earlier attempt may succeed after a later one has been sent.
     if (pick(4) === 0) attempts.push({ version: this.ballotOf(pick, node) });
     for (const [other, { overtakers }] of this.efforts) if (other !== node) overtakers.add(node);
     this.efforts.set(node, { attempts, made: version, overtakers: new Set() });
@@ -59,7 +59,7 @@ class History {
     if (!isTouch) this.written = ballot;
   }
 
-  /** A reader has the record accepted again. */
+  /** Simulates a read that has the record accepted again under a new ballot. */
   acceptAgain(pick: RandomInt, node: string): void {
     this.record &&= { version: this.ballotOf(pick, node), changes: sameChanges(this.record) };
   }
@@ -91,7 +91,6 @@ class History {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkNamedChanges(pick: RandomInt): string | null {
   try {
     for (const count of NODE_COUNTS) {

@@ -1,4 +1,4 @@
-/** Under `paxos`, a node remembers its last change of a key. It must not build on that when replicas have forgotten a later one. */
+/** Under `paxos`, a node caches its last change of a key. It must not build on that change after replicas have lost a later one. */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
@@ -8,17 +8,16 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const MEMBERS = ["a", "b", "c"];
 const TIMING = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, deadlineMs: 500 };
-/** By then, the replicas have given up on what too few remember. */
+/** Enough time for the replicas to delete keys that too few of them remember. */
 const GIVEN_UP_MS = 2000;
 
-/** Each says whether it has found a value. */
+/** Changes that each return whether they found an existing value. */
 const CHANGES: readonly ((cache: Cache, version: string | null) => Promise<boolean>)[] = [
   async (cache) => (await cache.increment(KEY)) !== 1,
   (cache) => cache.touch(KEY, FOREVER_MS),
   async (cache, version) => (await cache.compareAndSet(KEY, version, 1)).isSet,
 ];
 
-/** Returns what is wrong, or null. */
 export function checkForgottenChange(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", nodes: [...MEMBERS, "client"], members: MEMBERS, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, network, pass, restart }) => {

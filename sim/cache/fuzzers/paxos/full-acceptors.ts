@@ -1,4 +1,7 @@
-/** Some replicas are full. A write that needs no room succeeds, one that needs room is refused before it is sent, and the log says who was full. */
+/**
+ * With full replicas, a write that needs no extra space must succeed, and one that does must be rejected before it is proposed.
+ * The audit log must name the full replicas.
+ */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { holds, named } from "../harness/node-states.ts";
@@ -10,7 +13,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const REPLICAS = FIVE.slice(0, 3);
 const SMALL = "small";
 const LARGE = "a value that is larger";
-/** The key and the small value fill a node. */
+/** A limit that the key and the small value fill exactly. */
 const CRAMPED = { bytesMax: KEY.length + JSON.stringify(SMALL).length };
 const CLUSTER = { policy: "paxos", nodes: FIVE.slice(0, 4), members: REPLICAS, timing: QUIET };
 const TRIP_MS = 2;
@@ -19,7 +22,6 @@ const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<un
   (cache, key, value) => cache.update(key, () => value, Infinity),
 ];
 
-/** Returns what is wrong, or null. */
 export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
   const limitsOf = Object.fromEntries(REPLICAS.map((replica) => [replica, CRAMPED]));
   const options = { ...CLUSTER, limitsOf, connect: createLinks(TRIP_MS / 2).connect };
@@ -40,7 +42,7 @@ export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The replicas have used up their reserve too, or one of them has. Returns what is wrong, or null. */
+/** One or two replicas have also used up their reserve capacity, and so reject even a deletion. */
 export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
   const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
   const links = createLinks(TRIP_MS);
@@ -48,7 +50,7 @@ export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
   const options = { ...CLUSTER, limitsOf, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = named(caches, "d");
-    // Deletions may use the reserve, which is half of the limit.
+    // Use up the reserve, which is half of the limit and is available only to deletions.
     for (const key of ["one", "two", "three"]) await cache.delete(key);
     await pass(2 * TRIP_MS);
     links.delayOf = (from) => (full.includes(from) ? TRIP_MS / 2 : TRIP_MS);

@@ -12,7 +12,7 @@ import { checkInheritedPromises, checkOutbidRead } from "./outside-proposers.ts"
 import { checkReplicaRules } from "./acceptor.ts";
 import { checkSharedTrips, checkTurns } from "./waiting-calls.ts";
 
-/** The fuzzers of the policy `paxos`. */
+/** The fuzzers of the `paxos` policy. */
 export const PAXOS_FUZZERS = {
   "ballot-costs": checkBallotCosts,
   "crowded-keys": checkCrowdedKeys,

@@ -1,4 +1,4 @@
-/** A lock passes to a holder with another time to live. Nothing that is left of the first holder takes it from the second. */
+/** A lock passes to a holder with a different TTL. Leftover actions of the first holder must not take it from the second. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY } from "../harness/settings.ts";
@@ -8,7 +8,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SHORT_MS = 300;
 
-/** The first holder may not hear that its release has worked, and repeats it. Returns what is wrong, or null. */
+/** The first holder may miss the acknowledgement of its release, and releases again later. */
 export function checkLockSuccessors(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: "paxos", timing: { deadlineMs: SHORT_MS }, connect: links.connect };

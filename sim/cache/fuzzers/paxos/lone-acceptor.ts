@@ -1,4 +1,4 @@
-/** One replica under `paxos`. A fuzzer sends it requests, and decides what its disk does, whether it may vote, and when members change. */
+/** A single `paxos` acceptor. The fuzzer sends it requests, and controls its disk, its right to vote, and membership changes. */
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -24,7 +24,7 @@ interface Question {
 
 export interface Exchange extends Question {
   readonly epoch: number;
-  /** What the disk has made of the promise or the record. Null if it was not asked, or is not done. */
+  /** The outcome of the request's disk write, or null if there was none or it is still pending. */
   disk: WriteEnd | null;
   answer: PaxosReply | null;
   record: CacheRecord | null;
@@ -34,14 +34,14 @@ export class LoneReplica {
   readonly kit: PolicyKit;
   readonly node: PolicyNode;
   mayVote = true;
-  /** What waits for the disk, the oldest first. */
+  /** The pending disk writes, oldest first. */
   readonly writes: ((end: WriteEnd) => void)[] = [];
   private epoch = 0;
   private readonly exchanges: Exchange[] = [];
   private readonly whenMoved: Parameters<Membership["onMove"]>[0][] = [];
   private readonly hear: (exchange: Exchange) => void;
 
-  /** @param hear gets each answer in the moment in which the replica gives it */
+  /** @param hear called synchronously with each exchange when the acceptor replies */
   constructor(kit: PolicyKit, hear: (exchange: Exchange) => void) {
     const membership: Membership = Object.create(kit.membership, {
       epoch: { get: () => this.epoch },
@@ -75,18 +75,18 @@ export class LoneReplica {
     return exchange;
   }
 
-  /** Repair brings the record. */
+  /** Stores the record without a vote, as background repair does. */
   copy(question: Omit<Question, "kind">): void {
     this.kit.store.apply(this.recordOf(question));
   }
 
-  /** The members change. */
+  /** Simulates a membership change. */
   move(): void {
     this.epoch++;
     for (const callback of this.whenMoved) callback(this.kit.membership.configuration);
   }
 
-  /** The disk keeps all that waits for it. */
+  /** Completes all pending disk writes successfully. */
   sync(): void {
     for (const write of this.writes.splice(0)) write("kept");
   }

@@ -1,4 +1,4 @@
-/** Under `paxos`, nodes that do not own a key compete for it, and each reaches only some of its replicas. */
+/** Under `paxos`, non-replicas compete for a key, and each reaches only some of its replicas. */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -10,10 +10,10 @@ import { shuffled, type RandomInt } from "../harness/random.ts";
 const REPLICAS = ["a", "b", "c"];
 const OUTSIDERS = ["d", "e"];
 const CLUSTER = { policy: "paxos", nodes: FIVE, members: REPLICAS, timing: NO_REPAIR };
-/** More than all other changes add together. */
+/** An increment larger than all other increments combined. */
 const MUCH = 1000;
 
-/** A replica restarts empty between its promise and the votes. It learns of that promise as it catches up. */
+/** A replica restarts empty between the prepare and accept phases. It must recover its promise while catching up. */
 export function checkInheritedPromises(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const [unasked = "", emptied = "", witness = ""] = shuffled(pick, REPLICAS);
@@ -45,7 +45,10 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
   });
 }
 
-/** A slow read sees a change that one replica has voted for. Others outbid the read, so it may give that change only if that wins. */
+/**
+ * A slow read sees a change that only one replica accepted, and is then outbid. It may return that change only if the change is
+ * chosen.
+ */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const [lone = "", ...others] = shuffled(pick, REPLICAS);

@@ -1,6 +1,6 @@
 /**
- * With relative times to live, a replica gives a change that keeps its time the latest end that it knows for that value. It never
- * gives it the end of another value.
+ * With relative TTLs, a change that keeps its TTL must get the latest expiry that the replica knows for that value, and never
+ * another value's expiry.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -9,20 +9,19 @@ import { keysOf } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 150;
-/** So many proposals are under way at most. */
+/** The maximum number of concurrent proposals. */
 const RIVALS = 4;
 const TRANSFER_MS = 50;
 
-/** One write, and the changes that keep its time. */
+/** One write, together with the later changes that keep its TTL. */
 interface Value {
   readonly trueEndMs: number;
-  /** The latest first, each with the version that it ends with. */
+  /** Recent proposals, newest first. `endOf` is the version whose expiry the proposal inherits. */
   proposals: readonly (readonly [version: Version, endOf: Version])[];
-  /** The end that the replica gave last. */
+  /** The expiry that the replica assigned most recently. */
   bestMs: number;
 }
 
-/** Returns what is wrong, or null. */
 export function checkKnownEnds(pick: RandomInt): string | null {
   const sameEnds = createSameEnds();
   const values = new Map<string, Value>();
@@ -37,7 +36,7 @@ export function checkKnownEnds(pick: RandomInt): string | null {
     expireAtMs: trueEndMs - pick(TRANSFER_MS),
   });
 
-  /** Somebody writes another value, which the replica may miss. Returns the first proposal that builds on it. */
+  /** Writes a new value, which the replica may miss. Returns the first proposal that builds on it. */
   function replace(key: string): readonly [Value, Version, Version] {
     const [value, written] = [{ trueEndMs: 1000 * (1 + pick(9)), proposals: [], bestMs: 0 }, nextVersion()];
     values.set(key, value);
@@ -45,7 +44,7 @@ export function checkKnownEnds(pick: RandomInt): string | null {
     return [value, nextVersion(), written];
   }
 
-  /** It builds on a recent version, or comes late: the replica has heard of its version only as what another one ends with. */
+  /** Draws a proposal that builds on a recent version, or a late one whose version the replica knows only as another's `endOf`. */
   function propose(value: Value): readonly [Value, Version, Version] {
     const [version, endOf] = oneOf(pick, value.proposals);
     return pick(5) === 0

@@ -1,4 +1,4 @@
-/** With `paxos`, calls for one key wait for each other at their node. They share round trips, and none makes another one fail. */
+/** Under `paxos`, calls on one key queue at their node. They must share round trips, and one call's failure must not fail another. */
 import { type Cache, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
@@ -7,9 +7,9 @@ import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 6;
-/** The key and a number of four digits fill a node. */
+/** The key and a four-digit number fill a node exactly. */
 const BYTES_MAX = KEY.length + 4;
-/** Less than a round trip. */
+/** A deadline shorter than one round trip. */
 const HURRIED = { deadlineMs: 2 };
 
 const CALLS = {
@@ -19,19 +19,19 @@ const CALLS = {
   touch: (cache: Cache) => cache.touch(KEY, 500_000),
   get: (cache: Cache) => cache.get(KEY),
   hurriedGet: (cache: Cache) => endOf(cache.get(KEY, HURRIED)),
-  // It waits for one question, and gives up during the next one.
+  // This read waits for the request ahead of it, and times out during its own.
   impatientGet: (cache: Cache) => endOf(cache.get(KEY, { deadlineMs: TRIP_MS + 2 })),
   hurriedTouch: (cache: Cache) => endOf(cache.touch(KEY, 500_000, HURRIED)),
 };
 type Call = keyof typeof CALLS;
 const OTHERS: readonly Call[] = ["increment", "touch", "get", "hurriedGet", "hurriedTouch"];
 
-/** On full nodes, a value that is too large and a caller who gives up fail alone. All others soon have their turn. */
+/** On full nodes, an oversized write or a timed-out call must fail alone. All other calls must complete promptly. */
 export function checkTurns(pick: RandomInt): Promise<string | null> {
   const { connect } = createLinks(TRIP_MS / 2);
   const options = { policy: "paxos", limits: { bytesMax: BYTES_MAX }, connect };
   const some = (from: readonly Call[]): Call[] => Array.from({ length: pick(4) }, () => oneOf(pick, from));
-  // The node asks for room only for the last of the writes that wait together.
+  // Put the oversized write last, because the node checks capacity only for the last write of a batch.
   const mixed: Call[] = [...some(OTHERS), ...some(["set"]), ...some(OTHERS), "tooLarge", ...some(OTHERS)];
   const reads: Call[] = [oneOf(pick, ["get", "get", "hurriedGet"]), "impatientGet", "get", "get"];
   const calls = pick(3) === 0 ? reads : mixed;
@@ -49,7 +49,7 @@ export function checkTurns(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** However many writes or reads come within a round trip, they cost as much as two: the first one, and all that wait for it. */
+/** Any number of reads or writes within one round trip must cost two operations: the first call, and one batch of the rest. */
 export function checkSharedTrips(pick: RandomInt): Promise<string | null> {
   const links = createLinks(TRIP_MS / 2);
   const options = { policy: "paxos", nodes: FIVE, timing: NO_REPAIR, connect: links.connect };

@@ -1,6 +1,7 @@
 /**
- * A primary that hears of a later epoch, in whatever way, leads no more and refuses earlier epochs. When its successor tells what it had
- * found, it counts its lost writes, once. It acknowledges no write that was on its way to the disk when it stopped leading.
+ * A primary that learns of a later epoch in any way must step down and reject earlier epochs. It must count its lost writes once,
+ * when its successor reports the version that it started from. It must not acknowledge a write that was being synced when it
+ * stepped down.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -14,12 +15,12 @@ import { epochIn, FOLLOWS, FakePrimary, recordOf } from "./fake-primary.ts";
 
 const STORIES = 20;
 const REPLICATION = 3;
-/** Above the epochs in which the node begins. */
+/** An epoch above any in which the node starts. */
 const LATER_EPOCH = 20;
 
 const versionAt = (node: FakePrimary): Version | null => node.store.get(KEY)?.version ?? null;
 
-/** Returns a node that leads the key, by right or after a takeover, and may have found a record. */
+/** Returns a node that leads the key, either initially or after a takeover. It may already hold a record. */
 function lead(pick: RandomInt, hasDisk: boolean): FakePrimary {
   const [self = "", other = ""] = replicasAmong(FIVE, REPLICATION);
   const start = pick(2) === 0 ? "first" : "caught up";
@@ -30,7 +31,7 @@ function lead(pick: RandomInt, hasDisk: boolean): FakePrimary {
   return node;
 }
 
-/** The node must ask the others before it serves again. Returns the epoch that it asked for. */
+/** Checks that the node runs a takeover before it serves the key again. Returns the epoch of that takeover. */
 function leadAgain(node: FakePrimary, heard: number): number {
   node.sent.length = 0;
   const { answers } = node.ask({ kind: "get" });
@@ -90,7 +91,7 @@ function depose(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-/** One write is on its way to the disk, and another waits. */
+/** Interrupts the primary while one write is being synced and another is queued. */
 function interrupt(pick: RandomInt): void {
   const node = lead(pick, true);
   const [first, second] = [node.ask({ kind: "set" }), node.ask({ kind: "delete" })];
@@ -113,7 +114,7 @@ function interrupt(pick: RandomInt): void {
   );
   node.followAll();
   node.sync();
-  // Who asked in an earlier configuration asks again.
+  // After a membership change, the queued request gets no response, because its sender will resend it.
   node.mustEqual(
     second.answers.map((answer) => answer.outcome),
     way.startsWith("rival") ? ["done"] : [],
@@ -123,7 +124,6 @@ function interrupt(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-/** Returns what is wrong, or null. */
 export function checkDeposedPrimaries(pick: RandomInt): string | null {
   return playTimes(STORIES, () => depose(pick)) ?? playTimes(STORIES / 2, () => interrupt(pick));
 }

@@ -1,6 +1,6 @@
 /**
- * A primary forgets who leads the keys that it no longer holds. Each write of such a key still gets a higher version than all before, and
- * after a rival the primary asks the other replicas again.
+ * A primary evicts its leadership state for keys that it no longer stores. Versions of such a key must still increase, and after
+ * a rival's claim the primary must run a takeover again.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
@@ -12,14 +12,14 @@ import { FakePrimary } from "./fake-primary.ts";
 const STORIES = 8;
 const STEPS = 30;
 
-/** What has happened to a key. */
+/** The model of one key's history. */
 interface Past {
   /** The next write must have a higher counter. */
   floor: number;
   hasRival: boolean;
 }
 
-/** @param meanwhile what happens while the write goes to the disk */
+/** @param meanwhile runs while the write is being synced */
 function write(node: FakePrimary, key: string, past: Past, meanwhile: () => void): void {
   const { answers } = node.ask({ kind: "set", key });
   const hasAsked = node.followAll().some(({ kind }) => kind === "lead");
@@ -67,7 +67,6 @@ function clearLeads(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-/** Returns what is wrong, or null. */
 export function checkClearedLeads(pick: RandomInt): string | null {
   return playTimes(STORIES, () => clearLeads(pick));
 }

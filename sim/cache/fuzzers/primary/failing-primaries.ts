@@ -1,4 +1,7 @@
-/** With `async-primary`, the replicas of a key fail one after another. Each time the next one takes over, also if it is the last. */
+/**
+ * With `async-primary`, a key's replicas fail one after another. The next replica must take over each time, even if it is the
+ * last.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -9,10 +12,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c"];
 const HEALTH_MS = 400;
-/** In that time, a write reaches the other replicas. */
+/** Enough time for a write to reach the other replicas. */
 const SENT_MS = 10;
 
-/** The last replica may once have lost its memory, and has caught up since. Returns what is wrong, or null. */
+/** In half of the runs, the last replica has earlier lost its memory and caught up. */
 export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
   const hasRejoined = pick(2) === 0;
   const [replication, suspectedAfter] = [2 + pick(2), 1 + pick(3)];
@@ -38,7 +41,7 @@ export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
       await cluster.pass(SENT_MS + pick(HEALTH_MS));
       await fail(pick, cluster, primary);
       living = living.filter((cache) => cache !== primary);
-      // The first of these pings leaves up to one round later.
+      // Wait for `suspectedAfter` missed pings. The first ping may be sent up to one round after the failure.
       await cluster.pass((suspectedAfter + 1) * HEALTH_MS + SENT_MS);
       await goOn(oneOf(pick, living), primary, value++);
     }
@@ -56,7 +59,7 @@ async function fail(pick: RandomInt, { network }: TimedCluster, primary: Cache):
   await primary.stop();
 }
 
-/** The next replica holds the last value, and takes the next one. */
+/** Checks that the new primary has the last value, and accepts a new write. */
 async function goOn(client: Cache, primary: Cache, value: number): Promise<void> {
   const { value: found, error } = await endOf(client.read<number>(KEY));
   must(error === null, `${primary.self} had failed, and the next owner did not take over: ${String(error)}`);

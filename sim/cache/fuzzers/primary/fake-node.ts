@@ -1,4 +1,4 @@
-/** The parts of one node under `async-primary`. A fuzzer fakes its clock and its disk, and sees all that the node does. */
+/** The components of one `async-primary` node. The fuzzer controls its clock and disk, and observes all its output. */
 import { createControlledClock } from "@phyxius/clock";
 import { createInFlight } from "../../../../src/base/in-flight.ts";
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
@@ -25,12 +25,12 @@ export const SIZES = { requestsWaiting: 3, ledKeys: 2, writesUnderWay: 3, writes
 export interface NodeOptions {
   readonly self: string;
   readonly replication: number;
-  /** Only a node in its first incarnation may lead without asking. Default: it has caught up. */
+  /** How the node started. Only a "first" incarnation may lead without a takeover. Defaults to "caught up". */
   readonly start?: "first" | "caught up" | "empty";
-  /** A record is kept when the fuzzer says so. */
+  /** If true, each write stays pending until the fuzzer calls `sync`. */
   readonly hasDisk?: boolean;
   readonly recordsMax?: number;
-  /** Default: five members. */
+  /** Defaults to a configuration with five members. */
   readonly configuration?: Configuration;
 }
 
@@ -46,14 +46,14 @@ export class FakeNode {
   readonly sent: Sent[] = [];
   readonly events: CacheEvent[] = [];
   readonly probes: string[] = [];
-  /** What is on its way to the disk, the oldest first. */
+  /** The pending disk writes, oldest first. */
   readonly disk: { readonly record: CacheRecord; readonly done: (end: WriteEnd) => void }[] = [];
-  /** Who gets the answers that come later, by the number of the request. */
+  /** The callbacks for asynchronous replies, indexed by request number. */
   readonly listeners: ((reply: PolicyReply, to: string) => void)[] = [];
   readonly parts: MemberParts;
   readonly store: Store;
   readonly kit: PolicyKit;
-  /** By how much the wall clock counts as set back. */
+  /** The backward step of the wall clock that the TTL clock reports. */
   backMs = 0;
   private readonly story: string[];
   private readonly holdings = new Map<string, () => number>();
@@ -71,7 +71,7 @@ export class FakeNode {
     this.kit = { ...this.createKit(options), ttl } as PolicyKit;
   }
 
-  /** Adds to the story that a failure tells. */
+  /** Adds an event to the history shown in failure messages. */
   note(event: string): void {
     this.story.push(event);
   }
@@ -84,7 +84,7 @@ export class FakeNode {
     mustEqual(found, wanted, () => `${this.story.join("; ")}; and ${what}`);
   }
 
-  /** From now on the node suspects these peers, and no others. */
+  /** Makes the node suspect exactly these peers. */
   suspect(peers: readonly string[]): void {
     this.note(`it suspected [${peers.join()}]`);
     this.parts.state.swap((current) => ({
@@ -98,7 +98,7 @@ export class FakeNode {
     this.clock.advanceBy(TIMING.retryMs);
   }
 
-  /** Ends the oldest write to the disk. */
+  /** Completes the oldest pending disk write with this outcome. */
   sync(end: WriteEnd = "kept"): void {
     const write = this.disk.shift();
     if (write === undefined) return;
@@ -107,7 +107,7 @@ export class FakeNode {
     write.done(end);
   }
 
-  /** A change of members begins, or ends. Default: the members stay. */
+  /** Starts a membership change to `ids` (by default, the same members), or completes the current change. */
   move(ids?: readonly string[]): void {
     const { membership } = this.parts;
     const { epoch, members, previous } = membership.configuration;
@@ -116,7 +116,7 @@ export class FakeNode {
     membership.adopt({ epoch: epoch + 1, members: next, previous: previous === null ? members : null });
   }
 
-  /** The node waits for nothing, and has no timer. */
+  /** Checks that the node has no pending requests, timers or other work. */
   mustBeIdle(): void {
     this.passRound();
     const held = [...this.holdings].filter(([, count]) => count() > 0).map(([what]) => what);

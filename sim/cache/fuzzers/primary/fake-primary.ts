@@ -1,4 +1,4 @@
-/** One replica under `async-primary`. A fuzzer fakes its clients and the other replicas. */
+/** One `async-primary` replica, whose clients and peer replicas the fuzzer plays. */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
 import { asyncPrimary } from "../../../../src/policies/async-primary.ts";
@@ -11,10 +11,10 @@ import { START_MS } from "../harness/virtual-time.ts";
 import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { FakeNode, type Sent } from "./fake-node.ts";
 
-/** The node through which clients ask. */
+/** The name of the node that forwards client requests. */
 export const CLIENT = "client";
 export const FOLLOWS = { outcome: "follows" };
-/** Each of five nodes is the first replica of several of these. */
+/** Enough keys that each of five nodes is the first replica of several. */
 const KEYS = keysOf(60);
 
 export interface Wish {
@@ -27,13 +27,13 @@ export interface Wish {
 
 export interface Asked {
   readonly number: number;
-  /** All answers so far. */
+  /** All replies to the request so far. */
   readonly answers: (PrimaryReply & { readonly record: CacheRecord | null })[];
-  /** The same request comes once more. */
+  /** Delivers the same request again. */
   readonly repeat: () => void;
 }
 
-/** What another replica has written in that epoch. */
+/** Builds a record as `node` would write it in this epoch. */
 export function recordOf(node: string, epoch: number, sequence: number, key = KEY): CacheRecord {
   const version = { counter: counterAt(epoch) + sequence, node, incarnation: 1 };
   return { key, version, value: `"${epoch}.${sequence}"`, expireAtMs: START_MS + TTL_MS, operation: 0 };
@@ -49,7 +49,7 @@ export class FakePrimary extends FakeNode {
     return this.parts.membership.ownersOf(key).filter((replica) => replica !== this.parts.self);
   }
 
-  /** Keys of which it is the first replica. */
+  /** Returns keys whose first replica is this node. */
   ownKeys(): string[] {
     return KEYS.filter((key) => this.parts.membership.ownersOf(key)[0] === this.parts.self);
   }
@@ -72,7 +72,7 @@ export class FakePrimary extends FakeNode {
     return { number, answers, repeat };
   }
 
-  /** Another replica wants to lead the key. Returns the answer. */
+  /** Delivers another replica's request to lead the key, and returns the reply. */
   hearRival(epoch: number, key = KEY): PolicyReply | undefined {
     const replies: PolicyReply[] = [];
     this.note(`a rival asked to lead "${key}" in epoch ${epoch}`);
@@ -84,7 +84,7 @@ export class FakePrimary extends FakeNode {
     return replies[0];
   }
 
-  /** Another leader sends a write, and says what it had found. Returns the list that gets the answers. */
+  /** Delivers a write from another primary, whose takeover started from version `base`. Returns a list that collects the replies. */
   hearWrite(record: CacheRecord, base: Version | null): Json[] {
     const answers: Json[] = [];
     this.note(`a leader sent ${JSON.stringify(record.version)} after it had found ${JSON.stringify(base)}`);
@@ -93,14 +93,14 @@ export class FakePrimary extends FakeNode {
     return answers;
   }
 
-  /** A peer answers a request of the node. */
+  /** Delivers a peer's reply to one of the node's requests. */
   answer({ to, request, kind, key }: Sent, body: Json, record: CacheRecord | null = null): void {
     this.note(`${to} answered its ${kind} of "${key}" with ${JSON.stringify([body, record?.version])}`);
     const head = { incarnation: 1, request, requester: OWN_INCARNATION, known: [] };
     this.calls.pending.get(request)?.onReply(to, { type: "policy-reply", ...head, record, body });
   }
 
-  /** All replicas agree to whatever the node has sent. Returns those messages. */
+  /** Acknowledges every message that the node has sent, and returns those messages. */
   followAll(): Sent[] {
     const followed: Sent[] = [];
     for (let sent = this.sent.shift(); sent !== undefined; sent = this.sent.shift()) {
@@ -110,7 +110,7 @@ export class FakePrimary extends FakeNode {
     return followed;
   }
 
-  /** Its events of one kind since the last call. */
+  /** Clears the recorded events, and returns those whose type starts with `prefix`. */
   takeEvents(prefix: string): unknown[] {
     return this.events.splice(0).filter(({ type }) => type.startsWith(prefix));
   }

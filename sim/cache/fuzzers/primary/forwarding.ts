@@ -1,6 +1,7 @@
 /**
- * A node hands a request to the first replica that it does not suspect, and follows where it is sent. The request keeps its number, and
- * stays with the incarnation of each replica that it was first meant for. Where nobody knows what came of a write, the error says so.
+ * A node must forward a request to the first unsuspected replica, and follow redirects. The request must keep its number, and
+ * stay addressed to the incarnation of each replica that it first targeted. A write with an unknown outcome must end
+ * indeterminately.
  */
 import { IndeterminateError, UnavailableError } from "../../../../src/base/errors.ts";
 import type { Operation } from "../../../../src/replication/operation.ts";
@@ -31,21 +32,21 @@ const NONSENSE: readonly Json[] = [
   { outcome: "follows" },
 ];
 
-/** One operation, as its replicas see it. */
+/** The progress of one operation, as its replicas see it. */
 interface Course {
   readonly mayHaveHappened: boolean;
-  /** Whom the node must ask next. */
+  /** The replica that the node must contact next. */
   primary: string;
   last: Ask | null;
-  /** The incarnation of each replica for which the request is meant. */
+  /** The incarnation of each replica that the request is addressed to. */
   readonly incarnations: Map<string, number>;
-  /** What the operation must give. */
+  /** The operation's expected result, or the name of its expected error. */
   end: unknown;
 }
 
 class Replicas {
   course: Course | null = null;
-  /** How to end each operation that is open, by the number of its request. */
+  /** The function that ends each open operation, by request number. */
   readonly open = new Map<number, () => void>();
   private readonly incarnations = new Map(FIVE.map((id) => [id, 1]));
   private readonly pick: RandomInt;
@@ -87,7 +88,7 @@ class Replicas {
       `with [${[...this.open.keys()].join()}] open, it asked ${JSON.stringify(ask)}`,
     );
     course.last = ask;
-    // A node that has restarted cannot know the incarnation of a replica that it has not met.
+    // A restarted node cannot know the incarnation of a replica that it has not contacted yet.
     const isGuess =
       !incarnations.has(primary) && primary !== node.parts.self && !node.parts.incarnations.isMet(primary);
     if (!incarnations.has(primary)) incarnations.set(primary, incarnation);
@@ -150,7 +151,6 @@ async function askPrimaries(pick: RandomInt): Promise<void> {
   node.mustBeIdle();
 }
 
-/** Returns what is wrong, or null. */
 export function checkAskedPrimaries(pick: RandomInt): Promise<string | null> {
   return playInTurn(STORIES, () => askPrimaries(pick));
 }

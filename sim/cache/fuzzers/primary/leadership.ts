@@ -1,6 +1,6 @@
 /**
- * A node leads a key without asking only if nobody else can have acknowledged a write that it lacks. It is the first replica, in its first
- * incarnation, and has been a member from the start or has taken over from every member before.
+ * A node may lead a key without a takeover only if it cannot have missed an acknowledged write. It must be the first replica, be
+ * in its first incarnation, and either be a founding member or have pulled from every previous member.
  */
 import type { Configuration } from "../../../../src/base/configuration.ts";
 import { createRights } from "../../../../src/policies/primary/rights.ts";
@@ -13,7 +13,10 @@ const SELF = "a";
 const KEYS = keysOf(6);
 const STORIES = 10;
 
-/** Moves on, and may miss configurations. Returns whether the node has all that the members before had acknowledged. */
+/**
+ * Advances the node to a later configuration, possibly skipping some. Returns whether it has all writes that earlier members
+ * acknowledged.
+ */
 function moveOn(
   pick: RandomInt,
   node: FakeNode,
@@ -61,7 +64,6 @@ function holdRights(pick: RandomInt): void {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkRightsToLead(pick: RandomInt): string | null {
   return playTimes(STORIES, () => holdRights(pick));
 }

@@ -1,6 +1,6 @@
 /**
- * A primary carries out the requests for a key in the order in which they came, each once, and answers a write when its disk has kept
- * it. Whether a swap, a fill or a touch is made depends on what a read would find at that moment.
+ * A primary must execute a key's requests once each in arrival order, and acknowledge a write only after it is synced. A swap,
+ * fill or touch must succeed or fail according to what a read would find at that moment.
  */
 import { encodeStored } from "../../../../src/storage/store/stored-value.ts";
 import { playTimes } from "../membership/member-parts.ts";
@@ -88,7 +88,6 @@ function order(pick: RandomInt): void {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkOrderedWrites(pick: RandomInt): string | null {
   return playTimes(STORIES, () => order(pick));
 }

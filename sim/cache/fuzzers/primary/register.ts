@@ -1,4 +1,4 @@
-/** A model of one key at its primary. */
+/** A model of one key on its primary. */
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { decodeStored, encodeStored } from "../../../../src/storage/store/stored-value.ts";
@@ -14,18 +14,18 @@ export interface Request extends Required<Omit<Wish, "key">> {
   readonly wanted: Reply[];
 }
 
-/** One arrival of a request, and how far the clock was set back by then. */
+/** One arrival of a request, with the total backward clock step at that time. */
 interface Turn {
   readonly request: Request;
   readonly backMs: number;
 }
 
-/** What the key must hold, and what each request must be answered. */
+/** Computes the key's expected value, and the expected replies to each request. */
 export class Register {
-  /** Versions that a client may have seen. */
+  /** The versions that a client may have seen. */
   readonly seen: (string | null)[] = [null];
   private held: CacheRecord | null = null;
-  /** The versions of the value that is held: touches leave the value. */
+  /** All versions of the current value. A touch creates a new version without changing the value. */
   private sameValue: (string | null)[] = [null];
   private writing: { readonly request: Request; readonly content: unknown } | null = null;
   private readonly waiting: Turn[] = [];
@@ -46,12 +46,15 @@ export class Register {
     else this.begin(turn);
   }
 
-  /** If a write fails after a touch, it is open whether later fills count that touch as a write. */
+  /**
+   * Whether the fuzzer may fail the pending write. If a write fails after a touch, it is unspecified whether later fills count
+   * the touch as a write.
+   */
   mayFail(): boolean {
     return this.sameValue.length === 1 || this.writing?.request.kind === "touch";
   }
 
-  /** The disk has ended the write that was on its way. */
+  /** Records that the pending disk write has finished with this outcome. */
   end(end: WriteEnd): void {
     if (this.writing === null) return;
     const { request, content } = this.writing;
@@ -61,7 +64,7 @@ export class Register {
     for (const turn of this.waiting.splice(0)) this.take(turn);
   }
 
-  /** A read that found nothing must not be followed by one that finds a value which was made from that. */
+  /** Writes wait for the pending write. A read waits only if it would miss while the pending write derives from the expired value. */
   private mustWait({ kind }: Request): boolean {
     if (this.writing === null) return false;
     const ahead = this.writing.request;
@@ -69,7 +72,7 @@ export class Register {
     return kind !== "get" || (needsValue && this.state() === "none");
   }
 
-  /** Who finds no place must ask again. */
+  /** Queues the request. If the queue is full, the request is dropped and the client must resend it. */
   private wait(turn: Turn): void {
     if (this.waiting.length < SIZES.requestsWaiting) this.waiting.push(turn);
   }

@@ -1,10 +1,12 @@
-/** A primary gets the requests of several runs of a node: late, twice, and in any order. It carries out each of them once at most. */
+/**
+ * A primary receives delayed, duplicated and reordered requests from several incarnations of a node. It may execute each at most
+ * once.
+ */
 import { createRequestLedger } from "../../../../src/policies/primary/request-ledger.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const REQUESTS = 60;
 
-/** Returns what is wrong, or null. */
 export function checkRepeatedRequests(pick: RandomInt): string | null {
   const ledger = createRequestLedger<{ readonly name: string }>();
   const latest = new Map<string, { life: number; oldestOpen: number }>();
@@ -24,7 +26,7 @@ export function checkRepeatedRequests(pick: RandomInt): string | null {
     const known = ledger.look(from, life, { number, oldestOpen, attempt: 1 });
     const found = typeof known === "string" ? known : known.name;
     if (found !== expected) return `a primary took ${name} for "${found}", and not for "${expected}"`;
-    // The outcome of a request may come when its run is over.
+    // A request's outcome may be recorded after its sender's incarnation has ended.
     ledger.note(from, life, number, { name });
     done.add(name);
   }

@@ -1,6 +1,6 @@
 /**
- * A primary sends each write to the other replicas at once, and again to those that are silent, ever more slowly. It sends only the
- * newest write of a key, only of so many keys, and only while it leads the key. It reports each answer once.
+ * A primary must replicate each write immediately, and resend it to silent replicas with backoff. It may send only the newest
+ * write of a key, for a bounded number of keys, and only while it leads the key. It must emit one event per reply.
  */
 import { type CacheRecord, operationId } from "../../../../src/base/record.ts";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
@@ -18,9 +18,9 @@ const RIVAL_EPOCH = 7;
 interface Write {
   readonly operation: string;
   readonly sinceMs: number;
-  /** What it has sent to the replicas that have not answered. */
+  /** The messages for this write that replicas have not yet replied to. */
   silent: Sent[];
-  /** In rounds: how long ago it was sent, and when it is due again. */
+  /** `age` is the number of rounds since the write was last sent. It is resent when `age` reaches `gap`. */
   age: number;
   gap: number;
 }
@@ -30,9 +30,9 @@ interface Scene {
   readonly node: FakePrimary;
   /** The keys that the node leads. */
   readonly keys: Set<string>;
-  /** By key, the oldest first. */
+  /** The unacknowledged writes by key, oldest first. */
   readonly writes: Map<string, Write>;
-  /** All first messages, also of writes that are over. */
+  /** The first transmission of every message, including those of completed writes. */
   readonly history: Sent[];
 }
 
@@ -123,7 +123,7 @@ const hearRival: Step = ({ pick, node, keys, writes }, key) => {
   writes.delete(key);
 };
 
-/** What it still leads goes to the old replicas and the new ones. */
+/** Starts a membership change. Pending writes of keys that the node still leads must go to both the old and new replicas. */
 const move: Step = (scene) => {
   const { pick, node, keys, writes } = scene;
   const { membership, self } = node.parts;
@@ -175,7 +175,6 @@ function stream(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-/** Returns what is wrong, or null. */
 export function checkStreamedWrites(pick: RandomInt): string | null {
   return playTimes(STORIES, () => stream(pick));
 }

@@ -1,4 +1,4 @@
-/** One attempt of a node to take a key over. The other replicas follow, refuse or keep silent, and other things come in between. */
+/** Plays one takeover attempt. The other replicas accept, reject or stay silent, and rivals or membership changes may interfere. */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { compareVersions } from "../../../../src/base/version.ts";
 import { KEY } from "../harness/settings.ts";
@@ -6,7 +6,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { Sent } from "./fake-node.ts";
 import { type Asked, epochIn, FOLLOWS, type FakePrimary, recordOf } from "./fake-primary.ts";
 
-/** Replicas answer within so many rounds or never, and a takeover gives the silent up within so many. */
+/** Replicas reply within `answers` rounds or never. The node must stop waiting for silent ones within `silence` rounds. */
 const ROUNDS = { answers: 4, silence: 12 };
 
 export interface Scene {
@@ -14,9 +14,9 @@ export interface Scene {
   readonly node: FakePrimary;
   readonly replicas: readonly string[];
   readonly suspects: readonly string[];
-  /** The highest epoch of which the node has heard. */
+  /** The highest epoch that the node has seen. */
   heard: number;
-  /** What the node has forgotten counts while it holds no record of the key. */
+  /** The node's watermark of purged versions, or 0 if it holds a record of the key. */
   forgotten: number;
 }
 
@@ -70,7 +70,7 @@ function answerAll(scene: Scene, request: number): Answers {
   return answers;
 }
 
-/** In one of so many cases something happens that must keep the node from leading. Returns what that was. */
+/** With probability 1/`share`, injects a rival or a membership change, either of which must abort the takeover. Returns which. */
 function disturb(scene: Scene, epoch: number, share: number): "rival" | "move" | null {
   const { pick, node } = scene;
   if (pick(share) > 0) return null;
@@ -83,7 +83,7 @@ function disturb(scene: Scene, epoch: number, share: number): "rival" | "move" |
   return "rival";
 }
 
-/** Plays the attempt that begins with this message. Returns whether the node leads now, and has answered the read. */
+/** Plays the takeover attempt that starts with the `lead` message. Returns whether the node now leads and has served the read. */
 export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
   const { pick, node, replicas } = scene;
   const [epoch, held] = [epochIn(lead), node.store.get(KEY)];
@@ -133,7 +133,7 @@ export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
   return true;
 }
 
-/** The newest first. */
+/** Sorts records from newest to oldest. */
 function byVersion({ version: a }: CacheRecord, { version: b }: CacheRecord): number {
   return compareVersions(b, a);
 }

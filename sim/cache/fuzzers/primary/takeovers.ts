@@ -1,7 +1,7 @@
 /**
- * A replica takes a key over only if it suspects all replicas before it. It asks the others to follow an epoch of its own, waits for those
- * that it does not suspect, and goes on from the newest record. It does not lead after a refusal, a rival, a change of members or a
- * failure of its disk, and tries again when it is asked again.
+ * A replica may take over a key only if it suspects all replicas ranked before it. It must propose its own epoch, wait for
+ * unsuspected replicas, and continue from the newest record. After a rejection, a rival, a membership change or a disk failure,
+ * it must not lead, and must retry at the next request.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
@@ -15,10 +15,10 @@ import { type Asked, FakePrimary, recordOf } from "./fake-primary.ts";
 import { attempt, type Scene } from "./takeover-attempt.ts";
 
 const STORIES = 25;
-/** The reads of so many attempts may wait together. */
+/** Each attempt queues one read, so the number of attempts is limited by the queue size. */
 const ATTEMPTS = SIZES.requestsWaiting;
 
-/** Its first write is of its epoch and above all before, and tells the others what it had found. */
+/** Checks the new primary's first write: it must use the new epoch, exceed all earlier versions, and name its base version. */
 function mustLead({ node, heard, forgotten }: Scene): void {
   const base = node.store.get(KEY)?.version ?? null;
   const { answers } = node.ask({ kind: "set" });
@@ -42,7 +42,7 @@ function mustLead({ node, heard, forgotten }: Scene): void {
   node.mustBeIdle();
 }
 
-/** It sends a write to the first replica that it does not suspect. Returns that write, which it must never carry out. */
+/** Checks that the node redirects a write to the first unsuspected replica. Returns that write, which the node must never execute. */
 function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
   const rank = replicas.indexOf(node.parts.self);
   if (rank === 0) return null;
@@ -57,7 +57,7 @@ function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
   return write;
 }
 
-/** The node may hold a record, or have forgotten one, and may have followed a rival. */
+/** Gives the node a random history: it may hold a record or have purged one, and may have followed a rival. */
 function drawPast(scene: Scene): void {
   const { pick, node } = scene;
   const [epoch, past] = [pick(7), oneOf(pick, ["held", "forgotten", null])];
@@ -103,7 +103,6 @@ function takeOver(pick: RandomInt): void {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkTakeovers(pick: RandomInt): string | null {
   return playTimes(STORIES, () => takeOver(pick));
 }

@@ -1,6 +1,6 @@
 /**
- * One comparison gives a node all that is newer at the peer, however many pages that takes, and so does a pull. Comparisons end, also
- * where a node has no room. When all is equal, each costs one question.
+ * One Merkle comparison or pull must transfer every newer record from the peer, however many pages that takes. Comparisons must
+ * finish even on a full node. Between identical replicas, each must cost a single request.
  */
 import { isDeepStrictEqual } from "node:util";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -16,12 +16,11 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawRecord, drawSizes, MIXED_KEYS, RANKS } from "./drawn-records.ts";
 
 const REPAIR_MS = 100;
-/** Each of three nodes has asked both others by then. */
+/** Enough time for each of three nodes to compare with both others. */
 const TURNS_MS = 2 * REPAIR_MS + 1;
-/** In some draws, this node has room for few records. */
+/** The node that, in some runs, has capacity for only a few records. */
 const CRAMPED = "c";
 
-/** Returns what is wrong, or null. */
 export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("abd");
   const [sizes, isCramped] = [drawSizes(pick), pick(4) === 0];
@@ -65,7 +64,10 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Of the replicas of a key, the first by name gets the newest record, and the others get any or none. Returns the newest ones. */
+/**
+ * Gives each key's newest record to its first replica by name. The others get that record, an older one, or none. Returns the
+ * newest records.
+ */
 function scatter(pick: RandomInt, kits: readonly PolicyKit[]): readonly CacheRecord[] {
   const byName = kits.toSorted((one, other) => (one.self < other.self ? -1 : 1));
   const differsIn = oneOf(pick, [1, 1, 2, 8]);

@@ -1,6 +1,6 @@
 /**
- * A node that has caught up tells a barrier since when it has work under way. It then ignores just the requests that the barrier says
- * are over, and confirms no list that it cannot read.
+ * A caught-up node must report the start time of its oldest in-flight work to a barrier. It must then ignore exactly the requests
+ * that the barrier declares finished, and must not acknowledge a malformed list.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Json, Message } from "../../../../src/base/messages.ts";
@@ -14,7 +14,7 @@ import { recordOf } from "./fake-messages.ts";
 const ROUNDS = 20;
 const NO_ENTRIES: readonly Json[] = [["c", 1], ["c", 1, -1], [1, 1, 1], ["c", "1", 1], ["c", 1.5, 1], "c"];
 
-/** Returns the body of the node's answer to a barrier; undefined if it gives none. */
+/** Sends a barrier request, and returns the body of the node's reply, or undefined if it does not reply. */
 type Ask = (body: Json) => Json | undefined;
 
 interface Work {
@@ -22,7 +22,6 @@ interface Work {
   readonly end: () => void;
 }
 
-/** Returns what is wrong, or null. */
 export function checkBarrierAnswers(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { peers: ["b", "c"], works: [] }, async (stage) => {
     const { kit, pass } = stage;
@@ -63,7 +62,7 @@ function createAsk({ onSend, deliver }: Stage): Ask {
   };
 }
 
-/** Work of one of two kinds, which began a while ago. */
+/** Starts backdated in-flight work on the node: either an operation or a hint. */
 function begin(pick: RandomInt, { kit, nowMs }: Stage, key: string): Work {
   const sinceMs = nowMs() - pick(100);
   kit.rpc.nextRequest();

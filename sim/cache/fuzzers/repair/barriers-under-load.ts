@@ -1,4 +1,4 @@
-/** Deleted keys make room also while nodes always have work under way, and that work comes to no harm. */
+/** Tombstones must be purged even while nodes always have work in flight, and without disturbing that work. */
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { hearsLate } from "../harness/skew.ts";
@@ -8,7 +8,7 @@ import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cl
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** What a node has under way: its first request and its last. */
+/** One piece of in-flight work, with the numbers of its first and last requests. */
 interface Work {
   readonly kit: PolicyKit;
   readonly first: number;
@@ -16,8 +16,8 @@ interface Work {
 }
 
 /**
- * Nodes always have work under way. Nobody ignores a request of work that is not over. When a deletion is forgotten, everybody
- * ignores all requests of work that began before it. Returns what is wrong, or null.
+ * No node may ignore a request of unfinished work. Once a tombstone is purged, all nodes must ignore the requests of work that
+ * started before the deletion.
  */
 export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, POLICIES));

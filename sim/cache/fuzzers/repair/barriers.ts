@@ -1,6 +1,7 @@
 /**
- * When room is short, a node drops ended records within seconds. But first all work must be over that any node had begun when the
- * replicas confirmed them, and all nodes must ignore its requests: also those that are no members, that restart, or that are silent.
+ * Under memory pressure, a node purges tombstones and expired records within seconds. First, all work that any node had started
+ * when the replicas confirmed them must finish, and all nodes must ignore its requests. This includes non-members, and nodes that
+ * restart or are silent.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
@@ -14,17 +15,17 @@ import { type FakeWork, playWork, WORK_MS_MAX } from "./fake-work.ts";
 import { createLinkDelays, LATE_MS_MAX, type LinkDelays } from "./link-delays.ts";
 
 const REPLICAS = ["b", "c"];
-/** It is no member, and has work like any other node. */
+/** A non-member node, which has in-flight work like any other. */
 const GUEST = "d";
 const NODES = [SELF, ...REPLICAS, GUEST];
 const RETRIES = { retryMs: 20, retryMsMax: 40 };
 const GRACE_MS = 128_000;
-/** These stay, and keep the room short. */
+/** Generation keys, which are not purged early and so keep the node under memory pressure. */
 const LASTING = [generationKeyOf("names"), tagKeyOf("tag"), ...keysOf(8).map(tagKeyOf)];
 const EVENTS = 24;
 const ASKED_MAX = 5;
 
-/** Each of these ways leaves no room. */
+/** Different limit settings, each of which puts the node under memory pressure. */
 const ROOMS: readonly Partial<FakeOptions>[] = [
   { limits: { recordsMax: LASTING.length } },
   { eviction: "lru", limits: { recordsMax: 5, stubsMax: 5 } },
@@ -48,7 +49,6 @@ function drawOptions(pick: RandomInt): FakeOptions {
   };
 }
 
-/** Returns what is wrong, or null. */
 export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, drawOptions(pick), async (stage) => {
     const { kit } = stage;
@@ -73,7 +73,7 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Records end and work begins. Peers restart, fall silent and lose their connections. In the end, only the guest may be gone. */
+/** Ends records and starts work while peers restart, go silent and lose their connections. Afterwards, only the guest may be down. */
 async function disturb(
   pick: RandomInt,
   stage: Stage,
@@ -84,7 +84,7 @@ async function disturb(
   for (let event = 0; event <= EVENTS; event++) {
     if (event === guestLeaves) {
       silent.add(GUEST);
-      // Nothing comes over a connection after it has broken.
+      // Reset the connection only after in-flight messages have arrived, since a broken connection delivers nothing.
       after(LATE_MS_MAX, () => reset(GUEST));
     }
     const [peer, way] = [oneOf(pick, event < guestLeaves ? [...REPLICAS, GUEST] : REPLICAS), pick(12)];
@@ -109,7 +109,7 @@ async function disturb(
   }
 }
 
-/** All answer, and always have some work. Two barriers are enough: the one under way, and the next. */
+/** With all peers responsive but busy, the node must purge its records within two barriers: the current one and the next. */
 async function mustMakeRoom(
   pick: RandomInt,
   { cache, kit, pass }: Stage,

@@ -1,18 +1,18 @@
-/** Records that replicas easily get wrong: their keys sort differently in a dictionary, and their versions share counters. */
+/** Generates awkward records for repair: their keys sort differently by locale and by code unit, and their versions share counters. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { Sizes } from "../../../../src/base/sizes.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEMS = ["a", "B", "_", "\u00e9", "Z", "\uff5e", "\u{1f352}", "a b"];
-/** So many versions a key may have. */
+/** The number of distinct versions that a key can have. */
 export const RANKS = 6;
-/** In the order of their UTF-16 code units. */
+/** Test keys, sorted by UTF-16 code unit. */
 export const MIXED_KEYS = STEMS.flatMap((stem) =>
   ["", "-", "1", "10", "2"].map((end) => stem + end),
 ).toSorted();
 
-/** A deletion, or a value that is short, long or expired. A higher rank is newer. */
+/** Draws a tombstone, or a short, long or expired value. A higher rank gives a newer version. */
 export function drawRecord(pick: RandomInt, key: string, rank: number, nowMs: number): CacheRecord {
   const version = { counter: 1 + (rank >> 1), node: rank % 2 === 0 ? "b" : "c", incarnation: 1 };
   const value = oneOf(pick, [null, "1", "1", `"${"l".repeat(300)}"`]);
@@ -20,7 +20,7 @@ export function drawRecord(pick: RandomInt, key: string, rank: number, nowMs: nu
   return { key, version, value, expireAtMs, operation: rank };
 }
 
-/** Each size is as usual, or so small that a few records do not fit. */
+/** Draws repair size limits. Each is either left at its default, or made so small that a few records exceed it. */
 export function drawSizes(pick: RandomInt): Partial<Sizes> {
   const counts = ["versionsPerPull", "rangesPerComparison", "keysPerRange", "keysPerFetch", "recordsPerLeaf"];
   return {

@@ -1,6 +1,6 @@
 /**
- * Many records end together, and all work takes time. A node drops them in steps that are short and follow each other closely. It rests
- * between rounds, but not for long.
+ * Many records expire together on a slow CPU. The node must purge them in short, closely spaced steps, and rest only briefly
+ * between rounds.
  */
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -13,13 +13,12 @@ import { recordOf } from "./fake-messages.ts";
 
 const KEYS = keysOf(120);
 const TIMING = { expiryMs: 4000, graceMs: 6000 };
-/** The docs say about 2 ms. */
+/** The longest allowed step. The documentation says about 2 ms. */
 const TURN_MS_MAX = 6;
 const LOOK_MS = 0.1;
-/** All steps together, with their pauses, take no longer. */
+/** An upper bound on the total duration of all steps and the pauses between them. */
 const STEPS_MS = 2500;
 
-/** Returns what is wrong, or null. */
 export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
   const sizes = {
     recordsPerSettling: 1 + pick(2),
@@ -34,7 +33,7 @@ export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
     const { put, held } = playReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
     for (const key of KEYS) put(recordOf(key, 1, null, kit.ttl.nowMs() - 3 * TIMING.graceMs));
     slowDown(() => LOOK_MS);
-    // One round settles them, and one of the next two drops them.
+    // One round gets the replicas' confirmation, and one of the next two purges the records.
     await pass(3 * TIMING.expiryMs + STEPS_MS);
     must(held.size === 0, `${KEYS.length} records had ended, and ${held.size} were left after three rounds`);
     must(
@@ -44,7 +43,7 @@ export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Rounds take a small share of the time, whatever the wall shows, and however many have gone before. */
+/** Checks that the rest after each round is proportional to that round's duration, and is capped at `restMsMax`. */
 function mustRest(pick: RandomInt, { clock, shift }: Stage): void {
   const restMsMax = oneOf(pick, [50, 60_000]);
   const steps = createShortSteps(clock, restMsMax);

@@ -1,4 +1,4 @@
-/** Fake replicas that a node hands hints to. They judge each hint that comes, and answer it late, without room for it, or never. */
+/** Fake replicas that receive a node's hints. They check each hint, and acknowledge it late, reject it as full, or never reply. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { StoreRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -9,26 +9,26 @@ import { headOf } from "./fake-messages.ts";
 export const ROUND_MS = 1000;
 export const GRACE_MS = 80_000;
 export const HINT_MS = (3 / 8) * GRACE_MS;
-/** The slowest connection carries a value of that length in that time. */
+/** The length of a long value, and its transfer time on the slowest supported connection. */
 export const LONG = { length: 70_000, takesMs: 4200 };
 
 interface Hint {
   readonly replica: string;
   readonly record: CacheRecord;
   readonly writtenMs: number;
-  /** A long value may be on its way until then. */
+  /** The time until which this hint's long value may still be in transit. */
   arrivesMs: number;
 }
 
 export interface FakeTakers {
-  /** The hints that wait for an answer, by replica and key. */
+  /** The unacknowledged hints, by replica and key. */
   readonly hints: Map<string, Hint>;
   readonly silent: Set<string>;
-  /** All replicas store every hint, and answer. */
+  /** If true, all replicas store and acknowledge every hint. */
   isCalm: boolean;
-  /** Gives the node a hint. */
+  /** Queues a hint on the node under test. */
   readonly add: (replica: string, record: CacheRecord, writtenMs: number) => void;
-  /** Breaks the connection, and a long value on it is lost. */
+  /** Resets the connection to the replica, which loses any long value in transit. */
   readonly reset: (replica: string) => void;
 }
 
@@ -37,7 +37,7 @@ export const isLong = ({ value }: CacheRecord): boolean => value?.length === LON
 export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
   const { kit, after, nowMs, deliver } = stage;
   const hints = new Map<string, Hint>();
-  /** When each replica last confirmed a hint, and when it was last sent one. */
+  /** By replica, when it last acknowledged a hint (`tookMs`) and when it was last sent one (`sentMs`). */
   const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];
   const takers: FakeTakers = {
     hints,

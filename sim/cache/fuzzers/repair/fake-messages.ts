@@ -1,8 +1,8 @@
-/** What the fuzzers among fake peers put into messages. */
+/** Builds message parts for the fuzzers that use fake peers. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { RequestMessage } from "../../../../src/base/messages.ts";
 
-/** What every reply begins with. */
+/** Returns the header fields of a reply to this request. */
 export function headOf({ request, incarnation: requester }: RequestMessage, incarnation = 1) {
   return { incarnation, request, requester, known: [] };
 }

@@ -1,4 +1,4 @@
-/** A fake peer that gives its records in pages. It restarts, and keeps a list of the pages that have reached the node. */
+/** A fake peer from which the node pulls records in pages. It can restart, and records which pages have reached the node. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PullReply, PullRequest } from "../../../../src/base/messages.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -13,14 +13,14 @@ export interface Page {
   readonly request: PullRequest;
   readonly reply: PullReply;
   readonly epoch: number;
-  /** All that the giver held then. */
+  /** All records that the peer held when it built this page. */
   readonly held: readonly CacheRecord[];
 }
 
 export interface FakeGiver {
-  /** Each once, in the order in which they first arrived. */
+  /** The pages that reached the node, in arrival order and without duplicates. */
   readonly pages: Page[];
-  /** It loses, repeats and delays nothing. */
+  /** If true, the peer no longer drops or duplicates replies. */
   isCalm: boolean;
   isSilent: boolean;
   incarnation: number;

@@ -1,4 +1,7 @@
-/** Fake replicas that a node asks to hold ended records. They keep a list of what they have confirmed, and judge what the node does. */
+/**
+ * Fake replicas that a node asks to confirm tombstones before it purges them. They record their confirmations, and check each
+ * purge.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -7,9 +10,9 @@ import { must } from "../../workload/api/api-call.ts";
 import { SELF, type Stage } from "../harness/fake-peers.ts";
 import { headOf } from "./fake-messages.ts";
 
-/** How a replica treats one question. */
+/** How a replica responds to one settle request. */
 export interface Treatment {
-  /** For each copy of the answer. */
+  /** The delay of each copy of the reply. An empty list drops the reply. */
   readonly delaysMs: readonly number[];
   readonly refuses: (key: string) => boolean;
 }
@@ -18,14 +21,16 @@ export interface ReplicasOptions {
   readonly treat: (replica: string, request: SettleRequest) => Treatment;
   readonly incarnationOf: (replica: string) => number;
   /**
-   * The node has dropped the record.
-   * @param settledMs since when it has had the word of all other replicas, in this configuration, from incarnations that were alive together
+   * Called when the node has purged a record.
+   *
+   * @param settledMs when the node first had confirmations from the latest known incarnations of all other replicas, in the
+   * current configuration
    */
   readonly onDrop: (record: CacheRecord, settledMs: number) => void;
 }
 
 export interface FakeReplicas {
-  /** What the node must hold. */
+  /** The records that the node is expected to hold. */
   readonly held: ReadonlyMap<string, CacheRecord>;
   readonly put: (record: CacheRecord) => void;
   readonly move: Stage["move"];
@@ -36,7 +41,7 @@ interface Word {
   readonly incarnation: number;
   readonly record: CacheRecord;
   readonly atMs: number;
-  /** The latest incarnations of the replicas, as the node knew them then. */
+  /** The latest incarnation of each replica that the node knew when the confirmation arrived. */
   readonly incarnations: ReadonlyMap<string, number>;
 }
 
@@ -45,7 +50,7 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
   const { membership, incarnations } = kit;
   const held = new Map<string, CacheRecord>();
   let words: Word[] = [];
-  /** Whom the node has told to forget which counter of which key. */
+  /** The forget messages that the node has sent and that are not yet matched to a purge, as "replica counter key". */
   const reported = new Set<string>();
   const othersOf = (key: string): readonly string[] =>
     membership.ownersOf(key).filter((replica) => replica !== SELF);

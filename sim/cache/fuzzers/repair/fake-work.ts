@@ -1,4 +1,4 @@
-/** Fake nodes that have work under way, tell a barrier of it, and ignore the requests that it names. */
+/** Fake nodes that have work in flight, report it to barriers, and ignore the requests that a barrier declares finished. */
 import { isBarrier, readOver } from "../../../../src/replication/repair/barrier.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -9,32 +9,31 @@ import type { LinkDelays } from "./link-delays.ts";
 
 export const WORK_MS_MAX = 120;
 
-/** Its first request, and its last one when it is over. */
+/** One piece of in-flight work, with the numbers of its first request and, once it has finished, its last. */
 interface Work {
   readonly sinceMs: number;
   readonly first: number;
   last: number | null;
 }
 
-/** One incarnation of a node. */
 interface FakeIncarnation {
   readonly node: string;
   readonly incarnation: number;
-  /** Its monotonic clock is ahead of the real node's by that. */
+  /** How far this incarnation's monotonic clock is ahead of the real node's. */
   readonly aheadMs: number;
   readonly works: Work[];
   readonly nextRequest: () => number;
-  /** Up to which request it ignores an incarnation of another node. */
+  /** For each incarnation of another node, the highest request number that this one ignores. */
   readonly ignored: Map<FakeIncarnation, number>;
 }
 
 export interface FakeWork {
   readonly incarnationOf: (node: string) => number;
-  /** The real node hears of the new incarnation at once, or with its next answer. */
+  /** Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's next reply. */
   readonly restart: (peer: string, isReported: boolean) => void;
-  /** The node, which may be the real one, begins some work. */
+  /** Starts a piece of work on a node, which may be the real one. */
   readonly begin: (node: string) => void;
-  /** All work that these nodes had begun by then must be over, and all of them must ignore its requests. */
+  /** Checks that all work that these nodes started by `untilMs` has finished, and that they all ignore its requests. */
   readonly mustBeOver: (nodes: readonly string[], untilMs: number) => void;
 }
 

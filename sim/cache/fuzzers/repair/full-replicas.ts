@@ -1,4 +1,4 @@
-/** A node fetches what a peer holds, and has no room for some of it. It must take the rest, and must not say that it has all. */
+/** A node fetches a peer's records, but lacks capacity for some. It must store the rest, and must not claim to have them all. */
 import { createControlledClock } from "@phyxius/clock";
 import { answerPull } from "../../../../src/replication/repair/pull.ts";
 import { createPulls } from "../../../../src/replication/repair/pulls.ts";
@@ -18,7 +18,7 @@ const KEYS_MAX = 20;
 const RETRY_MS = 10;
 const ROUNDS = 4;
 const STEPS_MAX = 5000;
-/** A page that can name all keys, and holds few of their values. */
+/** A page size that fits all keys, but only a few of their values. */
 const PAGE_CHARACTERS = 2000;
 
 type Records = Map<string, CacheRecord>;
@@ -29,7 +29,10 @@ function recordOf(key: string, value: string, counter: number): CacheRecord {
 
 const counterOf = (records: Records, key: string): number => records.get(key)?.version.counter ?? 0;
 
-/** @param isCut pages cannot name all keys. Then a comparison only gets through if the node has room, and nothing newer */
+/**
+ * @param isCut whether pages are too small to list all keys. A comparison can then finish only if the node has enough capacity
+ * and no newer records.
+ */
 function drawPair(pick: RandomInt, isCut: boolean) {
   const [own, given]: [Records, Records] = [new Map(), new Map()];
   const tooLarge = new Set<string>();
@@ -59,7 +62,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
     else if (request.type === "pull") call?.onReply(PEER, answerPull(peer, "self", request));
   }
 
-  /** With a journal, the node hears only later what it could keep. */
+  /** Stores the records that fit. The result is sometimes reported later, as it is with a write-ahead log. */
   function takeOver(records: readonly CacheRecord[], done: (isWhole: boolean) => void): void {
     const kept = records.filter(({ key }) => !tooLarge.has(key));
     for (const record of kept)
@@ -111,7 +114,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
     } as never;
   }
 
-  /** False if the two never stop talking. */
+  /** Delivers all pending messages. Returns false if the exchange does not terminate. */
   function run(): boolean {
     for (let step = 0; step < STEPS_MAX && steps.length > 0; step++) steps.shift()?.();
     return steps.length === 0;
@@ -120,7 +123,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
   return [hostOf(own), pair] as const;
 }
 
-/** One comparison fetches all that is newer and has room. Returns what is wrong, or null. */
+/** One comparison must fetch every newer record that fits. */
 export function checkCrampedComparison(pick: RandomInt): string | null {
   const [host, { tooLarge, lacking, run }] = drawPair(pick, pick(3) === 0);
   const session = new TreeSession(host, PEER);
@@ -131,7 +134,7 @@ export function checkCrampedComparison(pick: RandomInt): string | null {
   return missed === undefined ? null : `${which} left out "${missed}", which had room`;
 }
 
-/** A peer that leaves may go when all its records are kept, and not before. Returns what is wrong, or null. */
+/** A node may release a departing peer only after it has stored all of that peer's records. */
 export function checkCrampedHandover(pick: RandomInt): string | null {
   const [host, pair] = drawPair(pick, pick(4) === 0);
   const { clock, tooLarge, lacking, run } = pair;

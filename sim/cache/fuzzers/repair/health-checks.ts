@@ -1,6 +1,6 @@
 /**
- * A node pings every peer in every round. What it hears first of a peer in a round counts, and nothing else does. Its events and
- * its state say just that, also while peers come and go and the wall clock is set.
+ * A node must ping every peer in every round, and count only the first outcome per peer and round. Its events and state must
+ * reflect exactly that, even while peers come and go and the wall clock steps.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { CacheEvent } from "../../../../src/index.ts";
@@ -20,13 +20,12 @@ const RESET = "reset";
 interface Round {
   readonly request: number;
   readonly sentMs: number;
-  /** Of all who were pinged: the latency, a reset, or null while they are silent. */
+  /** The outcome for each pinged peer: its latency, a connection reset, or null if there is none yet. */
   readonly outcomes: Map<string, number | typeof RESET | null>;
 }
 
 type Completed = Extract<CacheEvent, { readonly type: "cache.health_check.completed" }>;
 
-/** Returns what is wrong, or null. */
 export function checkPingRounds(pick: RandomInt): Promise<string | null> {
   const health = {
     degradedAfter: 1 + pick(2),
@@ -70,7 +69,7 @@ export function checkPingRounds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Peers answer at once, late, twice or never, and their connections break. Returns the rounds, and how to break a connection. */
+/** Plays peers that reply promptly, late, twice or never, and whose connections reset. Returns the rounds, with a `reset` function. */
 function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, NodeInfo>) {
   const { after, nowMs, deliver } = stage;
   const rounds: Round[] = [];
@@ -113,7 +112,7 @@ function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, Nod
   return Object.assign(rounds, { reset });
 }
 
-/** Compares what the node says at the end of a round with what it has heard. */
+/** Checks the node's events and state at the end of a round against the round's outcomes. */
 function conclude(
   { cache, clock }: Stage,
   { recordError, recordSuccess }: ReturnType<typeof createNodeHealth>,

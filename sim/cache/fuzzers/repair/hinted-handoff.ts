@@ -1,6 +1,6 @@
 /**
- * A node hands each hint to its replica until that answers, and for three eighths of the grace at most. It spares a replica that is
- * silent, does not send a long value again while that may be on its way, and sends nothing to a former replica.
+ * A node must resend each hint until its replica replies, for at most three eighths of the grace period. It must throttle hints
+ * to a silent replica, not resend a long value that may be in transit, and send nothing to a former replica.
  */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -32,7 +32,6 @@ const OPTIONS: FakeOptions = {
   timing: { repairMs: ROUND_MS, graceMs: GRACE_MS },
 };
 
-/** Returns what is wrong, or null. */
 export function checkHandedHints(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, OPTIONS, async (stage) => {
     const { cache, kit, move, nowMs, pass } = stage;
@@ -55,7 +54,7 @@ export function checkHandedHints(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Replicas miss writes, fall silent and lose their connections. The wall clock is set. In the end they miss most keys. */
+/** Makes replicas miss writes, go silent and lose connections, and steps the wall clock. In the last round, they miss most keys. */
 async function disturb(pick: RandomInt, stage: Stage, { add, reset, silent }: FakeTakers): Promise<void> {
   const { kit, nowMs, pass, shift } = stage;
   let counter = 0;

@@ -1,6 +1,6 @@
 /**
- * A node is asked to hold records that another one wants to forget. It takes those that it owns. It vouches only for what it holds
- * and may vote on, and only in the configuration in which it was asked.
+ * A peer asks the node to confirm tombstones before purging them. The node must store those that it owns. It may confirm only
+ * records that it holds and may vote on, and only in the configuration of the request.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { SettleReply } from "../../../../src/base/messages.ts";
@@ -16,7 +16,6 @@ const MEMBERS = FIVE.slice(0, 4);
 const SYNC_MS = 4;
 const QUESTIONS = 10;
 
-/** Returns what is wrong, or null. */
 export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
   const [recordsMax, syncMs] = [oneOf(pick, [2, 4, 100]), oneOf(pick, [undefined, SYNC_MS])];
   const options = { peers: MEMBERS.slice(1), members: MEMBERS, works: [], limits: { recordsMax }, syncMs };

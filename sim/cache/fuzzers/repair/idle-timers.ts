@@ -1,4 +1,4 @@
-/** Whatever has happened to a node, none of its timers keeps the process alive while nobody waits for a call. */
+/** After any faults and calls, a node without calls in progress must have no timer that keeps the process alive. */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -7,7 +7,7 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 6;
-/** A follower stays until it has heard of what has just changed. */
+/** A change feed subscription may keep the process alive for this long, to deliver recent changes. */
 const LINGER_MS = 100;
 const FAULTS = ["none", "none", "cut", "cut and restart", "restart", "heal"];
 const CALLS: Readonly<Record<string, (cache: Cache) => Promise<unknown>>> = {
@@ -20,7 +20,7 @@ const CALLS: Readonly<Record<string, (cache: Cache) => Promise<unknown>>> = {
   followChanges: (cache) => cache.followChanges(() => {}),
 };
 
-/** The same clock. The set has the timers that were not asked for in the background, while they run. */
+/** Wraps a clock so that `running` holds its active foreground timers, which would keep a process alive. */
 function withForeground(clock: Clock, running: Set<object>): Clock {
   function held(timer: Promise<void>): Promise<void> {
     running.add(timer);
@@ -40,7 +40,6 @@ function withForeground(clock: Clock, running: Set<object>): Clock {
   };
 }
 
-/** Returns what is wrong, or null. */
 export function checkIdleNodes(pick: RandomInt): Promise<string | null> {
   const [running, nodes] = [new Set<object>(), FIVE.slice(pick(2) * 2)];
   const policy = oneOf(pick, [...POLICIES, "naive"]);
@@ -57,7 +56,7 @@ export function checkIdleNodes(pick: RandomInt): Promise<string | null> {
     let isFollowed = false;
     for (let step = 0; step < STEPS; step++) {
       const [first = "", ...others] = shuffled(pick, nodes);
-      // Calls under `naive` wait for a silent node for ever.
+      // Calls under `naive` wait forever for an unreachable node, so it gets no faults.
       const fault = policy === "naive" ? "none" : oneOf(pick, FAULTS);
       if (fault.startsWith("cut")) network.cut([first], others);
       if (fault === "heal") network.heal();

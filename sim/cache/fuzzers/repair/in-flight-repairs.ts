@@ -1,4 +1,4 @@
-/** Repair is work under way like any other. Otherwise a deletion is forgotten while a page with the old value is on its way. */
+/** Repair must count as in-flight work. Otherwise a tombstone could be purged while a page with the old value is in transit. */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
@@ -8,10 +8,10 @@ import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const REPAIRS: ReadonlySet<string | null> = new Set(["tree", "fetch", "pull"]);
-/** Each node compares its records with both others within that time. */
+/** Enough time for each node to compare its records with both others. */
 const REPAIRED_MS = 2500;
 
-/** A node misses writes, and later loses its memory. Returns what is wrong, or null. */
+/** A node misses writes, and later loses its memory, which triggers both kinds of repair. */
 export function checkCountedRepairs(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));
   let uncounted: string | null = null;

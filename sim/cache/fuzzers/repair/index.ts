@@ -25,7 +25,7 @@ import { checkSupervisedWork } from "./supervision.ts";
 import { checkVouchedRecords } from "./hold-requests.ts";
 import { checkWholePulls } from "./pulls.ts";
 
-/** The fuzzers of work in the background. */
+/** The fuzzers of background work, such as repair, expiry and health checks. */
 export const REPAIR_FUZZERS = {
   "barrier-answers": checkBarrierAnswers,
   "brisk-clearing": checkBriskClearing,

@@ -1,16 +1,16 @@
-/** What becomes of messages between a node and its fake peers. */
+/** Random delays, losses and duplicates for messages between a node and its fake peers. */
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** No message takes longer. */
+/** The maximum message delay. */
 export const LATE_MS_MAX = 100;
 
 export interface LinkDelays {
-  /** Each message arrives once, after `oneWayMs`. */
+  /** If true, each message arrives exactly once, after `oneWayMs`. */
   isCalm: boolean;
   readonly oneWayMs: number;
-  /** Nothing reaches these, or comes from them. */
+  /** The peers whose messages are dropped in both directions. */
   readonly silent: Set<string>;
-  /** How long each copy of a message to or from the peer takes. */
+  /** Draws the delay of each copy of a message to or from the peer. An empty list drops the message. */
   readonly delaysOf: (peer: string) => readonly number[];
 }
 

@@ -1,4 +1,7 @@
-/** Where keys have no fixed replicas, a node asks nobody. It drops an ended record in the first round after its grace, and says so. */
+/**
+ * Under a policy without fixed replicas, a node purges expired records on its own. It must do so in the first round after the
+ * grace period, and report it.
+ */
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf } from "../harness/settings.ts";
@@ -9,7 +12,6 @@ import { recordOf } from "./fake-messages.ts";
 const TIMING = { expiryMs: 100, graceMs: 400 };
 const TTL_MS_MAX = 600;
 
-/** Returns what is wrong, or null. */
 export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
   const options = { peers: ["b", "c"], policy: { hasFixedOwners: false }, timing: TIMING };
   return amongFakePeers(pick, { ...options, works: ["expiry"] }, async ({ cache, kit, pass }) => {

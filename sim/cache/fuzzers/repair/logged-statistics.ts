@@ -1,11 +1,10 @@
-/** The statistics in the audit log are those that `getStats` gives at that moment. */
+/** The statistics in the audit log must match what `getStats` returns at that moment. */
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** Returns what is wrong, or null. */
 export function checkLoggedStatistics(pick: RandomInt): Promise<string | null> {
   const statisticsMs = 100;
   const options = { policy: oneOf(pick, POLICIES), nearCopies: {}, timing: { ...QUIET, statisticsMs } };

@@ -1,4 +1,4 @@
-/** The parts of a node that a pull works with. They judge each pull that the node counts as whole. */
+/** A `PullHost` that checks every pull that the node records as complete. */
 import { isDeepStrictEqual } from "node:util";
 import type { PullHost } from "../../../../src/replication/repair/pull-host.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -24,7 +24,7 @@ export function mustHold({ kit }: Stage, records: readonly CacheRecord[]): void 
   );
 }
 
-/** A node with a disk that is slow, and sometimes fails. */
+/** Builds the host, whose simulated disk is slow and sometimes fails. */
 export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHost {
   const { kit, after, judged } = stage;
   const { store, membership } = kit;

@@ -1,6 +1,6 @@
 /**
- * A node answers a pull or a fetch with just the records that the asker lacks, as far as the page reaches, and a page is never much
- * longer than it may be. The answer also says how far the asker may rely on the node.
+ * A node must answer a pull or fetch with exactly the records that the requester lacks, in pages that respect the size limit. The
+ * reply must also say what the node itself has missed or purged.
  */
 import { isDeepStrictEqual } from "node:util";
 import { NO_HOOKS, sizeOf } from "../../../../src/base/hooks.ts";
@@ -19,12 +19,11 @@ const MEMBERS = FIVE.slice(0, 4);
 const ROUNDS = 14;
 
 interface Scene extends Stage {
-  /** The records of the keys that both own, sorted by key. */
+  /** The records of the keys that both the node and the requester own, sorted by key. */
   readonly shared: readonly CacheRecord[];
   readonly ask: <Reply extends Message>(fields: Partial<RequestMessage>) => Reply;
 }
 
-/** Returns what is wrong, or null. */
 export function checkGivenPages(pick: RandomInt): Promise<string | null> {
   const hooks = { ...NO_HOOKS, sizes: drawSizes(pick) };
   return amongFakePeers(pick, { peers: MEMBERS.slice(1), works: [], hooks }, async (stage) => {
@@ -98,7 +97,7 @@ function fetchSome(pick: RandomInt, scene: Scene): void {
   mustGive(scene, page, wanted, `a fetch of [${keys.join()}]`);
 }
 
-/** The asker has nothing. */
+/** Checks the reply to a Merkle comparison from a requester that holds no records. */
 function compare(scene: Scene): void {
   const ranges = childPaths(ROOT).map((path) => ({ ...path, digest: 0 }));
   const { branches } = scene.ask<TreeReply>({ type: "tree", ranges });
@@ -115,7 +114,7 @@ function mustGive(scene: Scene, page: PullReply, wanted: readonly CacheRecord[],
   mustFit(scene, texts, what);
 }
 
-/** Only the last part of a page may exceed its size. */
+/** Checks a page's size. Only its last part may take it over the limit. */
 function mustFit({ kit }: Scene, parts: readonly string[], what: string): void {
   const { length } = parts.slice(0, -1).join("");
   const isShort = length < sizeOf(kit.hooks, "charactersPerPage");

@@ -1,6 +1,6 @@
 /**
- * A pull counts only when all its pages came from one incarnation of the giver, in one configuration, and the node holds them. Whoever waits
- * for one hears of it once, unless it has given up. Every pull ends, and is work under way until then.
+ * A pull counts as complete only if all its pages came from one incarnation of the peer, in one configuration, and are stored.
+ * Each waiter must be notified once, unless it has cancelled. Every pull must end, and counts as in-flight work until then.
  */
 import { createPulls, type Pulls } from "../../../../src/replication/repair/pulls.ts";
 import { takeAll } from "../../../../src/replication/repair/take-all.ts";
@@ -13,7 +13,7 @@ import { hostOf, KEYS, mustHold } from "./pull-monitor.ts";
 
 const RETRY_MS = 30;
 const EVENTS = 40;
-/** Two pulls of the shortest pages fit into that. */
+/** Enough time for two complete pulls with the smallest pages. */
 const CALM_MS = 4 * (KEYS.length + 2) * 2 * PAGE_MS_MAX;
 
 interface Waiter {
@@ -21,7 +21,6 @@ interface Waiter {
   giveUp: () => void;
 }
 
-/** Returns what is wrong, or null. */
 export function checkWholePulls(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { peers: [GIVER, "c"], works: [] }, async (stage) => {
     const { cache, kit, clock, judged, nowMs, pass } = stage;
@@ -87,7 +86,7 @@ export function checkWholePulls(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A pull is under way since it asked for its first page. */
+/** Checks that a pull counts as in-flight work from its first page request. */
 function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
   let first = { request: 0, sentMs: 0 };
   onSend((_to, page) => {
@@ -101,7 +100,7 @@ function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
   });
 }
 
-/** The giver answers everything from now on, or is gone. The node only tends its pulls. */
+/** Checks that pulls end through `tend` alone, once the peer either replies to everything or is down. */
 async function mustEnd(
   { cache, pass }: Stage,
   pulls: Pulls,

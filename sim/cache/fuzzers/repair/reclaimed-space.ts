@@ -1,4 +1,7 @@
-/** When room is short, deleted keys make room within seconds: also on slow machines, after wall clocks went back, and after a replica has refused records. */
+/**
+ * Under memory pressure, tombstones must be purged within seconds, even on slow machines, after backward clock steps, and after a
+ * replica has rejected records.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, QUIET, SOON_MS } from "../harness/settings.ts";
@@ -15,7 +18,7 @@ async function mustForget(
   must(left().length === 0, `${story}, and ${left().length} ended keys took room for ${SOON_MS} ms`);
 }
 
-/** Rounds through the records take several steps. Returns what is wrong, or null. */
+/** Slows the machines so that each pass over the records takes several steps. */
 export function checkSlowRounds(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(100 + pick(30));
   const members = oneOf(pick, [["a"], ["a"], ["a", "b"]]);
@@ -34,7 +37,7 @@ export function checkSlowRounds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** One replica has less room than the others, and refuses what they hand over. Returns what is wrong, or null. */
+/** One replica has less capacity than the others, and rejects the records that they send it. */
 export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(10);
   const options = {
@@ -54,7 +57,7 @@ export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
     await pass(pick(400));
     network.heal();
     await pass(pick(1000));
-    // The small one has no room for the deletion of the last key.
+    // The small replica has no capacity for the last key's tombstone.
     const [held, last] = [keys.find((key) => hasRecord(small, key)), keys.at(-1) as string];
     if (held === undefined || keys.filter((key) => hasRecord(writer, key)).length <= keys.length / 2 + 1)
       return;

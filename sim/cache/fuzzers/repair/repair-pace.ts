@@ -1,6 +1,6 @@
 /**
- * A node compares its records with each other member in turn, whoever is silent or gone. While it misses records of others, it asks
- * these quickly at first, and then at least twice in a round. It gives up a pull from a node that is gone.
+ * A node must compare its records with each other member in turn, even if some are silent or down. While it lacks a peer's
+ * records, it must retry the pull quickly at first, and then at least twice per round. It must abandon pulls from down nodes.
  */
 import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -18,10 +18,9 @@ interface Question {
   readonly atMs: number;
 }
 
-/** Lets so many rounds pass, and returns what the node has asked meanwhile. Nobody answers. */
+/** Lets this many repair rounds pass without any replies, and returns the requests that the node sent. */
 type Listen = (rounds: number) => Promise<readonly Question[]>;
 
-/** Returns what is wrong, or null. */
 export function checkRepairPace(pick: RandomInt): Promise<string | null> {
   const drawMembers = (): string[] => [SELF, ...shuffled(pick, PEERS).slice(pick(3))].toSorted();
   const timing = { repairMs: oneOf(pick, [400, 1000]), retryMs: RETRY_MS };
@@ -97,7 +96,7 @@ async function mustHurry({ kit, nowMs }: Stage, listen: Listen, givers: readonly
   }
 }
 
-/** The node has caught up without its open pulls. It asks again those who are there, and waits no more for the others. */
+/** After the node has caught up, its remaining pulls must continue for live peers and stop for down ones. */
 async function mustTend(pick: RandomInt, { kit, nowMs, reset }: Stage, listen: Listen): Promise<void> {
   const { others } = kit.membership;
   const [caughtUpMs, gone] = [nowMs(), others.filter(() => pick(2) === 0)];

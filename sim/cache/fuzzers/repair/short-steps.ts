@@ -1,4 +1,4 @@
-/** Work on many records goes in short steps, so that it holds up no call. */
+/** Work on many records must run in short steps, so that it does not delay calls. */
 import { createDueRecords } from "../../../../src/replication/repair/due-records.ts";
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -10,12 +10,12 @@ import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** The docs say about 2 ms. */
+/** The longest allowed step. The documentation says about 2 ms. */
 const STEP_MS_MAX = 4;
-/** Longer than all rounds together. */
+/** A TTL that outlasts all rounds of the test. */
 const LONG_TTL_MS = 600_000;
 
-/** Few of many records are due. No step looks through all the others. Returns what is wrong, or null. */
+/** Only a few of many records are due for purging. No single step may scan all the others. */
 export function checkLongSearches(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(200);
   const hooks = { ...NO_HOOKS, sizes: { recordsPerLook: 1 } };
@@ -42,7 +42,10 @@ export function checkLongSearches(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Each record takes time. A round finds all that are due, in short steps, and the rests between rounds stay short. */
+/**
+ * Each record takes time to examine. A round must find all due records in short steps, and the rests between rounds must stay
+ * short.
+ */
 export function checkShortSteps(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("quorum");
   const keys = keysOf(130 + pick(40));

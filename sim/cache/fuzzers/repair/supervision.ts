@@ -1,6 +1,6 @@
 /**
- * Each kind of background work has the period of its own option. When it fails, however often, the node says so, restarts it and says
- * that too, and the other kinds go on meanwhile.
+ * Each kind of background work must run at its own configured period. Whenever one fails, the node must report the failure,
+ * restart it and report the restart, while the other kinds keep running.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { BackgroundWork } from "../../../../src/replication/repair/background.ts";
@@ -12,7 +12,7 @@ import { recordOf } from "./fake-messages.ts";
 
 const WORKS = ["expiry", "health", "statistics", "repair", "hints"] as const;
 const PERIODS_MS = [250, 400, 650, 1100];
-/** The message by which a round shows, as long as nobody answers. */
+/** Maps a message type to the background work whose round it reveals, provided that no peer replies. */
 const SIGNS: Readonly<Record<string, BackgroundWork>> = {
   settle: "expiry",
   ping: "health",
@@ -21,7 +21,6 @@ const SIGNS: Readonly<Record<string, BackgroundWork>> = {
 };
 const RESTART_MS_MAX = 31_000;
 
-/** Returns what is wrong, or null. */
 export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   const [expiryMs = 0, healthMs = 0, statisticsMs = 0, repairMs = 0] = shuffled(pick, PERIODS_MS);
   const periods = {
@@ -57,7 +56,10 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Judges the time between two rounds. Returns what the node reports its processes, and when each did its last round. */
+/**
+ * Checks the interval between rounds. Returns the failures and restarts that the node reported, and the time of each task's last
+ * round.
+ */
 function watchRounds(
   { cache, judged, nowMs, onSend }: Stage,
   periods: Readonly<Record<BackgroundWork, number>>,

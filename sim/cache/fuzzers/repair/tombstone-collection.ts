@@ -1,6 +1,7 @@
 /**
- * With room to spare, a node drops an ended record after its grace, and half a grace after all other replicas have confirmed it. It
- * does so neither earlier nor much later, whatever the replicas lose, refuse or forget, and however the members change.
+ * Without memory pressure, a node purges a tombstone or expired record after the grace period, and half a grace period after all
+ * other replicas confirmed it. It must not purge earlier or much later, despite lost messages, rejections, restarts and
+ * membership changes.
  */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -15,7 +16,7 @@ const PEERS = FIVE.filter((node) => node !== SELF);
 const KEYS = keysOf(14);
 const GRACE_MS = 1600;
 const EXPIRY_MS = 100;
-/** A round, or a question with its answer, takes no longer while all is calm. */
+/** An upper bound on one step, or one round trip, when there are no faults. */
 const STEP_MS = 12;
 const EVENTS = 16;
 const SIZES = [
@@ -39,14 +40,13 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
     works: ["expiry"],
     hooks: { ...NO_HOOKS, sizes },
     timing: { graceMs: GRACE_MS, expiryMs: EXPIRY_MS, retryMs: 20 },
-    // Room is short only for a policy that cannot forget early.
+    // Apply memory pressure only with a policy that cannot purge early.
     ...(pick(4) === 0
       ? { limits: { recordsMax: KEYS.length }, policy: { endsWithOperations: false } }
       : { limits: { recordsMax: 2 * KEYS.length } }),
   };
 }
 
-/** Returns what is wrong, or null. */
 export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
   const options = drawOptions(pick);
   return amongFakePeers(pick, options, async (stage) => {
@@ -95,7 +95,7 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Records come and replace each other, the wall clock jumps, and the members change. */
+/** Writes and overwrites records, steps the wall clock, and changes the membership. */
 async function disturb(
   pick: RandomInt,
   stage: Stage,
@@ -133,7 +133,7 @@ async function disturb(
   for (const key of KEYS) if (pick(2) === 0) write(key);
 }
 
-/** Each replica in its turn settles what has ended, one grace after the one before. */
+/** Checks that records are purged in time. Replicas take turns to start the purge, one grace period apart in rank order. */
 async function mustDropInTime(
   { kit, pass }: Stage,
   { held }: FakeReplicas,
@@ -142,7 +142,7 @@ async function mustDropInTime(
   const calmMs = kit.ttl.nowMs();
   const steps = Object.keys(kit.hooks.sizes ?? {}).length === 0 ? 2 : 4 * KEYS.length;
   const roundsMs = 5 * EXPIRY_MS + steps * STEP_MS;
-  // What had ended may have some time left again, since the wall was set back.
+  // Include records that had expired but have some time left again, because the wall clock stepped back.
   const ended = [...held.values()].filter(
     ({ key, expireAtMs }) => expireAtMs < calmMs + TTL_MS / 4 && !isBlocked(key),
   );

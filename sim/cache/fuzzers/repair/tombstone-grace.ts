@@ -1,4 +1,4 @@
-/** Nodes forget deleted keys when their grace is over. */
+/** Nodes must purge tombstones once their grace period is over. */
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
@@ -9,10 +9,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const TIMING = { graceMs: 1500, expiryMs: 200, deadlineMs: 100 };
 const BRIEF_MS = 300;
-/** By then a node has looked for such keys many times. */
+/** Enough time for many expiry rounds after the grace period. */
 const FORGOTTEN_MS = BRIEF_MS + 4 * TIMING.graceMs;
 
-/** A node that is cut off holds up only the keys that it owns. Returns what is wrong, or null. */
+/** A partitioned node may delay the purge of only the keys that it owns. */
 export function checkForgottenBesideSilent(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));
   const options = { nodes: FIVE, policy, timing: TIMING, defaultTtlMs: BRIEF_MS };
@@ -33,7 +33,7 @@ export function checkForgottenBesideSilent(pick: RandomInt): Promise<string | nu
   });
 }
 
-/** Followers hear of no change when nodes forget a deleted key. Returns what is wrong, or null. */
+/** Purging a tombstone must not appear in the change feed. */
 export function checkFollowedForgetting(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING, defaultTtlMs: BRIEF_MS };
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {

@@ -1,10 +1,9 @@
-/** A node lists the records that all replicas have confirmed as ended. Whichever it takes out, the others wait in their order. */
+/** Tests the queue of records that all replicas have confirmed for purging. Removing any entry must keep the others in order. */
 import { type Settled, SettledRecords } from "../../../../src/replication/repair/settled-records.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const STEPS = 60;
 
-/** Returns what is wrong, or null. */
 export function checkSettledOrder(pick: RandomInt): string | null {
   const settled = new SettledRecords(1 + pick(4));
   let expected: Settled[] = [];

@@ -1,4 +1,4 @@
-/** A node that asks replicas, without a network. A fuzzer sees whom it asks, and answers in their place. */
+/** A fake host for quorum calls, without a network. The fuzzer sees which replicas are contacted, and replies on their behalf. */
 import { createFailStop } from "../../../../src/base/fail-stop.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Owners } from "../../../../src/base/configuration.ts";
@@ -12,12 +12,12 @@ export const SELF = "a";
 export class AskingNode {
   epoch = 1;
   nowMs = 0;
-  /** The answer times that hedged reads have measured. */
+  /** The response latencies that hedged reads have recorded. */
   readonly latencies: number[] = [];
   replicas: Owners = { nodes: [], groups: [] };
-  /** Null while the node may not vote. */
+  /** The node's reply to its own request, or null while it may not vote. */
   ownAnswer: ReplyMessage | null = null;
-  /** The timer of a hedged read, while it runs. */
+  /** The callback of a hedged read's pending timer, or null. */
   widen: (() => void) | null = null;
   readonly incarnations = new Map<string, number>();
   readonly listeners = new Map<number, PendingCall>();
@@ -60,7 +60,7 @@ export class AskingNode {
     };
   }
 
-  /** The last replica is the nearest. */
+  /** A fake hedging strategy that treats the last replica as the nearest. */
   private hedging(): Hedging {
     return {
       order: (targets) => [...targets.keys()].toReversed(),

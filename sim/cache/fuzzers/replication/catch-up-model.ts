@@ -1,4 +1,4 @@
-/** What others have given to a node that catches up, and what follows from that by the rules at the top of `catch-up.ts`. */
+/** A model of the pulls that a catching-up node has completed, and what they allow under the rules at the top of `catch-up.ts`. */
 import { mergeVotes } from "../../../../src/replication/membership/agreement.ts";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
 import type { Member } from "../../../../src/base/configuration.ts";
@@ -10,7 +10,7 @@ export const SELF = "a";
 type Group = readonly string[];
 
 const idsOf = (members: readonly Member[] | null): Group => (members ?? []).map(({ id }) => id);
-/** So many of the others share a node with the rest of every majority. */
+/** Returns how many other nodes of a group are needed to intersect every majority that included this node. */
 const meetingMajorities = (size: number): number => size - Math.floor(size / 2);
 
 export class Gifts {
@@ -32,7 +32,7 @@ export class Gifts {
     this.kept.clear();
   }
 
-  /** A gift counts if it comes from the present incarnation of its giver, and is better than the one before. */
+  /** Records a pull. It counts only if it comes from the peer's current incarnation, and lacks less than the peer's previous pull. */
   note(peer: string, gift: Pulled, votes: Votes, isPresentIncarnation: boolean): void {
     this.last.set(peer, gift);
     const reserves = this.inTime().get(peer)?.missing.length ?? Infinity;
@@ -78,7 +78,10 @@ export class Gifts {
     };
   }
 
-  /** The gifts of those who were alive together. Where all have to give and members stay, any incarnation will do. */
+  /**
+   * Returns the pulls whose source is not known to have restarted since. If every peer is needed and the membership is stable,
+   * all count.
+   */
   private inTime(
     group: Group = this.membership.others,
     isAllNeeded = this.needed === this.membership.replication - 1,
@@ -112,7 +115,10 @@ export class Gifts {
     return this.membership.others.filter((peer) => inTime.get(peer)?.missing.length !== 0);
   }
 
-  /** A member needs enough replicas of any key. Another node needs the word of a majority that it is none. */
+  /**
+   * Whether catch-up is complete. A member needs enough replicas of every key. A non-member needs a majority to confirm that it
+   * is not one.
+   */
   private hasAll(): boolean {
     const { configuration, replication } = this.membership;
     const [members, previous] = [idsOf(configuration.members), idsOf(configuration.previous)];

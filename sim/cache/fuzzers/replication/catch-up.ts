@@ -1,6 +1,6 @@
 /**
- * A node that came back empty votes exactly when enough others have given it what they hold. Each of them could vote itself, and
- * they were alive together.
+ * A node that restarted empty may vote exactly when it has pulled from enough peers. Each of those must have been able to vote,
+ * and their incarnations must have been alive at the same time.
  */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
@@ -30,7 +30,7 @@ function drawConfiguration(pick: RandomInt, epoch: number, replication: number):
 }
 
 function createScene(pick: RandomInt, clock: Clock, replication: number, configuration: Configuration) {
-  // A policy may confirm writes with other numbers than majorities.
+  // A policy's write quorum need not be a majority.
   const needed = replication > 1 && pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
   const first = { incarnation: 2, mustCatchUp: true, replication, configuration };
   const state = createAtom(createInitialState(SELF, PEERS, first), clock);
@@ -113,7 +113,7 @@ export function tryVotingAgain(pick: RandomInt, clock: Clock): void {
   }
 }
 
-/** The only member has nobody to wait for. */
+/** The only member of a cluster must be able to vote immediately. */
 export function tryOnlyReplica(pick: RandomInt, clock: Clock): void {
   const members = [{ id: SELF, zone: null }];
   const { catchUp } = createScene(pick, clock, 1, { epoch: 1, members, previous: null });

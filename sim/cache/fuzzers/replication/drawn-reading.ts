@@ -1,21 +1,21 @@
-/** What the replicas hold when a read begins, and what follows from that. */
+/** Draws the replicas' records at the start of a read, and derives the expected result. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { isValue } from "../../../../src/storage/store/stored-value.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { closeVersions, give, recordsOf, type Scene, tripMs } from "./scene.ts";
 
-/** A loader has said that there is no value. */
+/** The stored form of a negative entry, which records that a loader found no value. */
 const NO_VALUE = "@0:";
 const MOMENT_MS = 0.5;
 
 export interface Reading {
   readonly startMs: number;
-  /** All records that the story has made. */
+  /** All records that the scenario has created. */
   readonly made: readonly CacheRecord[];
   readonly newest: CacheRecord | undefined;
   readonly isAgreed: boolean;
-  /** Reaches all replicas while their first answers are on the way. */
+  /** A newer record that reaches all replicas while their first responses are in flight, if any. */
   readonly replacement: CacheRecord | undefined;
 }
 
@@ -33,7 +33,7 @@ export function drawReading(scene: Scene): Reading {
   for (const replica of replicas) {
     const record = oneOf(pick, choices);
     if (record !== undefined) give(scene, replica, record);
-    // What it has forgotten of other keys is no version of this one.
+    // The replica's watermark from purging other keys must not be mistaken for a version of this key.
     else if (pick(2) === 0) replica.kit.store.noteForgotten(counter + 1);
   }
   const heard = voters.slice(0, read);
@@ -52,7 +52,7 @@ function isLive({ clockSkewMs }: Scene, record: CacheRecord | undefined, atMs: n
   return record !== undefined && isValue(record.value) && atMs + clockSkewMs < record.expireAtMs;
 }
 
-/** What a call must go by that decides at this time. */
+/** Returns the record that a call must find if it decides at `atMs`, or undefined for a miss. */
 export function presentAt(
   scene: Scene,
   { startMs, newest, replacement }: Reading,
@@ -62,7 +62,7 @@ export function presentAt(
   return isLive(scene, newest, startMs) ? replacement : undefined;
 }
 
-/** A value that ends during a call may cost more round trips. */
+/** Whether the value may expire during the call, which can cost extra round trips. */
 export function mayReadAgain(scene: Scene, { startMs, newest }: Reading): boolean {
   const leftMs = (newest?.expireAtMs ?? 0) - scene.clockSkewMs - startMs;
   return leftMs > 0 && leftMs < TTL_MS;

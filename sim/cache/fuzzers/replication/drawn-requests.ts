@@ -1,4 +1,4 @@
-/** What a node may ask replicas, what they may answer, and how the details of an error tell that. */
+/** The requests that a quorum call can send, their possible replies, and how each reply appears in an error's details. */
 import type { ReplicaAnswer } from "../../../../src/base/errors.ts";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
 import type { QuorumCallOptions, QuorumRequest } from "../../../../src/replication/quorum/quorum-call.ts";
@@ -25,10 +25,10 @@ const versionOf = (counter: number) => ({ counter, node: "n", incarnation: 1 });
 const RECORD = { key: KEY, version: versionOf(1), value: "1", expireAtMs: 0, operation: 1 };
 const headOf = (incarnation: number) => ({ incarnation, request: 1, requester: 1, known: [] });
 
-/** What a replica says to a request of an earlier configuration. */
+/** A replica's reply to a request from an outdated configuration. */
 export const MOVED_ON: ReplyMessage = { type: "configuration", ...headOf(1), configuration };
 
-/** A replica without a record tells what it has forgotten. Only a writer counts that as a version. */
+/** Describes a read request. A replica without a record returns its purge watermark, which only a writer treats as a version. */
 function readOf(wants: "record" | "version"): Question {
   return {
     request: { type: "read", ...ASKED, key: KEY, wants },

@@ -1,4 +1,4 @@
-/** Under `paxos`, all ways to look at a value agree on its version and on its time, which ends early by `clockSkewMs`. */
+/** Under `paxos`, all ways of reading a value must agree on its version and its expiry, which is early by `clockSkewMs`. */
 import type { Cache } from "../../../../src/index.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";

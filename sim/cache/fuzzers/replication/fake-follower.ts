@@ -1,4 +1,4 @@
-/** A replica under `async-primary` whose disk a fuzzer controls, and to which it speaks as the successor of the primary. */
+/** An `async-primary` replica whose disk the fuzzer controls. The fuzzer sends it requests as the primary's successor. */
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { asyncPrimary } from "../../../../src/policies/async-primary.ts";
@@ -9,7 +9,7 @@ import { KEY } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 
 export const [PRIMARY, SUCCESSOR, FOLLOWER] = replicasAmong(["a", "b", "c"]) as [string, string, string];
-/** The number of each request, and the incarnation of its sender. */
+/** The request number and sender incarnation that every request uses. */
 export const ASKED = { request: 1000, incarnation: 1 };
 
 export class Replica {
@@ -17,7 +17,7 @@ export class Replica {
   node!: PolicyNode;
   end: WriteEnd = "kept";
   hasRoom = true;
-  /** Null if the disk answers at once. */
+  /** The pending disk writes, or null if the disk completes them immediately. */
   writes: (() => void)[] | null = null;
   readonly replies: ReplyMessage[] = [];
 
@@ -34,7 +34,7 @@ export class Replica {
     return (this.node = asyncPrimary.create({ ...kit, store: { ...kit.store, wants, apply }, keep, reply }));
   }
 
-  /** Hands it a request of the successor. */
+  /** Delivers a request from the successor to this replica. */
   ask(kind: string, record: CacheRecord | null, body: Json): void {
     const request: PolicyRequest = { type: "policy", ...ASKED, kind, key: KEY, record, body };
     const reply = this.node.answer(SUCCESSOR, request);

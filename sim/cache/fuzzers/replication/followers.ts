@@ -1,6 +1,6 @@
 /**
- * Under `async-primary`, a replica follows the highest epoch that it has heard of, and confirms a write only when it has kept it.
- * A primary that hears of a successor stops sending, and counts exactly the writes that the successor has not found.
+ * Under `async-primary`, a replica must follow the highest epoch that it has seen, and acknowledge a write only after storing it.
+ * A deposed primary must stop replicating, and count exactly the writes that its successor did not find.
  */
 import type { Cache, CacheRecord } from "../../../../src/index.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -68,7 +68,7 @@ interface Scene extends VirtualTime {
   readonly links: Links;
 }
 
-/** The primary sends its last write again, and the follower refuses that. */
+/** Lets the primary resend its last write, and checks that it adopts the epoch from the follower's rejection. */
 async function hearRefusal({ primary, links, pass }: Scene, epoch: number): Promise<void> {
   links.delayOf = (...ends) => (ends.includes(SUCCESSOR) ? Infinity : 1);
   await pass(8 * RETRY_MS);
@@ -91,7 +91,7 @@ async function tryPrimary(pick: RandomInt, scene: Scene, cache: Cache): Promise<
   const [epoch, writesLost] = [1 + pick(4), pick(written.length)];
   const base = written.at(-1 - writesLost) as Json;
   const write = (): void => replica.ask("append", recordAt(counterAt(epoch) + 1), { base });
-  // It may have missed the request to follow.
+  // The primary may miss the takeover request, and learn of its successor from a rejection or a write instead.
   const news = oneOf(pick, ["asked", "refused", "written"]);
   if (news === "written") write();
   else (news === "asked" ? replica : follower).ask("lead", null, { epoch });

@@ -1,4 +1,4 @@
-/** A hedged read asks the healthiest replicas first, and of those the fastest. */
+/** A hedged read must contact the healthiest replicas first, and among equally healthy ones the fastest. */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
@@ -11,7 +11,7 @@ import { mustMatch } from "./expected.ts";
 const [SELF, ...PEERS] = FIVE as [string, ...string[]];
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 3, configuration: firstConfiguration([]) };
 
-/** The best first. A replica that was never measured gets its chance. */
+/** Replica states from best to worst. A replica without a measured latency ranks first, so that it gets measured. */
 const STANDINGS = (["healthy", "degraded", "unhealthy"] as const).flatMap((status) =>
   [undefined, 2, 11].map((avgLatencyMs) => ({ status, avgLatencyMs })),
 );

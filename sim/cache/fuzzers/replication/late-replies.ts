@@ -1,4 +1,7 @@
-/** When a call is complete, each replica that it still awaits is reported once: with its late answer, or in time as silent. */
+/**
+ * After a quorum call completes, each outstanding replica must be reported exactly once: with its late reply, or as silent after
+ * a timeout.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { createLateAnswers } from "../../../../src/replication/quorum/late-answers.ts";
 import type { QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";

@@ -1,4 +1,4 @@
-/** Under every policy, a loaded value takes the place of what the load has met. It gives way to a write meanwhile, and not to a touch. */
+/** Under every policy, a loaded value must replace whatever the load found. It must lose to a concurrent write, but not to a touch. */
 import type { Cache } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { named } from "../harness/node-states.ts";
@@ -18,13 +18,13 @@ interface Scene extends VirtualTime {
   readonly key: string;
   readonly policy: string;
   readonly cache: Cache;
-  /** In their order. */
+  /** The key's replicas in rank order. */
   readonly replicas: readonly PolicyKit[];
 }
 
 type Past = (scene: Scene) => Promise<unknown>;
 
-/** All replicas but the last one forget a deletion. */
+/** Deletes the key, and makes all replicas except the last purge the tombstone. */
 async function forget({ key, cache, replicas, pass }: Scene): Promise<void> {
   await cache.delete(key);
   await pass(SETTLED_MS);
@@ -60,7 +60,7 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
     void (links.delayOf = (from, to) => (from === slow?.self || to === slow?.self ? 3 : 1));
   await makePast(scene);
   await pass(SETTLED_MS);
-  // The load reads from other replicas than those that confirm its value.
+  // Switch the slow replica during the load, so that its read and its write use different quorums.
   slowDown(replicas[2]);
   let isStored: boolean | undefined;
   const unsubscribe = cache.subscribe(
@@ -78,7 +78,7 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
   const value = await oneOf(pick, caches).get(key);
   const done = `a load met ${met}, and these calls came meanwhile: [${calls.join()}]`;
   mustMatch(done, { value }, expected);
-  // `abd` does not learn whether a replica holds something newer.
+  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a concurrent write.
   if (last === undefined || policy !== "abd") mustMatch(done, { isStored }, { isStored: last === undefined });
 }
 

@@ -1,4 +1,4 @@
-/** A node does not hear its answers for a while, and others go on changing the key. */
+/** Responses to one node are lost or delayed while other nodes keep changing the key. */
 import { type Cache, IndeterminateError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
@@ -6,10 +6,10 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { createLinks, replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** More nodes than a record of `paxos` names as its last authors. */
+/** More nodes than a `paxos` record can list as recent authors. */
 const MANY = [...FIVE, "f", "g", "h", "i", "j"];
 
-/** A change whose confirmation is lost counts once, however many nodes change the key before its node asks again. */
+/** A change whose acknowledgement is lost must apply at most once, however many nodes change the key before its node retries. */
 export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: "paxos", nodes: MANY, timing: NO_REPAIR, connect: links.connect };
@@ -34,7 +34,7 @@ export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A value ends while it travels to a reader. Somebody has renewed it in time, so the key was never without a value. */
+/** A value expires on its way to a reader, but was renewed in time. The reader must not miss, since the key always had a value. */
 export function checkRenewedMeanwhile(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: oneOf(pick, POLICIES), nodes: FIVE, connect: links.connect };

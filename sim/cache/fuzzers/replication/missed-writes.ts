@@ -1,4 +1,4 @@
-/** Nodes whose clocks differ write in turn, and each write misses another replica. The last one counts. */
+/** Nodes with skewed clocks write in turn, and each write misses a different replica. The last write must win. */
 import type { Clock } from "@phyxius/clock";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";
@@ -12,10 +12,9 @@ const NODES = [...FIVE, "f"];
 const APART_MS = 100;
 const ROUNDS = 4;
 
-/** Returns what is wrong, or null. */
 export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
   const [links, replicas] = [createLinks(1), replicasAmong(NODES)];
-  // They hold nothing of the key, so they know no earlier version.
+  // Write from non-replicas, which have no local knowledge of the key's earlier versions.
   const writers = NODES.filter((node) => !replicas.includes(node));
   const options = {
     policy: oneOf(pick, [...SAFE_POLICIES, "quorum", "quorum"]),

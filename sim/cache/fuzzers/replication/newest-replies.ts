@@ -1,4 +1,4 @@
-/** Of the answers to a read, the newest record counts. If one replica has evicted its value and another has not, the value does. */
+/** A read must select the newest record among its replies. At equal versions, a value wins over a record whose value was evicted. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { newestRecord } from "../../../../src/replication/quorum/newest-answer.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
@@ -9,7 +9,7 @@ import { mustMatch } from "./expected.ts";
 const REPLICAS = 5;
 const HEAD = { incarnation: 1, request: 1, requester: 1, known: [] };
 
-/** The one that counts most comes last. */
+/** Records from lowest to highest precedence. */
 const RECORDS = ["a", "b"].flatMap((node) =>
   [null, "1"].map((value): CacheRecord => {
     const version = { counter: 1, node, incarnation: 1 };

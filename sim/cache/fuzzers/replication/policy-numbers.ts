@@ -1,4 +1,4 @@
-/** What each policy says of itself agrees with `docs/cache/policies.md`, for every number of replicas and with all parameters. */
+/** Each policy's declared quorums and guarantees must match `docs/cache/policies.md`, for every replica count and parameter. */
 import { InvalidArgumentError } from "../../../../src/index.ts";
 import { policyNamed } from "../../../../src/policies/index.ts";
 import { resolveParameters } from "../../../../src/base/policy-parameters.ts";
@@ -42,7 +42,7 @@ function tryMajorities(replicas: number): void {
   mustMatch(`the usual quorum of ${replicas} owners`, resolveParameters(quorum, replicas), usual);
 }
 
-/** The fewest of so many nodes that share one with any `count` of them. */
+/** Returns the smallest number of nodes that intersects every set of `count` out of `nodes`. */
 const meeting = (nodes: number, count: number): number => nodes - count + 1;
 
 function tryQuorums(replicas: number, read: number, write: number): void {
@@ -77,7 +77,7 @@ function tryQuorums(replicas: number, read: number, write: number): void {
   );
 }
 
-/** A policy takes each whole number of a parameter's range. It refuses all else, and names the parameter. */
+/** A policy must accept integers in a parameter's range, and reject anything else with an error that names the parameter. */
 function tryParameter(pick: RandomInt, replicas: number): void {
   const name = oneOf(pick, ["read", "write", "hedge"]);
   const policy = oneOf(pick, ["quorum", "quorum", "abd", "paxos"]);

@@ -1,6 +1,6 @@
 /**
- * A call to replicas ends exactly when enough of each group have answered in their present incarnations and in the present configuration.
- * Until then it asks those whose answers it lacks, and nobody else.
+ * A quorum call must complete exactly when enough replicas of each group have replied in their current incarnation and
+ * configuration. Until then, it must contact exactly the replicas whose replies it lacks.
  */
 import { type Granted, QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -55,15 +55,15 @@ function start(scene: Calling, done: readonly string[], lingers: boolean): void 
   call.start();
   model.settle(node);
   const toAsk = model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0);
-  // A write that waits for late answers goes to all replicas, even if this node's own copy has completed it.
+  // A write that waits for late replies must go to all replicas, even if the local replica alone has completed it.
   const isSpread = lingers && model.end === "complete" && call.request.type === "store";
   compare(scene, done, model.end === null || isSpread ? toAsk : []);
   if (model.end !== null) return;
-  // An earlier call has asked those whose answers were granted.
+  // Replies carried over from an earlier call count as already requested.
   for (const peer of model.counted.keys()) if (peer !== SELF) model.asked.set(peer, 0);
 }
 
-/** Answers of an earlier call, which count unless members have changed since. */
+/** Draws replies carried over from an earlier call. They count unless the membership has changed since. */
 function grant(pick: RandomInt, node: AskingNode, question: Question, model: QuorumModel): Granted {
   const epoch = node.epoch - pick(2);
   const replies = node.replicas.nodes.map((replica) => {
@@ -91,7 +91,7 @@ function compare(
   mustMatch(done, { awaited: call.unanswered() }, { awaited });
 }
 
-/** The node's own answer was enough. Then a read awaits nobody, and all others lack what a store has kept. */
+/** Checks a call that the local reply completed. A read then awaits no replica, while a store still awaits all the others. */
 function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
   const { type } = call.request;
   if (type !== "read" && type !== "store") return;

@@ -1,4 +1,4 @@
-/** What a call to replicas must know and do, by its answers so far. */
+/** A model of a quorum call's state, given the replies so far. */
 import type { Owners } from "../../../../src/base/configuration.ts";
 import type { QuorumCall, QuorumCallEnd } from "../../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
@@ -10,9 +10,9 @@ import { mustMatch } from "./expected.ts";
 export class QuorumModel {
   end: QuorumCallEnd | null = null;
   readonly counted = new Map<string, DrawnReply>();
-  /** When each node was asked first in the present configuration. */
+  /** When each node was first contacted in the current configuration. */
   readonly asked = new Map<string, number>();
-  /** A hedged read measures how long answers take. */
+  /** Whether the call is a hedged read, which records response latencies. */
   isTimed = false;
   replicas: Owners;
   readonly needed: number;
@@ -22,7 +22,7 @@ export class QuorumModel {
     this.needed = needed;
   }
 
-  /** The other nodes whose answers are missing. */
+  /** Returns the other nodes that have not replied. */
   silent(): string[] {
     return this.replicas.nodes.filter((node) => node !== SELF && !this.counted.has(node));
   }
@@ -31,7 +31,7 @@ export class QuorumModel {
     return this.silent().filter((node) => !this.asked.has(node));
   }
 
-  /** Takes back what former incarnations have said, and ends the call if the rest decides it. Returns who must answer again. */
+  /** Discards replies from earlier incarnations, and ends the call if the rest decide it. Returns the nodes that must reply again. */
   settle(node: AskingNode): string[] {
     const outdated = [...this.counted].filter(
       ([from, { reply }]) => reply.incarnation < node.incarnationOf(from),
@@ -42,7 +42,7 @@ export class QuorumModel {
     return outdated.map(([from]) => from);
   }
 
-  /** Compares all that the call reports its answers. */
+  /** Checks everything that the call reports about its replies against the model. */
   compare(pick: RandomInt, done: string, call: QuorumCall): void {
     const { nodes } = this.replicas;
     const gone = new Set(nodes.filter(() => pick(3) === 0));

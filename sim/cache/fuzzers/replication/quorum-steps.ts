@@ -1,4 +1,4 @@
-/** What may happen to a call to replicas. Each step does it to the call and to its model. */
+/** The events that can happen to a quorum call. Each step applies one event to both the call and its model. */
 import type { Owners } from "../../../../src/base/configuration.ts";
 import type { QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -9,7 +9,7 @@ import { mustMatch } from "./expected.ts";
 import type { QuorumModel } from "./quorum-model.ts";
 
 const NODES = [SELF, "b", "c", "d", "e", "f"];
-/** An incarnation that is over answers so often in a row. The node must stop asking it before. */
+/** The number of consecutive replies from an outdated incarnation. The call must stop retrying before they run out. */
 const OUTDATED = 30;
 
 export interface Calling {
@@ -21,7 +21,7 @@ export interface Calling {
   readonly hasTargets: boolean;
 }
 
-/** Returns whom the node must ask if the call goes on. */
+/** Applies one event, and returns the nodes that the call must contact if it continues. */
 type Step = (scene: Calling) => readonly string[];
 
 export function drawReplicas(pick: RandomInt, count: number, mayChange: boolean): Owners {
@@ -32,7 +32,7 @@ export function drawReplicas(pick: RandomInt, count: number, mayChange: boolean)
   return { nodes, groups: groups.map((group) => group.map((node) => nodes.indexOf(node))) };
 }
 
-/** The node may be able to vote by now. */
+/** Draws the node's reply to its own request. It may have become able to vote since the last attempt. */
 export function askSelf({ pick, node, question, model }: Calling): void {
   const own = pick(3) > 0 ? question.answer(pick, 1) : null;
   node.ownAnswer = own?.reply ?? null;
@@ -125,7 +125,10 @@ const waitLong: Step = ({ node, model }) => (node.widen?.(), model.spared());
 
 const STEPS = Object.entries({ answer, answerInVain, repeat, repeatToFormerLife, move, reset, waitLong });
 
-/** Answers come more often than the rest. So do resets while the call spares a replica, since most steps end that. */
+/**
+ * Draws a step. Replies are favoured, and so are resets while a hedged read still skips a replica, since most steps end that
+ * state.
+ */
 export function drawStep({ pick, model }: Calling): readonly [name: string, step: Step] {
   if (model.spared().length > 0 && pick(4) === 0) return ["reset", reset];
   return pick(3) === 0 ? ["answer", answer] : oneOf(pick, STEPS);

@@ -1,4 +1,4 @@
-/** A program renews a value again and again, each time just before it ends. However late answers come, no call finds it missing. */
+/** A value is renewed repeatedly, each time just before it expires. No call may miss it, however late the responses are. */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";

@@ -1,4 +1,4 @@
-/** The parts of replication keep their contracts. Each is cheap to try, so every draw tries all of them. */
+/** Checks the contracts of the replication components. Each check is cheap, so every run does all of them. */
 import type { Clock } from "@phyxius/clock";
 import { problemOf } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "../harness/random.ts";
@@ -13,7 +13,7 @@ import { tryOnlyReplica, tryVotingAgain } from "./catch-up.ts";
 
 type Trial = (pick: RandomInt, clock: Clock) => void | Promise<void>;
 
-/** Returns what is wrong, or null. */
+/** Runs each trial the given number of times. Returns a description of the first failure, or null. */
 async function tryAll(
   pick: RandomInt,
   clock: Clock,

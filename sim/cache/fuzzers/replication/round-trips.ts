@@ -1,4 +1,4 @@
-/** What `docs/cache/policies.md` says that operations cost, on a network where each message takes a known time. */
+/** Checks the operation costs stated in `docs/cache/policies.md`, on a network with known latency. */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -18,7 +18,7 @@ const CALLS = {
   increment: (cache: Cache) => cache.increment(KEY),
 };
 type Call = keyof typeof CALLS;
-/** The round trips of each call that a policy has. With `paxos`, the first change through a node takes one more. */
+/** The round trips of each call, by policy. With `paxos`, a node's first change of a key takes one more. */
 const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
   abd: { set: 2, get: 1, touch: 2, delete: 2 },
   quorum: { set: 1, get: 1, touch: 2, delete: 1 },
@@ -26,7 +26,7 @@ const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
   paxos: { set: 1, get: 1, touch: 1, delete: 1, compareAndSet: 1, increment: 1 },
 };
 
-/** No operation costs more than the table says. A slow or unreachable replica, unless it is the primary, delays nobody. */
+/** No operation may cost more than `TRIPS` allows. A slow or unreachable replica must not add delay, unless it is the primary. */
 export function checkCosts(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "paxos"]);
   const trips = TRIPS[policy] ?? {};
@@ -36,7 +36,7 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   links.delayOf = (from, to) => (from === slow || to === slow ? slowMs : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
-  // The table leaves out what a primary repeats.
+  // The documented costs exclude a primary's retransmissions, so postpone those.
   const timing = { ...NO_REPAIR, ...(policy === "async-primary" && { retryMs: 1000, retryMsMax: 1000 }) };
   const options = { policy, nodes: FIVE, ttlMode, timing, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
@@ -66,7 +66,7 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** With `paxos`, a node remembers the keys that it changed last, however many came before. Those take one round trip. */
+/** With `paxos`, a node caches the keys that it changed most recently. Changing one of those again must take one round trip. */
 export function checkLastKeys(pick: RandomInt): Promise<string | null> {
   const count = 2 + pick(4);
   const hooks = { ...NO_HOOKS, sizes: { ownRecords: count, ownVersions: count } };
@@ -91,7 +91,7 @@ export function checkLastKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A hedged read asks as many replicas as it needs. It asks the others when it has waited as long as answers usually take. */
+/** A hedged read must first contact only a quorum, and contact the other replicas after the usual response time has passed. */
 export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, ["abd", "quorum"]), oneOf(pick, [3, 5])];
   const read = policy === "abd" ? (replication + 1) / 2 : 1 + pick(replication - 1);
@@ -121,7 +121,7 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
       const startMs = clock.now().monoMs;
       links.sent.length = 0;
       const asked = () => links.sent.filter(({ from }) => from === cache.self);
-      // Answers now come sooner than usual, except that the first replica who is asked may never give one.
+      // Responses are now faster than usual, except that the first replica contacted may never respond.
       links.delayOf = (from) => (isLost && from === asked()[0]?.to ? Infinity : ONE_WAY_MS);
       await cache.get(KEY);
       const tookMs = clock.now().monoMs - startMs;

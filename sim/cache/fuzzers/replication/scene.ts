@@ -1,4 +1,4 @@
-/** One story on a stage: a new key, the node that the story calls, and the replicas in the order of their answers. */
+/** The setup of one scripted scenario: a new key, the node that makes the call, and the replicas in response order. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import type { CacheEvent } from "../../../../src/base/observe/events.ts";
@@ -8,19 +8,19 @@ import { oneOf, shuffled } from "../harness/random.ts";
 import { DEADLINE_MS, LIMITS, type Stage, type ScriptedNode } from "./scripted-cluster.ts";
 
 export const STAMPS_PER_MS = 1024;
-/** After this time, every answer has come that ever will. */
+/** Enough time for every response that is not lost to arrive. */
 export const SETTLED_MS = DEADLINE_MS / 2;
 
 export interface Scene extends Stage {
   readonly key: string;
   readonly asker: ScriptedNode;
-  /** The nearest first. */
+  /** The key's replicas, nearest first. */
   readonly replicas: readonly ScriptedNode[];
-  /** Those of them that answer. They are enough for reads and for writes. */
+  /** The replicas that respond. They always form both a read quorum and a write quorum. */
   readonly voters: readonly ScriptedNode[];
-  /** Above the counters of earlier stories. It may be ahead of the clocks, as far as that is allowed. */
+  /** A version counter above those of earlier scenarios. It may be ahead of the clocks, within the allowed limit. */
   readonly counter: number;
-  /** What the story has done so far, for its report. */
+  /** The scenario's steps so far, for the failure message. */
   readonly notes: string[];
 }
 
@@ -56,21 +56,21 @@ export async function play(stage: Stage, stories: readonly Story[]): Promise<voi
   for (const [place, story] of stories.entries()) {
     const scene = drawScene(stage, `key ${place}`);
     await story(scene).catch((error) => must(false, `${scene.notes.join("; ")}: ${problemOf(error)}`));
-    // Then the node awaits no late answer any more.
+    // Wait until the node has stopped waiting for late replies.
     await stage.pass(3 * DEADLINE_MS);
   }
 }
 
 export const namesOf = (nodes: readonly ScriptedNode[]): string[] => nodes.map(({ name }) => name);
 
-/** How long the answers of so many replicas take. */
+/** Returns the round-trip time to the nearest `count` responding replicas. */
 export const tripMs = ({ voters }: Scene, count: number): number => 2 * (voters[count - 1]?.distanceMs ?? 0);
 
 export function compareRecords(one: CacheRecord | undefined, other: CacheRecord | undefined): number {
   return compareMaybeVersions(one?.version ?? null, other?.version ?? null);
 }
 
-/** The records of these replicas, the newest first. */
+/** Returns these replicas' records of the key, newest first. */
 export function recordsOf({ key }: Scene, replicas: readonly ScriptedNode[]): CacheRecord[] {
   return replicas.flatMap((replica) => replica.recordOf(key) ?? []).toSorted((a, b) => compareRecords(b, a));
 }
@@ -80,7 +80,7 @@ export function holdersOf({ key, replicas }: Scene, record: CacheRecord | undefi
   return replicas.filter((replica) => compareRecords(replica.recordOf(key), record) >= 0);
 }
 
-/** Versions in their order, each as close to the one before as it can be. */
+/** Returns ascending versions, each of which differs minimally from the previous one. */
 export function closeVersions({ counter }: Scene): Version[] {
   const write = { counter, node: "y", incarnation: 1 };
   const load = { number: 0x1_0000_0000, node: "y", incarnation: 1 };
@@ -95,7 +95,7 @@ export function give({ notes }: Scene, replica: ScriptedNode, record: CacheRecor
   notes.push(`${replica.name} holds ${value} as ${formatVersion(version)} for ${leftMs} ms`);
 }
 
-/** Gives a node other keys until it reaches a limit, or until its reserve is used up too. */
+/** Fills a node with other keys until it reaches the limit. Unless `hasReserve` is true, also fills its reserve capacity. */
 export function cram(
   scene: Scene,
   node: ScriptedNode,

@@ -1,4 +1,4 @@
-/** A call succeeds if enough replicas have room. If they have not, its error and its events tell what each of them has done. */
+/** A call must succeed if enough replicas have capacity. Otherwise, its error and events must report what each replica did. */
 import { IndeterminateError, StoreFullError, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -53,7 +53,10 @@ const REFUSALS = {
   ahead: { event: /ahead/, error: /ahead of their clocks/ },
 };
 
-/** Only these replicas may refuse. If too many do, the error and the audit log name them, and say why. */
+/**
+ * Checks that only the replicas in `mayRefuse` rejected the write. If too many did, the error and audit log must name them and
+ * the reason.
+ */
 export function requireRefusals(
   { asker, replicas, write }: Scene,
   error: unknown,
@@ -82,7 +85,7 @@ export function requireRefusals(
   must(unlogged === undefined, `the audit log does not say that ${unlogged?.node} has refused`);
 }
 
-/** A deletion may use the reserve, and costs no more there. */
+/** A delete on full nodes must succeed by using their reserve capacity, without extra round trips. */
 export async function tryCrampedDelete(scene: Scene): Promise<void> {
   const { key, asker, clock, isAbd, write } = scene;
   for (const node of scene.nodes) cram(scene, node, "recordsMax", true);
@@ -92,7 +95,7 @@ export async function tryCrampedDelete(scene: Scene): Promise<void> {
   must(tookMs <= mostMs, `a delete took ${tookMs} ms, and not ${mostMs}`);
 }
 
-/** Under `abd`, a read fails if no majority can hold what it has found. Otherwise the next read could miss that. */
+/** Under `abd`, a read must fail if it cannot write its value back to a majority. Otherwise the next read could miss that value. */
 export async function tryCrampedRead(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, voters, write, clock } = scene;
   const [holder, version] = [oneOf(pick, voters.slice(0, write)), oneOf(pick, closeVersions(scene))];
@@ -103,7 +106,7 @@ export async function tryCrampedRead(scene: Scene): Promise<void> {
   must(error instanceof UnavailableError && error.answers?.needed === write, done);
 }
 
-/** With `lru`, no replica gets a value that is larger than all its room. */
+/** With `lru`, a value larger than the whole store must not be sent to any replica. */
 export async function tryOversized(scene: Scene): Promise<void> {
   const { key, asker, replicas } = scene;
   const value = "x".repeat(LIMITS.bytesMax);

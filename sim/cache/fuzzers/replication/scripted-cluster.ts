@@ -1,4 +1,4 @@
-/** A cluster in which a fuzzer decides what each replica holds, how far away it is, and whether it answers. */
+/** A cluster in which the fuzzer controls each replica's records, its latency, and whether it responds. */
 import type { Cache, CacheRecord } from "../../../../src/index.ts";
 import type { CacheEvent } from "../../../../src/base/observe/events.ts";
 import { policyNamed } from "../../../../src/policies/index.ts";
@@ -12,10 +12,10 @@ import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 export const DEADLINE_MS = 200;
-/** A node ignores answers that come more than this after the end of their call: an eighth of the grace. */
+/** A node ignores replies that arrive more than this long after their call ended. The limit is an eighth of the grace period. */
 export const LATE_MS = 150;
 export const LIMITS = { recordsMax: 4, bytesMax: 4000 };
-/** No call asks twice before its deadline. */
+/** The retry delay exceeds the deadline, so that no call retries. */
 const TIMING = {
   graceMs: 8 * LATE_MS,
   deadlineMs: DEADLINE_MS,
@@ -26,13 +26,13 @@ const TIMING = {
 export class ScriptedNode {
   kit!: PolicyKit;
   cache!: Cache;
-  /** How long a message takes between this node and the one that a story calls. */
+  /** The one-way latency between this node and the node that makes the scenario's call. */
   distanceMs = 0;
-  /** While it catches up, a node may vote on some keys and not on others. */
+  /** Which keys the node may vote on. While catching up, a node can vote on only some keys. */
   votes: "on all keys" | "on this key" | "not" = "on all keys";
-  /** The highest counter in the journal of its last incarnation. */
+  /** The highest version counter that the node recovered from its write-ahead log. */
   recoveredUpTo = 0;
-  /** This node has heard that the other one owns no key any more. */
+  /** A peer that this node believes to be no longer a replica of any key. */
   formerReplica: string | undefined;
   readonly events: CacheEvent[] = [];
   readonly shift: Shift = { wallMs: 0, monoMs: 0 };
@@ -46,7 +46,7 @@ export class ScriptedNode {
     return this.kit.state.deref().records.get(key);
   }
 
-  /** Returns the parts for its policy, which follow what a story says of this node. */
+  /** Wraps the node's `PolicyKit` so that the policy sees the state that the scenario has scripted. */
   adopt(kit: PolicyKit): PolicyKit {
     this.kit = kit;
     const isDone = (): boolean => this.votes === "on all keys";
@@ -58,7 +58,7 @@ export class ScriptedNode {
     return { ...kit, catchUp, placement, store: { ...kit.store, forgottenEver } };
   }
 
-  /** Forgets the last story. */
+  /** Clears the state left by the previous scenario. */
   reset(): void {
     this.kit.store.clear();
     this.kit.state.swap((state) => ({ ...state, forgotten: 0 }));
@@ -75,21 +75,21 @@ export interface Stage extends VirtualTime {
   readonly isAbd: boolean;
   readonly nodes: readonly ScriptedNode[];
   readonly links: Links;
-  /** How many replicas must answer a read, and how many must confirm a write. */
+  /** The read quorum size. `write` is the write quorum size. */
   readonly read: number;
   readonly write: number;
   readonly clockSkewMs: number;
 }
 
-/** Nothing runs in the background, so all that happens follows from the calls of a story. */
+/** Builds the policy without background work, so that everything that happens is caused by a scenario's calls. */
 function scripted(name: string, nodeOf: (name: string) => ScriptedNode): Policy {
   const usual = policyNamed(name) as Policy;
   const create: Policy["create"] = (kit) => usual.create(nodeOf(kit.self).adopt(kit));
-  // A report of what is wrong shows its name only.
+  // `toJSON` makes failure reports show only the policy's name.
   return Object.assign({ toJSON: () => name }, usual, { background: [], create });
 }
 
-/** Returns what is wrong, or null. */
+/** Runs `play` on a new scripted cluster. Returns a failure description, or null. */
 export function inScriptedCluster(
   pick: RandomInt,
   { policy, eviction }: { readonly policy: "abd" | "quorum"; readonly eviction?: "lru" },

@@ -1,4 +1,4 @@
-/** What a node under `quorum` does for replicas that answer late, or never. */
+/** Checks how a `quorum` node treats replicas that respond late or never. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -7,10 +7,13 @@ import { mustMatch } from "./expected.ts";
 import { closeVersions, compareRecords, give, namesOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
 import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
 
-/** The grace grows by `clockSkewMs`, so the limit for late answers does by an eighth of that. */
+/** A margin around the late-reply limit, which grows by an eighth of `clockSkewMs` because the grace period does. */
 const MARGIN_MS = 3;
 
-/** Until the node has handed a write to each replica, the write is under way: nobody may forget what has replaced it. */
+/**
+ * Checks that a write leaves hints for the replicas that missed it, and counts as in flight meanwhile, which blocks purging newer
+ * tombstones.
+ */
 export async function requireHints(
   scene: Scene,
   written: CacheRecord | undefined,
@@ -36,7 +39,7 @@ export async function requireHints(
   );
 }
 
-/** A read is under way until its last answer. That replica is repaired, unless others may have forgotten a deletion by then. */
+/** A read is in flight until its last reply. It must repair that late replica, unless a tombstone may have been purged by then. */
 export async function tryLateReplica(scene: Scene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;
   if (voters.length === read || tripMs(scene, read) === 0) return;

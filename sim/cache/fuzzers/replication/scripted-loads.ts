@@ -1,4 +1,4 @@
-/** A loaded value comes after all that has ended or is forgotten, and before every write that began later. It overfills nobody. */
+/** A loaded value must be ordered after all expired and purged records, and before any later write. It must not overfill a replica. */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -8,7 +8,7 @@ import { closeVersions, cram, eventsOf, give, recordsOf, type Scene, SETTLED_MS,
 
 const LOADED = 7;
 
-/** All replicas have held a record that has ended. Some have forgotten it, and other keys since. */
+/** Gives all replicas an expired or deleted record. Some have since purged it, along with newer records of other keys. */
 function drawEnded(scene: Scene): void {
   const { pick, key, replicas, voters, read, clock } = scene;
   const [version, value] = [oneOf(pick, closeVersions(scene)), oneOf(pick, [null, "1"])];
@@ -38,24 +38,24 @@ export async function tryLoad(scene: Scene): Promise<void> {
   await scene.pass(SETTLED_MS);
   const done = writer === null ? "a load" : `a load, during which ${writer.name} wrote,`;
   const value = String(writer === null ? LOADED : LOADED + 1);
-  // A node that confirms a write alone leaves hints for the others.
+  // With a write quorum of 1, the other replicas get the value only later, through hints.
   const reached = write === 1 ? voters.slice(0, 1) : voters;
   const held = reached.map((replica) => replica.recordOf(key)?.value);
   mustMatch(done, { held }, { held: reached.map(() => value) });
   const leftMs = (recordsOf(scene, reached)[0]?.expireAtMs ?? 0) - startMs;
   must(leftMs >= TTL_MS && leftMs <= TTL_MS + SETTLED_MS, `${done} has left a value for ${leftMs} ms`);
-  // `abd` does not learn whether a replica holds something newer.
+  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a concurrent write.
   if (scene.isAbd && writer !== null) return;
   mustMatch(done, eventsOf(asker, "cache.load.completed")[0] ?? {}, { isStored: writer === null });
 }
 
-/** No full replica keeps a loaded value. When there is room again, a load soon costs no more than before. */
+/** A full replica must not store a loaded value. Once there is capacity again, loads must soon return to their usual cost. */
 export async function tryCrampedLoad(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, nodes, read, write, clock } = scene;
   const readsMeanwhile = pick(2) === 0;
   for (const node of nodes) cram(scene, node, "recordsMax", true);
   const load = async (): Promise<number> => (readsMeanwhile && (await asker.cache.get("other 0")), LOADED);
-  // Then the replicas of the other key answer, whoever they are.
+  // Make every node respond, since the loader may read another key with different replicas.
   for (const node of nodes)
     Object.assign(node, { votes: "on all keys", distanceMs: Math.min(node.distanceMs, 2 * nodes.length) });
   const seen = { value: await asker.cache.getOrLoad(key, load), kept: 0 };

@@ -1,4 +1,4 @@
-/** `abd` and `quorum` do what `docs/cache/policies.md` says, whatever their replicas hold and whichever of them answer first. */
+/** `abd` and `quorum` must follow `docs/cache/policies.md`, whatever their replicas hold and whichever respond first. */
 import { shuffled, type RandomInt } from "../harness/random.ts";
 import { play, type Story } from "./scene.ts";
 import { inScriptedCluster } from "./scripted-cluster.ts";

@@ -1,6 +1,6 @@
 /**
- * Whatever the replicas hold, a read or a touch goes by the newest of the first answers, and leaves that with enough replicas. If that
- * value ends meanwhile, the call does not miss one that has replaced it in time.
+ * A read or touch must use the newest record among the first replies, and leave it on enough replicas. If that value expires
+ * during the call, the call must find a value that replaced it in time.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
@@ -34,7 +34,7 @@ export async function tryRead(scene: Scene): Promise<void> {
   must(sent <= sentMax || !isUsual, `a get sent ${sent} requests, where ${sentMax} are enough`);
 }
 
-/** A get asks each replica once. It sends no replica a record twice, and none that this replica has said to hold. */
+/** Returns the most requests that a get may send: one read per replica, and each record at most once to replicas that lack it. */
 function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
   const { key, asker, replicas, voters, read, isAbd } = scene;
   const reported = [...new Set(recordsOf(scene, voters))];
@@ -76,7 +76,10 @@ function newRecords(scene: Scene, { made }: Reading): CacheRecord[] {
   return recordsOf(scene, scene.replicas).filter((record) => !made.some((other) => isSame(record, other)));
 }
 
-/** `abd` stores the newest at a majority before it returns. `quorum` hands it to all who answer, also to late ones. */
+/**
+ * Checks read repair. `abd` must store the newest record on a majority before returning. `quorum` must send it to every
+ * responder, even late ones.
+ */
 async function requireRepair(scene: Scene, { newest }: Reading, newestOfAll?: CacheRecord): Promise<void> {
   const { isAbd, voters, read, write } = scene;
   if (isAbd) must(holdersOf(scene, newest).length >= write, "no majority holds what was read");

@@ -1,4 +1,7 @@
-/** Under `quorum`, some clocks are far ahead of the others. Each node says and counts what it refuses for that. They end a play. */
+/**
+ * Under `quorum`, some clocks are far ahead. Each node must report and count the writes that it rejects for that. These scenarios
+ * leave the clocks skewed, so they run last.
+ */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { mustMatch } from "./expected.ts";
@@ -32,7 +35,7 @@ export async function tryWriteAhead(scene: Scene): Promise<void> {
   }
 }
 
-/** A record far ahead stands in the way of a write. A counter that is only forgotten does not, or clocks could never go back. */
+/** A record far in the future must block a write. A purged counter must not, or clocks could never be set back. */
 export async function tryWriteBehind(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
   const version = { counter: scene.counter + 3 * FAR_MS * STAMPS_PER_MS, node: "y", incarnation: 1 };

@@ -1,6 +1,6 @@
 /**
- * Whatever the replicas hold or have forgotten, a confirmed write comes after it. Its events name the replicas that have confirmed it.
- * A write that is not confirmed says whether it may have happened.
+ * An acknowledged write must be ordered after whatever the replicas hold or have purged, and its events must name the
+ * acknowledging replicas. A failed write must report whether it may have happened.
  */
 import { type CacheRecord, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -21,13 +21,16 @@ import {
 } from "./scene.ts";
 import { requireHints } from "./scripted-hints.ts";
 
-/** A new value is smaller than this one, as large, or larger. */
+/** An existing value. The new values are shorter than this one, equally long, or longer. */
 const OLD = "1000";
 const KINDS_OF_PAST = [true, false].flatMap((holds) =>
   ([undefined, "forgotten", "recovered"] as const).map((lost) => ({ holds, lost })),
 );
 
-/** Returns for each replica a record that it holds or stands for, the newest first. A write that hears of it must follow it. */
+/**
+ * Gives each replica a random history. Returns, newest first, the record that each holds or has purged, which a later write must
+ * follow.
+ */
 export function drawPast(scene: Scene): CacheRecord[] {
   const { pick, key, replicas, clock } = scene;
   const usual = oneOf(pick, KINDS_OF_PAST);
@@ -48,7 +51,7 @@ export function drawPast(scene: Scene): CacheRecord[] {
 
 export async function tryWrite(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
-  // Every quorum of replicas has one who knows of this.
+  // Every write quorum includes a replica that knows this record or a newer one.
   const known = drawPast(scene)[replicas.length - write];
   const [before, value] = [recordsOf(scene, replicas), oneOf(pick, [null, 2])];
   const { wallMs, monoMs } = clock.now();
@@ -66,14 +69,14 @@ export async function tryWrite(scene: Scene): Promise<void> {
   await requireHints(scene, written, monoMs);
   await scene.pass(SETTLED_MS);
   if (tripMs(scene, write) === 0) return;
-  // Also a replica that may not vote yet keeps what it is given.
+  // Even a replica that may not vote yet must store the writes that it receives.
   const without = replicas.find(
     (replica) => replica.distanceMs < Infinity && !holdersOf(scene, written).includes(replica),
   );
   must(without === undefined, `${without?.name} got a write, and has not kept it`);
 }
 
-/** From some moment on, the node hears nothing. It may say that nothing has happened only if that is so. */
+/** The node stops receiving responses during a write. It may report a definite failure only if no replica stored the write. */
 export async function tryUnheardWrite(scene: Scene): Promise<void> {
   const { pick, key, asker, replicas, links, clock } = scene;
   drawPast(scene);

@@ -1,4 +1,7 @@
-/** What a node shows a peer for a comparison is what both own now: after any change, in every range, with every part of a version. */
+/**
+ * The records and Merkle tree that a node shows a peer must cover exactly the keys that both own, after any change, in every
+ * range, and with every version field.
+ */
 import { createAtom } from "@phyxius/atom";
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import { hashText } from "../../../../src/base/hash.ts";
@@ -21,7 +24,7 @@ import type { Change } from "../../../../src/storage/store/record-index.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const [SELF, ...PEERS] = NODES as [string, ...string[]];
-/** Languages and UTF-16 put these in different orders. */
+/** Includes keys that sort differently by locale and by UTF-16 code unit. */
 const KEYS = [...keysOf(30), "Key", "ä", "z", "\uffff", "😀"];
 const STEPS = 50;
 const HASH_BITS = 32;
@@ -48,7 +51,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     const before = recordsOf(state);
     const keys = Array.from({ length: 1 + pick(5) }, () => oneOf(pick, KEYS));
     const version = { counter: step, node: SELF, incarnation: 1 };
-    // The records grow first, and then they shrink.
+    // Deletions become more likely with each step, so the record set first grows and then shrinks.
     const records = keys.reduce(
       (all, key) => (pick(STEPS) < step - 10 ? all.delete(key) : all.set(key, recordOf(key, version))),
       before,
@@ -57,9 +60,9 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     const changes = [...new Set(keys)]
       .map((key): Change => ({ held: before.get(key), record: records.get(key), hash: hashText(key) }))
       .filter(({ held, record }) => held !== record);
-    // Nobody reports what expires.
+    // Sometimes skip the notification, as happens when records expire.
     if (pick(15) > 0) trees.note(changes, before, records);
-    // A build goes on between the changes.
+    // Let an incremental tree build advance between changes.
     timers.advanceBy(waitMs % 3);
     if (pick(15) === 0) placement.epoch++;
     if (waitMs > 5) trees.with(PEERS[0] as string);
@@ -81,7 +84,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
   }
 }
 
-/** A tree of any depth stays right while it shrinks. */
+/** A Merkle tree of any depth must stay correct as its records are removed. */
 export function tryShrinkingTree(pick: RandomInt): void {
   const tree = createMerkleTree(pick(10) % 4);
   const records = shuffled(pick, KEYS).map((key) =>
@@ -98,7 +101,7 @@ export function tryShrinkingTree(pick: RandomInt): void {
   }
 }
 
-/** Nodes of different releases compare their trees, so a digest never changes. */
+/** Pins the digest of known records. It must never change, because nodes of different releases compare their trees. */
 export function tryKnownDigest(): void {
   const maker = { node: "node", incarnation: 3 };
   const write = { counter: power(2, 50) + 7, ...maker };
@@ -110,7 +113,7 @@ export function tryKnownDigest(): void {
   mustMatch("a tree of known records", { digest: tree.digestAt(merkle.ROOT) }, { digest: KNOWN_DIGEST });
 }
 
-/** The peer may have cut its tree in another way. */
+/** Checks a random hash range against a tree of a different depth, as a peer might have. */
 function tryRange(pick: RandomInt, tree: merkle.MerkleTree, records: readonly CacheRecord[]): void {
   const depth = oneOf(pick, [0, 1, 1, 2, 3, DEPTH_MAX]);
   const bitsOf = (key: string): number => Math.floor(hashText(key) / power(2, HASH_BITS - 4 * depth));
@@ -135,7 +138,7 @@ function tryRange(pick: RandomInt, tree: merkle.MerkleTree, records: readonly Ca
   });
 }
 
-/** Replicas that differ in one part of one version, or in which key has which version, have different digests. */
+/** Replicas must have different digests if they differ in one field of one version, or in which key has which version. */
 export function tryDigests(pick: RandomInt): void {
   const maker = { node: oneOf(pick, NODES), incarnation: 1 + pick(3) };
   const makers = [maker, { ...maker, node: "other" }, { ...maker, incarnation: maker.incarnation + 1 }];

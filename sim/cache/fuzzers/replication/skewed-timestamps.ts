@@ -1,4 +1,4 @@
-/** `quorum` orders writes by wall clocks that differ. It refuses exactly the stamps that the docs name, and loses no confirmed write. */
+/** `quorum` orders writes by skewed wall clocks. It must reject exactly the documented timestamps, and lose no acknowledged write. */
 import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { type Shift, shifted } from "../harness/skew.ts";
@@ -13,14 +13,13 @@ const FAR_MS = 20_000;
 
 interface Scene extends VirtualTime {
   readonly pick: RandomInt;
-  /** A story can set the clock of the first one alone. */
+  /** The three nodes. `firstShift` steps only the first node's clock. */
   readonly caches: readonly [Cache, Cache, Cache];
   readonly firstShift: Shift;
-  /** How far ahead a stamp may be. */
+  /** How far in the future a timestamp may be. */
   readonly aheadMs: number;
 }
 
-/** Returns what is wrong, or null. */
 export async function checkWrongStamps(pick: RandomInt): Promise<string | null> {
   const [time, network] = [createVirtualTime(), createInMemoryNetwork({ nodes: NODES })];
   const firstShift = { wallMs: 0, monoMs: 0 };
@@ -42,7 +41,7 @@ export async function checkWrongStamps(pick: RandomInt): Promise<string | null> 
   return problem === null ? null : `with ${JSON.stringify(options)}: ${problem}`;
 }
 
-/** Returns whether the cache confirms the write. If it does, every node must read the value. */
+/** Writes a value, and returns whether it was acknowledged. If it was, checks that every node reads it. */
 async function write({ caches }: Scene, writer: Cache, value: string): Promise<boolean> {
   if ((await endOf(writer.set(KEY, value, FOREVER_MS))).error !== null) return false;
   for (const cache of caches) {
@@ -60,17 +59,17 @@ async function writeAtLimit(scene: Scene): Promise<void> {
   if (isTaken) must(await write(scene, caches[1], "next"), "a write through a right clock failed");
 }
 
-/** A node whose clock is far behind may fail to write. It must not confirm a write that comes before an older one. */
+/** A node whose clock is far behind may fail to write, but must not acknowledge a write that is ordered before an earlier one. */
 async function writeBehind(scene: Scene): Promise<void> {
   const [behind, other] = scene.caches;
   scene.firstShift.wallMs = -FAR_MS;
-  // A node accepts stamps from before a step back. So the other clocks go forward, and this one stays.
+  // A node accepts timestamps from before its own backward step. To avoid one, advance the other clocks and keep this one still.
   scene.shift.wallMs = FAR_MS;
   must(await write(scene, other, "first"), "one wrong clock made a write through a right one fail");
   await write(scene, behind, "second");
 }
 
-/** Replicas refuse a write that is far ahead. They go on with their own time, also after they have read it. */
+/** Replicas must reject a write from far in the future, and keep their own time even after they have read it. */
 async function keepOwnTime(scene: Scene): Promise<void> {
   const [ahead, ...others] = scene.caches;
   scene.firstShift.wallMs = FAR_MS;
@@ -78,18 +77,18 @@ async function keepOwnTime(scene: Scene): Promise<void> {
   must(!others.some((cache) => hasRecord(cache, KEY)), "an owner kept a write that it refused as ahead");
   await oneOf(scene.pick, scene.caches).get(KEY);
   await scene.pass(4 * REPAIR_MS);
-  // Otherwise that node confirms what is ahead, and hides a wrong stamp.
+  // Stop the fast node. It would acknowledge future timestamps, and so hide a wrong one.
   await ahead.stop();
   const { error } = await endOf(oneOf(scene.pick, others).set("other", 1));
   must(error === null, `a refused write made one of another key fail: ${String(error)}`);
 }
 
-/** Somebody sets all clocks back. New values still replace the old ones. */
+/** All clocks step backwards. New values must still replace the old ones. */
 async function setAllBack(scene: Scene): Promise<void> {
   const { pick, caches, shift } = scene;
   await scene.pass(1);
   const first = oneOf(pick, caches).set(KEY, "before", FOREVER_MS);
-  // The other replicas hear of this write only after the step.
+  // The other replicas receive this write only after the clock step.
   shift.wallMs -= FAR_MS;
   await first;
   for (const cache of shuffled(pick, caches))

@@ -1,4 +1,4 @@
-/** Stamps, and the versions of touches and loads, take the places in the order of writes that keep old values from coming back. */
+/** Timestamps, and the versions of touches and loads, must be ordered among writes so that old values cannot come back. */
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import { createHybridClock } from "../../../../src/replication/quorum/hybrid-clock.ts";
 import { createRevisions } from "../../../../src/replication/quorum/revisions.ts";
@@ -8,19 +8,19 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 30;
 const COUNTER = 7;
-/** The numbers of loads are multiples of this. A node that has been busy for weeks comes near it with its touches. */
+/** The revision numbers of loads are multiples of this. Weeks of touches can bring a revision number close to it. */
 const LOAD_STEP = 0x1_0000_0000;
 const LOADS_MAX = Math.floor(Number.MAX_SAFE_INTEGER / LOAD_STEP) - 1;
 
 interface Made {
   readonly version: Version;
-  /** The write or the load that gave the value. */
+  /** The version of the write or load that produced the value. */
   readonly origin: Version;
 }
 
 const isAfter = (one: Version, other: Version): boolean => compareVersions(one, other) > 0;
 
-/** Several nodes touch and load in the place of one write. Each has met any of the versions before. */
+/** Several nodes touch and reload one written value. Each operation builds on a random earlier version. */
 export function tryRevisions(pick: RandomInt): void {
   const makers = [createRevisions("a", 1), createRevisions("a", 2), createRevisions("z", 1)];
   const write = { counter: COUNTER, node: "m", incarnation: 2 };
@@ -29,7 +29,7 @@ export function tryRevisions(pick: RandomInt): void {
   const made: Made[] = [{ version: first, origin: number < LOAD_STEP ? write : first }];
   if (first !== write && number < LOAD_STEP) made.unshift({ version: write, origin: write });
   const laterWrites = [{ ...write, counter: COUNTER + 1, node: "a", incarnation: 1 }];
-  // When the numbers of loads run out, a load takes the next counter.
+  // Skip these writes when revision numbers are nearly exhausted, because a load then takes the next counter.
   if (number < LOAD_STEP) laterWrites.push({ ...write, node: "n" }, { ...write, incarnation: 3 });
   for (let step = 0; step < STEPS; step++) {
     const met = oneOf(pick, pick(2) === 0 ? made : made.slice(-2));
@@ -57,7 +57,10 @@ export function tryRevisions(pick: RandomInt): void {
 
 const STAMPS_PER_MS = 1024;
 
-/** A stamp is above all that its clock has given or taken. The clock takes exactly those that are not too far ahead. */
+/**
+ * A new timestamp must exceed all that its clock has issued or observed. The clock must reject exactly those too far in the
+ * future.
+ */
 export function tryStamps(pick: RandomInt): void {
   const aheadMsMax = oneOf(pick, [0, 1, 500]);
   let [nowMs, backMs, highest] = [START_MS, 0, 0];

@@ -1,4 +1,4 @@
-/** With relative times to live, a clock may run slow. So however a value gets its time, a node counts less than all of it. */
+/** With relative TTLs, a clock may run slow. Whichever call sets a TTL, nodes must shorten it by the allowed drift. */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -24,7 +24,6 @@ const WAYS_OF: Readonly<Record<string, typeof WAYS>> = {
   "async-primary": COMPARING,
 };
 
-/** Returns what is wrong, or null. */
 export async function checkDriftingEnds(pick: RandomInt): Promise<string | null> {
   let problem: string | null = null;
   for (const policy of POLICIES) problem ??= await tryPolicy(pick, policy);

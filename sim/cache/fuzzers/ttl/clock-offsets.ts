@@ -1,4 +1,4 @@
-/** With relative times to live, wall clocks may be wrong by any amount. Each node still writes, and reads what the others wrote. */
+/** With relative TTLs, wall clocks may be arbitrarily wrong. Each node must still write, and read the other nodes' writes. */
 import type { Clock } from "@phyxius/clock";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";
@@ -6,13 +6,12 @@ import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** `quorum` orders writes by wall clocks in either mode. */
+/** `quorum` is excluded, because it orders writes by wall clock in both TTL modes. */
 const POLICIES = ["abd", "paxos", "paxos", "async-primary"];
-/** From a second to ten years. */
+/** Clock errors, from one second to ten years. */
 const ERRORS_MS = [1000, 100_000, 4_000_000, 100_000_000, 320_000_000_000];
 const WRITES = 6;
 
-/** Returns what is wrong, or null. */
 export function checkFarClocks(pick: RandomInt): Promise<string | null> {
   const errorsMs: number[] = [];
   function clockOf(_node: string, clock: Clock): Clock {

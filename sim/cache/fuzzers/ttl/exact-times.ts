@@ -1,4 +1,4 @@
-/** Times that the docs promise, from both sides: when a value ends, when a load is too long, and when a pause is over. */
+/** Checks documented times from both sides: when a value expires, when a load is too slow to store, and when a pause ends. */
 import { type Cache, type KeyedOperations, LoadError } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -23,7 +23,7 @@ const WRITES: Readonly<Record<string, (part: KeyedOperations) => Promise<unknown
   getOrLoad: (part) => part.getOrLoad(KEY, () => 1, { ttlMs: TTL_MS }),
 };
 
-/** All wall clocks go back while writes of one key wait for the disk, and for each other. Returns what is wrong, or null. */
+/** All wall clocks step back while writes of one key wait for the disk and for each other. */
 export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   const options = {
     policy: oneOf(pick, [...POLICIES, "async-primary", "async-primary"]),
@@ -34,7 +34,7 @@ export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   const partOf = drawPart(pick);
   return inTimedCluster(pick, options, async ({ caches, shift, pass }) => {
     const any = (): KeyedOperations => partOf(oneOf(pick, caches));
-    // Then the key has a primary, and so has the tag.
+    // This first write establishes the primaries of the key and the tag.
     await any().set(KEY, 0, TTL_MS / 2, { tags: ["tag"] });
     if (pick(2) === 0) await any().delete(KEY);
     const names = Array.from({ length: 2 + pick(2) }, () => oneOf(pick, Object.keys(WRITES)));
@@ -56,7 +56,7 @@ export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A load stores what it finds, for a time from its start, unless it takes a quarter of the grace. Returns what is wrong, or null. */
+/** A load must store its result with a TTL counted from its start, unless it takes a quarter of the grace period or more. */
 export function checkLongLoads(pick: RandomInt): Promise<string | null> {
   const quarterMs = 300 + pick(300);
   const timing = { graceMs: 4 * quarterMs };
@@ -90,7 +90,7 @@ export function checkLongLoads(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A failure pauses one key on one node, for exactly its time. Returns what is wrong, or null. */
+/** A loader failure must pause loads of only that key on only that node, for exactly `pauseMs`. */
 export function checkPauses(pick: RandomInt): Promise<string | null> {
   const partOf = drawPart(pick);
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES) }, async ({ caches, shift, pass }) => {
@@ -99,7 +99,7 @@ export function checkPauses(pick: RandomInt): Promise<string | null> {
     const pauseMs = isStale && pick(2) === 0 ? undefined : 10 + pick(1.5 * STALE_PAUSE_MS);
     const options = { ttlMs: 1, staleMs: LONG_MS, pauseMs };
     const what = `a loader failed with pauseMs ${pauseMs} and ${isStale ? "a" : "no"} stale value`;
-    /** Takes a millisecond. */
+    /** Runs a load with a failing loader, and returns whether the loader was called. Advances the time by 1 ms. */
     const callsLoader = async (part: KeyedOperations, key = KEY): Promise<boolean> => {
       let isCalled = false;
       const fail = (): never => {

@@ -6,7 +6,7 @@ import { checkFarClocks } from "./clock-offsets.ts";
 import { checkMixedEnds } from "./mixed-expiries.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
 
-/** The fuzzers of times to live, and of clocks that go wrong. */
+/** The fuzzers of TTLs and faulty clocks. */
 export const TTL_FUZZERS = {
   "counted-lives": checkCountedTtls,
   "drifting-ends": checkDriftingEnds,

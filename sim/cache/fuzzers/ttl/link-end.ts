@@ -1,4 +1,4 @@
-/** One end of a link with relative times to live. A fuzzer hands it frames, sees what it sends, and sets its clock. */
+/** One end of a link that uses relative TTLs. The fuzzer feeds it frames, inspects what it sends, and sets its clock. */
 import { type Instant, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createRelativeLink } from "../../../../src/storage/ttl/relative-link.ts";
@@ -14,21 +14,21 @@ import { WireError } from "../../../../src/wire/wire-error.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 export const PEERS = ["b", "c"];
-/** The incarnation of the node at this end. Nodes that do not count their incarnations take the number from the wall clock. */
+/** The incarnation of the node at this end. It is large because nodes without a start counter derive it from the wall clock. */
 export const INCARNATION = 1_800_000_000_003;
 export const MILLION = 1_000_000;
-/** With one of a later release, so that the node has a version to choose. */
+/** The wire formats plus an invented later one, so that the node has to choose a version. */
 const FORMATS = [...WIRE_FORMATS, { ...(WIRE_FORMATS.at(-1) as WireFormat), version: WIRE_VERSION + 1 }];
 
 export interface End {
-  /** Monotonic time. The wall shows anything. */
+  /** The node's monotonic time. Its wall clock returns random values. */
   readonly clock: { nowMs: number };
   readonly codec: Codec;
-  /** A codec that knows nothing of stamps. */
+  /** A codec that neither adds nor expects clock stamps. */
   readonly plain: Codec;
-  /** The frame may lie in the middle of a buffer, as on a real connection. Returns the message, or the kind of the refusal. */
+  /** Delivers a frame, sometimes from the middle of a larger buffer. Returns the decoded message, or the kind of `WireError`. */
   readonly hear: (from: string, frame: Uint8Array) => Message | string | null;
-  /** Returns the bytes that go out. */
+  /** Sends a frame, and returns the bytes that reach the transport. */
   readonly say: (to: string, frame: Uint8Array) => Uint8Array;
 }
 

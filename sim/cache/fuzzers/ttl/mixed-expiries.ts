@@ -1,13 +1,12 @@
-/** All wall clocks go back, once or more, while the cache has values that end at different times. Each still ends on time. */
+/** All wall clocks step back one or more times while the cache holds values with different TTLs. Each must still expire on time. */
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The ends of two values are so far apart. */
+/** The interval between the expiry times of consecutive values. */
 const GAP_MS = 300;
 
-/** Returns what is wrong, or null. */
 export function checkMixedEnds(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3]) };
   const expiries = keysOf(3 + pick(3)).map((key, place) => ({ key, ttlMs: (place + 1) * GAP_MS }));

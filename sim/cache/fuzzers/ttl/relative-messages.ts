@@ -1,6 +1,6 @@
 /**
- * With relative times to live, a node restates every time in every message, and changes nothing else. However two clocks drift within
- * the limit, nothing ends later than at the sender, and nothing earlier than `docs/cache/operations.md` says.
+ * With relative TTLs, a node converts every time in a message to its own clock, and changes nothing else. For any drift within
+ * the limit, nothing may expire later than at the sender, or earlier than `docs/cache/operations.md` allows.
  */
 import { isDeepStrictEqual } from "node:util";
 import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
@@ -13,16 +13,15 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 4;
 const MESSAGES = 40;
-/** What floating point numbers may lose. */
+/** The tolerance for floating-point rounding. */
 const ROUNDING_MS = 1e-6;
 const PING: Message = { type: "ping", incarnation: INCARNATION, request: 1 };
 
 interface Side extends End {
-  /** How far its clock advances in a true millisecond. */
+  /** How far this side's clock advances per true millisecond. */
   readonly rate: number;
 }
 
-/** Returns what is wrong, or null. */
 export function checkRestatedTimes(pick: RandomInt): string | null {
   try {
     for (let story = 0; story < STORIES; story++) tryClocks(pick, oneOf(pick, [0, 1000, 50_000]));
@@ -79,7 +78,7 @@ function tryClocks(pick: RandomInt, ppm: number): void {
   }
 }
 
-/** A copy in which each time is replaced, wherever it stands. */
+/** Returns a copy of the message in which `replace` has converted every time field, at any depth. */
 function withTimes(message: Message, replace: (name: string, timeMs: number) => number): Message {
   const text = JSON.stringify(message, (name, value: unknown) =>
     typeof value === "number" && name.endsWith("Ms") ? replace(name, value) : value,

@@ -1,6 +1,7 @@
 /**
- * With relative times to live, a stamp stands before each frame. A node refuses a frame whose stamp is damaged or missing, and learns
- * nothing from it. It takes a whole one wherever that lies in memory, and tells each peer the best that it knows of its latest incarnation.
+ * With relative TTLs, each frame is prefixed with a clock stamp. A node must reject a frame whose stamp is damaged or missing,
+ * and learn nothing from it. It must accept a valid frame at any buffer offset, and send each peer the best known offset of that
+ * peer's clock.
  */
 import { isDeepStrictEqual } from "node:util";
 import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../../../../src/wire/stamp.ts";
@@ -21,7 +22,6 @@ const NO_STAMPS: readonly Stamp[] = [
   { sentMs: 1, receiver: { incarnation: 1.5, aheadMs: 0 } },
 ];
 
-/** Returns what is wrong, or null. */
 export function checkStampedFrames(pick: RandomInt): string | null {
   const ppm = oneOf(pick, [0, 1000, 50_000]);
   const [end, slowest] = [createEnd(pick, ppm), (MILLION - ppm) / (MILLION + ppm)];
@@ -63,7 +63,7 @@ export function checkStampedFrames(pick: RandomInt): string | null {
   }
 }
 
-/** The frames claim a clock that is far ahead, so the node must not believe them. */
+/** Checks that damaged frames are rejected. They claim a clock far ahead, which later checks would notice if the node believed it. */
 function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarnation: number): void {
   const frame = plain.encode({ type: "ping", incarnation, request: 1 });
   const whole = stamped(frame, {
@@ -87,7 +87,7 @@ function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarna
   }
 }
 
-/** Even if the sender is wrong about the node's clock, the value ends no later than if the message had taken no time. */
+/** Even if the sender misjudges the node's clock, the value must expire no later than if the message had taken no time. */
 function mustTake(
   pick: RandomInt,
   { plain, codec, clock, hear }: End,
@@ -123,7 +123,7 @@ function mustTake(
   );
 }
 
-/** Behind the stamp, the frame is what it would be without one. Returns the stamp. */
+/** Checks that stamping leaves the rest of the frame unchanged, and returns the stamp. */
 function mustPass(pick: RandomInt, { plain, codec, say }: End, to: string): Stamp {
   const said = [
     { type: "ping", incarnation: INCARNATION, request: 1 },

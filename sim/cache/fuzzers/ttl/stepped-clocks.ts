@@ -1,4 +1,4 @@
-/** Wall clocks go back again and again, between changes of values. Each value ends exactly when it would have ended anyway. */
+/** Wall clocks step back repeatedly between changes of values. Each value must expire exactly when it would have without the steps. */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -10,7 +10,7 @@ const TTLS_MS = [100, 300, 2000];
 const STEPS_MS = [20, 150, 1000];
 const PAUSES_MS = [1, 40, 120];
 
-/** Changes the key in some way, or leaves it. Returns how much time its value must have then, and 0 for none. */
+/** Applies a random change to the key, or none. Returns the value's expected remaining TTL, or 0 if it has no value. */
 async function change(
   pick: RandomInt,
   cache: Cache,
@@ -26,10 +26,9 @@ async function change(
   return leftMs;
 }
 
-/** Returns what is wrong, or null. */
 export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["abd", "paxos", "paxos", "async-primary"]);
-  // Repair trusts the end that an old record states, so here every replica gets every write at once.
+  // Repair trusts the expiry stated in an old record, so this fuzzer lets every replica receive every write immediately.
   return inTimedCluster(
     pick,
     { policy, replication: oneOf(pick, [1, 3]) },
@@ -39,7 +38,7 @@ export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
       const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
       for (let round = 1; round <= ROUNDS; round++) {
         for (const key of KEYS) {
-          // A time to live runs from the call, which may have to wait for a later ballot.
+          // A TTL counts from the start of the call, which may then have to wait for a later ballot.
           const calledMs = nowMs();
           const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
           ends.set(key, calledMs + ttlMs);

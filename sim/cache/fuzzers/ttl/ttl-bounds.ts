@@ -1,6 +1,6 @@
 /**
- * A time to live counts from the start of its operation. It is never longer than the caller has asked for, and shorter only by what
- * the docs allow. A value has no end only if it was written without one, however old it is and however often it has moved.
+ * A TTL counts from the start of its operation. It must never exceed the requested TTL, and may be shorter only as documented. A
+ * value is permanent only if it was written that way, however old it is and however often it was transferred.
  */
 import { createControlledClock, ms } from "@phyxius/clock";
 import { isEndless, recordedTtlMs, publicRemainingMs } from "../../../../src/storage/ttl/forever.ts";
@@ -21,7 +21,6 @@ const STORIES = 20;
 const YEAR_MS = 31_557_600_000;
 const TRANSFERS_MAX = 50;
 
-/** Returns what is wrong, or null. */
 export function checkCountedTtls(pick: RandomInt): string | null {
   for (let story = 0; story < STORIES; story++) {
     const problem = tryWall(pick) ?? tryDrift(pick) ?? tryForever(pick);
@@ -40,7 +39,7 @@ function createTime() {
   };
 }
 
-/** An operation takes a while, and the wall goes back meanwhile. It may also do so within the skew, which is allowed for already. */
+/** The wall clock steps back during an operation. Steps within the configured skew are already allowed for, and need no correction. */
 function tryWall(pick: RandomInt): string | null {
   const { clock, shift, pass } = createTime();
   const [skewMs, ttlMs, tookMs] = [oneOf(pick, [0, 100]), 1000 + pick(5000), pick(300)];
@@ -79,7 +78,7 @@ function tryForever(pick: RandomInt): string | null {
   const ttlMs = oneOf(pick, [Infinity, Infinity, 1 + pick(1000), (1 + pick(100)) * YEAR_MS]);
   const aged =
     power(slowestRate(), pick(TRANSFERS_MAX)) * recordedTtlMs(ttlMs) - pick(2) * pick(20) * YEAR_MS;
-  // The clock of whoever reads it may be behind.
+  // The reader's clock may be behind, so the remaining time can exceed the recorded TTL.
   const leftMs = oneOf(pick, [aged, recordedTtlMs(ttlMs) + pick(1000)]);
   const [reportedMs, hasNoEnd] = [publicRemainingMs(leftMs), ttlMs === Infinity];
   if (isEndless(Number.MAX_SAFE_INTEGER))

@@ -1,6 +1,6 @@
 /**
- * The wall clock is set back and forward, and the process is held up between its looks at the two clocks. What a node held before a
- * step back does not live longer, what it gets afterwards has its full time, and a delay is no step.
+ * The wall clock steps in both directions, and the process pauses between reading its two clocks. A backward step must not extend
+ * existing values or shorten new ones, and a pause must not be mistaken for a step.
  */
 import { type Instant, ms } from "@phyxius/clock";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -14,14 +14,14 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const KEYS = keysOf(3);
 const STEPS = 60;
 const STORIES = 6;
-/** Smaller steps, beyond the skew, may go unnoticed. */
+/** The smallest step, beyond the configured skew, that a node is guaranteed to detect. */
 const STEP_MS_MIN = 11;
 
 function createWall() {
   const wall = {
     monoMs: 0,
     aheadMs: START_MS,
-    /** For how long the process stands still in each of its next looks, after it has read the wall. */
+    /** How long the process pauses between the wall and monotonic readings, for each upcoming call of `now`. */
     delaysMs: [] as number[],
     now(): Instant {
       const wallMs = ms(wall.monoMs + wall.aheadMs);
@@ -32,7 +32,6 @@ function createWall() {
   return wall;
 }
 
-/** Returns what is wrong, or null. */
 export function checkSetWalls(pick: RandomInt): string | null {
   for (let story = 0; story < STORIES; story++) {
     const problem = tryEnds(pick) ?? tryWatches(pick);
@@ -41,7 +40,7 @@ export function checkSetWalls(pick: RandomInt): string | null {
   return null;
 }
 
-/** A record, and when it must end by the wall as it is set now. */
+/** A record and its expected expiry according to the current wall clock. */
 interface Kept {
   readonly record: CacheRecord;
   endMs: number;
@@ -49,7 +48,7 @@ interface Kept {
 
 function tryEnds(pick: RandomInt): string | null {
   const [wall, skewMs] = [createWall(), oneOf(pick, [0, 0, 40])];
-  /** Of each key the record that is held, and perhaps one that is on its way to the disk. */
+  /** By key, the stored record and possibly a second one that is still being written to disk. */
   const kept = new Map<string, Kept[]>(KEYS.map((key) => [key, []]));
   const all = (): Kept[] => [0, 1].flatMap((place) => KEYS.flatMap((key) => kept.get(key)?.[place] ?? []));
   const ttl = createAbsoluteTtlClock(wall, skewMs, () => all().map(({ record }) => record));

@@ -1,6 +1,6 @@
 /**
- * Beside its journal a node keeps 64 KiB in reserve for a start on a full disk, and a note of the number of copies. Neither makes
- * anything fail when there is no room for it, and each rewrite of the journal brings a used reserve back.
+ * Next to its write-ahead log, a node keeps a 64 KiB reserve for starting on a full disk, and a file with the replication factor.
+ * Lack of space for either must not cause a failure, and each log rewrite must restore a used reserve.
  */
 import { noteCopies, readCopies } from "../../../../src/storage/wal/copies-file.ts";
 import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -15,10 +15,9 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const FOLDER = "/journal";
 const ROUNDS = 3;
 const RESERVE_BYTES = 65_536;
-/** More than is left in the last block of a file. */
+/** More bytes than can be free in the last block of a file. */
 const START_BYTES = 2000;
 
-/** Returns what is wrong, or null. */
 export async function checkReserves(pick: RandomInt): Promise<string | null> {
   return (
     (await runStories("the reserve of a journal", 1, (trail) => useReserve(pick, trail))) ??
@@ -43,11 +42,11 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
     trail.push("a start that meets EIO", "a write and a start on a full disk");
     machine.plan("EIO", 0);
     await start(1);
-    // A moment later, others have taken the room of the replaced journal.
+    // Simulate other programs taking the space that the replaced log freed.
     [roomBytes, nowUs] = [0, nowUs + 1];
     const { error } = await endOf(disk.append(new Uint8Array(START_BYTES)));
     must(isDiskFull(error), `the write ended with ${String(error)}`);
-    // Undoing that write has freed some bytes. Others take them too, so that only the reserve is left.
+    // Rolling back that write freed some bytes. Let other programs take those too, so that only the reserve is left.
     nowUs++;
     must((await start(RESERVE_BYTES - pick(START_BYTES))) === null, "the start found no room");
     const again = await start(2 * START_BYTES);

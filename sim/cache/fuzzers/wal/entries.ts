@@ -1,4 +1,4 @@
-/** What the fuzzers of journals write into them. */
+/** Records and incarnation states that the write-ahead log fuzzers write. */
 import type { IncarnationState } from "../../../../src/storage/wal/log-format.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
@@ -27,11 +27,11 @@ export const firstIncarnationState = (): IncarnationState =>
     1,
   );
 
-/** In every second epoch, other nodes own one of the keys. */
+/** Whether the node owns the key in this epoch. In each even epoch, one of the keys belongs to other nodes. */
 export const isReplicaHere = (key: string, epoch: number): boolean =>
   epoch % 2 === 1 || key !== KEYS[(epoch / 2) % KEYS.length];
 
-/** Whether the node has owned the key in all epochs after the first, up to the last. */
+/** Whether the node owned the key in every epoch after `first`, up to and including `last`. */
 export function wasReplicaHere(key: string, first: number, last: number): boolean {
   return last <= first || (isReplicaHere(key, last) && wasReplicaHere(key, first, last - 1));
 }

@@ -1,4 +1,4 @@
-/** Whichever call to the computer fails in an export, the file holds one whole export. An import refuses any other file. */
+/** Whichever system call fails during an export, the file must hold one complete export. An import must reject any damaged file. */
 import type { Clock } from "@phyxius/clock";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
@@ -11,14 +11,13 @@ import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";
 
 const FOLDER = "/backups";
 const FILE = `${FOLDER}/values`;
-/** The second looks like the last line of a file. */
+/** The key "values" resembles the trailer line of an export file. */
 const KEYS = ["a", "values", "caf\u00e9"];
-/** Parts of a file may end within these characters, and some count as ends of lines or as marks of editors. */
+/** Multi-byte characters that may be split between chunks, plus line separators and a byte order mark. */
 const TEXT = "\u00e9\u{1f600}\u2028\ufeff\r\n";
 
 type Open = (computer: Computer) => Cache;
 
-/** Returns what is wrong, or null. */
 export async function checkUnluckyExport(pick: RandomInt, clock: Clock): Promise<string | null> {
   const machine = new UnluckyComputer(new FileTree(() => 0));
   const started: Cache[] = [];

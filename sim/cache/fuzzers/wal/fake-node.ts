@@ -1,4 +1,4 @@
-/** The owner of a journal. It changes in all ways that a node does, and notes what the journal has promised it. */
+/** A fake owner of a write-ahead log. It changes its state as a node does, and records what the log has acknowledged. */
 import { isDeepStrictEqual } from "node:util";
 import { createLogFormat, type IncarnationState } from "../../../../src/storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../../../../src/storage/wal/read-log.ts";
@@ -18,7 +18,7 @@ import {
   wasReplicaHere,
 } from "./entries.ts";
 
-/** Each makes an incarnation that the node never had before. */
+/** State changes, each of which produces an incarnation state that the node has never had before. */
 const CHANGES: Readonly<
   Record<string, (incarnationState: IncarnationState, number: number) => IncarnationState>
 > = {
@@ -47,12 +47,12 @@ const CHANGES: Readonly<
 export class LoggingNode implements LogOwner {
   readonly held = new Map<string, CacheRecord>();
   readonly voted = new Set<CacheRecord>();
-  /** How each call has ended, in that order. */
+  /** The outcome of each log call, in completion order. */
   readonly ends: WriteEnd[] = [];
   callCount = 0;
   failureCount = 0;
   readonly rewrittenBytes: number[] = [];
-  /** The number of the last incarnation that it has asked to keep, and of the last one that was kept. */
+  /** The index of the last incarnation state that the node asked the log to keep. `keptIncarnation` is the last one acknowledged. */
   askedIncarnation = 0;
   keptIncarnation = 0;
   private readonly incarnationStates = [firstIncarnationState()];
@@ -65,7 +65,7 @@ export class LoggingNode implements LogOwner {
   readonly onFailure = (): void => void this.failureCount++;
   readonly onRewritten = (bytes: number): void => void this.rewrittenBytes.push(bytes);
 
-  /** Returns what it has done. */
+  /** Applies a random state change, and returns its name. */
   change(pick: RandomInt): string {
     const [name, change] = oneOf(pick, Object.entries(CHANGES));
     const epoch = this.epoch();
@@ -95,7 +95,7 @@ export class LoggingNode implements LogOwner {
     });
   }
 
-  /** Throws unless a crash would leave all that was kept, and an incarnation with that number or a later one. */
+  /** Throws unless a crash would preserve all acknowledged records, and the incarnation state with this index or a later one. */
   async requireSafe(disk: Disk, incarnationNumber = this.keptIncarnation): Promise<FoundLog> {
     const found = await readLog(disk, createLogFormat(), undefined, keptKeys);
     must(found.status === "whole", `a crash would leave it ${found.status}`);

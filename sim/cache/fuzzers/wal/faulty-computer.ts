@@ -1,6 +1,6 @@
 /**
- * A simulated computer on which any one call can fail, or meet a power cut. It also notes which names no sync of their own folder
- * has covered: the simulated disk keeps those after any sync, and a real one may lose them.
+ * A simulated computer on which any one system call can fail or be hit by a power cut. It also tracks directory entries that no
+ * sync of their folder has covered: the simulated disk keeps those after any sync, but a real one may lose them.
  */
 import { posix } from "node:path";
 import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system.ts";
@@ -23,7 +23,7 @@ interface Plan {
 export const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 const plain = (path: string): string => path.replace(/^[a-z]:/i, "").replaceAll("\\", "/");
 
-/** The same functions, each of which waits for `before`. */
+/** Wraps an object's functions so that each first awaits `before`. */
 export function intercepted<Parts extends object>(parts: Parts, before: Before): Parts {
   const entries = Object.entries(parts).map(([name, part]: [string, unknown]) => {
     if (typeof part !== "function" || ["close", "drawDigits", "cutOff", "countOpen"].includes(name))
@@ -35,19 +35,19 @@ export function intercepted<Parts extends object>(parts: Parts, before: Before):
 
 export class UnluckyComputer {
   readonly computer: Computer;
-  /** The same files, without mishaps. */
+  /** A view of the same files without injected faults. */
   readonly lucky: SimulatedComputer;
-  /** Which call the mishap has met; null while there was none. */
+  /** The injected fault and the call that it hit, or null if none has fired yet. */
   met: string | null = null;
   isOff = false;
-  /** How often a file was synced for what was appended to it. */
+  /** The number of `datasync` calls so far. */
   syncCount = 0;
-  /** Whether a name was not safe at the last of these syncs. */
+  /** Whether a directory entry was still unsynced at the last `datasync`. */
   wasSyncInVain = false;
   private planned: Plan = { mishap: "", callsLeft: Infinity };
   private readonly unsynced = new Set<string>();
 
-  /** @param takeRoom throws if the disk has no room for so many more bytes */
+  /** @param takeRoom throws if the disk has no space for this many more bytes */
   constructor(files: FileTree, takeRoom: (bytes: number) => void = () => {}) {
     const lucky = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
     const watched: Computer = {
@@ -66,12 +66,12 @@ export class UnluckyComputer {
     this.computer = intercepted(watched, (call) => this.before(call));
   }
 
-  /** So many calls go well before it. A second mishap meets the call after it, which often is one that cleans up. */
+  /** Schedules a fault after `callsLeft` successful calls. The optional `second` fault hits the next call, which is often cleanup. */
   plan(mishap: string, callsLeft: number, second?: string): void {
     this.planned = { mishap, callsLeft, second };
   }
 
-  /** Whether a power cut may take away the name of a renamed file or of a new folder. Windows keeps names by itself. */
+  /** Whether a power cut could undo a rename or the creation of a folder. Windows needs no folder sync for those. */
   mayLoseName(): boolean {
     return process.platform !== "win32" && this.unsynced.size > 0;
   }

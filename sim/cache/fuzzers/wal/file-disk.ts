@@ -1,6 +1,6 @@
 /**
- * A disk in a folder does what `Disk` says: it carries out calls in their order, a refusal for want of room changes nothing, and a
- * crash leaves all that a sync has covered. Whatever has failed, it leaves no file open and no half file behind.
+ * A file-backed disk must meet the `Disk` contract: calls run in order, a disk-full error changes nothing, and synced data
+ * survives a crash. No failure may leave a file open or a partial file behind.
  */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { DiskError, isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -22,18 +22,17 @@ interface Call {
   readonly kind: (typeof KINDS)[number];
   readonly text: string;
   readonly end: Promise<End<Uint8Array | void>>;
-  /** A read asks for this part. */
+  /** The offset at which a read starts. */
   readonly from: number;
 }
 
 interface Expected {
-  /** What the file holds. Null after a failure that leaves this open. */
+  /** The expected file contents, or null if a failure has left them unspecified. */
   text: string | null;
-  /** After a crash the file begins with one of these. */
+  /** After a crash, the file must start with one of these. */
   safe: string[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkDiskCalls(pick: RandomInt): Promise<string | null> {
   return runStories("a disk in a folder", STORIES, async (trail) => {
     const files = new FileTree(() => 0);
@@ -56,7 +55,7 @@ export function checkDiskCalls(pick: RandomInt): Promise<string | null> {
 const textOn = (computer: Computer): Promise<string> =>
   computer.readFile(`${FOLDER}/log`, "utf8").catch(() => "");
 
-/** The folder is missing, or has a journal and what a crash has left of the next one. */
+/** Sets up the initial state: no folder, or an existing log, possibly with a partial rewrite left by a crash. */
 async function prepare(pick: RandomInt, computer: Computer): Promise<Expected> {
   if (pick(3) === 0) return { text: "", safe: [""] };
   const disk = createDiskOn(computer, FOLDER, 1);
@@ -66,7 +65,7 @@ async function prepare(pick: RandomInt, computer: Computer): Promise<Expected> {
   return { text: "first", safe: ["first"] };
 }
 
-/** Files take and give only a few bytes at a time. */
+/** Wraps a computer so that file reads and writes are sometimes short. */
 function inPieces(pick: RandomInt, computer: Computer): Computer {
   const some = (length: number): number => (pick(2) === 0 ? length : Math.min(length, 1 + pick(3)));
   const open: Computer["open"] = async (path, flags) => {
@@ -93,7 +92,7 @@ function ask(pick: RandomInt, disk: FileDisk, kind: Call["kind"]): Call {
   return { kind, text, from, end: endOf<Uint8Array | void>(calls[kind]()) };
 }
 
-/** Makes some calls at once. */
+/** Makes several concurrent disk calls with an injected fault, and checks their outcomes. */
 async function playRound(
   pick: RandomInt,
   machine: UnluckyComputer,
@@ -115,7 +114,7 @@ async function playRound(
     const call = calls[place] as Call;
     const { error } = end;
     const mayBeFull = machine.met !== null && mishap !== "EIO" && !met.endsWith(" truncate");
-    // A folder that cannot be synced leaves open which file a crash keeps.
+    // If the folder cannot be synced after a replacement, it is unspecified which file survives a crash.
     const mayFail = met.startsWith("EIO") || (call.kind === "replace" && / (open|sync)$/.test(met));
     const isRight = error instanceof DiskError && (isDiskFull(error) ? mayBeFull : mayFail);
     must(error === null || isRight, `${call.kind} ended with ${String(error)}`);
@@ -151,7 +150,7 @@ function follow(
   else expected.text += text;
 }
 
-/** It does what was asked for before, and nothing that is asked for later. */
+/** Checks that closing the disk completes earlier calls, and rejects later ones. */
 async function close(machine: UnluckyComputer, disk: FileDisk, expected: Expected): Promise<void> {
   const bytes = Buffer.from("last");
   const last = endOf(disk.append(bytes));

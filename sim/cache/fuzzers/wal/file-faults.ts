@@ -1,4 +1,7 @@
-/** A node that is alone has its journal in a folder. Whichever call to the computer fails, the next node finds all that it has confirmed. */
+/**
+ * A single node keeps its write-ahead log in a folder. Whichever system call fails, a restart must recover every acknowledged
+ * write.
+ */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -18,9 +21,9 @@ const KEYS = ["a", "b", "c", "d", "e", "f"];
 const INCARNATIONS = 3;
 const ROUNDS = 4;
 const CALLS_MAX = 30;
-/** A write has ended by then, and a node has mended its journal. */
+/** Enough time for a write to finish, and for the node to repair its log. */
 const WAIT_MS = 5000;
-/** More than the records of one round take. */
+/** An upper bound on the log bytes that one round of writes adds. */
 const ROUND_BYTES = 2500;
 
 interface Story {
@@ -28,12 +31,11 @@ interface Story {
   readonly time: VirtualTime;
   readonly files: FileTree;
   readonly policy: string;
-  /** By key, what a read may find: the confirmed value, and those that were tried since. */
+  /** By key, the values that a read may return: the last acknowledged one, and any attempted since. */
   readonly possible: Map<string, unknown[]>;
   readonly trail: string[];
 }
 
-/** Returns what is wrong, or null. */
 export async function checkUnluckyJournal(pick: RandomInt): Promise<string | null> {
   const time = createVirtualTime();
   const possible = new Map(KEYS.map((key): [string, unknown[]] => [key, [undefined]]));
@@ -92,7 +94,7 @@ async function live(story: Story, incarnation: number): Promise<void> {
   }
 }
 
-/** Writes all keys at once. Returns whether the node confirmed all. */
+/** Writes all keys concurrently. Returns whether all writes were acknowledged. */
 async function writeAll(
   story: Story,
   machine: UnluckyComputer,
@@ -117,7 +119,7 @@ async function writeAll(
   return ends.length === KEYS.length && ends.every(Boolean);
 }
 
-/** Damage that looks much like what a crash leaves, or like a new folder. */
+/** Damages the log in ways that resemble a crash or a new folder, and checks that it is still reported as damaged. */
 async function noticeDamage(pick: RandomInt, computer: Computer): Promise<void> {
   const file = await computer.open(LOG, "r+");
   const bytes = await createDiskOn(computer, FOLDER, 1).read(0, Infinity);

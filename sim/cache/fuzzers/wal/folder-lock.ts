@@ -1,6 +1,6 @@
 /**
- * A folder belongs to one process at a time, and within it to the disk that came last. That holds for any first call, any spelling
- * of the path, and after many owners, who leave nothing behind. Other folders of the process do not notice.
+ * A log folder must belong to one process at a time, and within that process to the disk opened last. This must hold for any
+ * first call and any spelling of the path. Former owners must leave no files behind, and other folders must be unaffected.
  */
 import { createDiskOn, type FileDisk } from "../../../../src/storage/wal/file-disk.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
@@ -11,17 +11,16 @@ import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 50;
-/** The journal, its reserve, and the link and the socket of its owner. */
+/** The files that a folder may contain: the log, its reserve, and the owner's link and socket. */
 const NAMES_MAX = 4;
 
 interface Folder {
   readonly path: string;
-  /** What its journal holds. */
+  /** The expected contents of the folder's log. */
   text: string;
   owner: { readonly process: SimulatedComputer; readonly disk: FileDisk } | null;
 }
 
-/** Returns what is wrong, or null. */
 export function checkFolderOwners(pick: RandomInt): Promise<string | null> {
   return runStories("two folders with journals", 1, async (trail) => {
     const files = new FileTree(() => 0);
@@ -59,7 +58,7 @@ async function leave(
 async function open(pick: RandomInt, process: SimulatedComputer, folder: Folder): Promise<void> {
   const { path, owner } = folder;
   const isTaken = owner !== null && owner.process !== process;
-  // Another user may be able to write the journal, and not the folder.
+  // Another user may have permission to write the log, but not to create a socket in the folder.
   const mayListen = !isTaken || pick(2) === 0;
   const computer = intercepted(process, (call) => {
     if (call === "listen" && !mayListen) throw systemError("EACCES");

@@ -1,4 +1,4 @@
-/** Processes open the folder of one journal at the same time, and each stands still now and then. Only one at a time gets it. */
+/** Several processes race to open one log folder, with random pauses. Only one at a time may get the lock. */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { UnopenedError } from "../../../../src/storage/wal/disk.ts";
 import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
@@ -12,20 +12,19 @@ import { intercepted, systemError } from "./faulty-computer.ts";
 const FOLDER = "/journal";
 const PROCESSES = 3;
 const TRIES = 5;
-/** Others can take the folder and leave it again in so many turns. */
+/** Enough microtask turns for other processes to lock and release the folder. */
 const PAUSE_TURNS = 700;
 
 export async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) await Promise.resolve();
 }
 
-/** Returns what is wrong, or null. */
 export async function checkFolderRace(pick: RandomInt): Promise<string | null> {
   const files = new FileTree(() => 0);
   await computerOf(files).mkdir(FOLDER, { recursive: true });
   const problems: string[] = [];
   const holders = { now: 0, ever: 0 };
-  // A socket that is busy, or belongs to another user, still has an owner.
+  // A socket that is busy, or belongs to another user, must still count as having a live owner.
   const busy = oneOf(pick, [null, null, "EAGAIN", "EACCES"]);
 
   async function use(computer: Computer): Promise<void> {
@@ -35,7 +34,7 @@ export async function checkFolderRace(pick: RandomInt): Promise<string | null> {
       holders.ever++;
       if (++holders.now > 1) problems.push("two processes had the folder of one journal");
       await turns(pick(2) * pick(PAUSE_TURNS));
-      // A disk that is to close keeps the folder until it has written all.
+      // A closing disk must keep the lock until its pending writes have finished.
       const writing = disk.replace([Uint8Array.of(1)]);
       const closing = disk.close();
       await writing;
@@ -62,7 +61,10 @@ export async function checkFolderRace(pick: RandomInt): Promise<string | null> {
   return problems[0] ?? (await comeTooLate(files)) ?? useWithoutLock(pick, computerOf(files));
 }
 
-/** Others come and go while a process makes its link, and again while it takes that back. Then it has the folder for itself. */
+/**
+ * Other processes lock and release the folder while a slow one creates its link, and again while it removes it. Its lock must
+ * still be exclusive.
+ */
 async function comeTooLate(files: FileTree): Promise<string | null> {
   const visits: Record<string, number> = { symlink: 2, rm: 1 };
   async function visit(): Promise<boolean> {
@@ -84,7 +86,7 @@ async function comeTooLate(files: FileTree): Promise<string | null> {
     : null;
 }
 
-/** On a file system without sockets or links, a journal works without the lock. */
+/** On a file system without sockets or symbolic links, the log must work without the lock. */
 async function useWithoutLock(pick: RandomInt, own: Computer): Promise<string | null> {
   const missing = oneOf(pick, ["listen", "symlink"]);
   const computer = intercepted(own, (name) => {

@@ -1,6 +1,7 @@
 /**
- * A node starts without room for a second journal if the old one ends with a whole entry, and even on a full disk. Otherwise it
- * refuses to start, and leaves the journal as it is. An incarnation that has begun is on the disk, and has all that earlier ones confirmed.
+ * A node must start without space to rewrite its log, even on a full disk, if the old log ends with a complete entry. Otherwise
+ * it must fail to start and leave the log unchanged. Each new incarnation must be on disk, and have all earlier acknowledged
+ * writes.
  */
 import type { Clock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -18,7 +19,7 @@ const STARTS = 8;
 const CONDITIONS = ["roomy", "cramped", "cramped", "full", "full", "failing"] as const;
 type Condition = (typeof CONDITIONS)[number];
 
-/** It has kept room for a start. */
+/** A disk with a reserve, which lets `appendFirst` succeed even when the disk is full. */
 class StartDisk extends FakeDisk {
   private readonly condition: Condition;
 
@@ -41,7 +42,6 @@ class StartDisk extends FakeDisk {
   }
 }
 
-/** Returns what is wrong, or null. */
 export function checkCrampedStarts(pick: RandomInt, clock: Clock): Promise<string | null> {
   return runStories("a node with a journal", 1, async (trail) => {
     const policy = oneOf(pick, ["abd", "quorum"]);
@@ -78,7 +78,7 @@ export function checkCrampedStarts(pick: RandomInt, clock: Clock): Promise<strin
   });
 }
 
-/** Reads go on, and writes too unless the disk is full. Returns the value after that. */
+/** Checks that reads work, and that writes work unless the disk is full. Returns the key's resulting value. */
 async function use(
   cache: Cache,
   condition: Condition,

@@ -14,7 +14,7 @@ import { checkUnluckyExport } from "./export-faults.ts";
 import { checkUnluckyJournal } from "./file-faults.ts";
 import { checkWaitingRequests } from "./waiting-requests.ts";
 
-/** The fuzzers of journals, snapshots and restarts. */
+/** The fuzzers of write-ahead logs, snapshots and restarts. */
 export const WAL_FUZZERS = {
   "cramped-starts": checkCrampedStarts,
   "disk-calls": checkDiskCalls,

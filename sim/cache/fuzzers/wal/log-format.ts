@@ -1,4 +1,7 @@
-/** Each release can continue the journal of another. So each entry has the lowest version that can hold it, and these very bytes. */
+/**
+ * Releases must be able to continue each other's logs. Each entry must therefore use the lowest format version that can hold it,
+ * and encode to exactly these bytes.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { createLogFormat, type LogEntry } from "../../../../src/storage/wal/log-format.ts";
 import { signOf } from "../../../../src/storage/wal/vote-log.ts";
@@ -10,7 +13,7 @@ const KNOWN = [
   { node: "b", incarnation: 2 },
   { node: "a", incarnation: 3 },
 ];
-/** Of the entries below, in their order. */
+/** The expected encodings, in base64, of the entries that `checkJournalBytes` writes. */
 const BYTES = [
   "GAAAALtNv6UBAwJhAQACAmICAmEDAQECYQAAABvELpI=",
   "GgAAAEYOHxYBBAJhAQACAmICAmEDAQECYQAAAKwCbHSa9g==",
@@ -20,7 +23,6 @@ const BYTES = [
   "GwAAABpMoaoBBgJhAQACAmEAAmH0AwEBAmEAAAD0A2KwX38=",
 ];
 
-/** Returns what is wrong, or null. */
 export function checkJournalBytes(): string | null {
   const incarnationStates = [
     { ...PLAIN, known: KNOWN },
@@ -42,7 +44,7 @@ export function checkJournalBytes(): string | null {
     if (!isDeepStrictEqual(read, entry))
       return `${JSON.stringify(entry)} was read as ${JSON.stringify(read)}`;
   }
-  // The release before has one counter for both, and needs the higher one.
+  // The previous release has a single counter for `forgotten` and `promised`, and must see the higher of the two.
   const bytes = format.life({ ...PLAIN, forgotten: 500, promised: 400 });
   return Buffer.from(bytes).toString("base64") === BYTES.at(-1)
     ? null

@@ -1,6 +1,6 @@
 /**
- * A node refuses a journal or a snapshot of a later release, and does not take it for damage. It reads the journals of earlier ones.
- * A journal that it may not open is not damaged either.
+ * A node must reject a log or snapshot from a later release without treating it as damaged, and must read logs of earlier
+ * releases. A log that it lacks permission to open must not count as damaged either.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
@@ -23,18 +23,20 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const FOLDER = "/journal";
 const FILE = "/values";
 const LATEST_VERSION = 7;
-/** An entry has a prefix, and then a frame that ends with a checksum. In an incarnation, the version follows the type. */
+/**
+ * The layout of a log entry: a prefix, then a frame that ends with a checksum. In an incarnation entry, the version follows the
+ * type byte.
+ */
 const [FRAME_AT, VERSION_AT, CHECKSUM_BYTES] = [8, 9, 4];
-/** The first release wrote these: an incarnation, a value, and a touched value that later releases cannot place among other writes. */
+/** Entries written by the first release: an incarnation, a value, and a touched value whose version later releases cannot order. */
 const FIRST_ENTRIES = [
   "EAAAAPd7+NQBAQRuMQIBAQRuMgOHCCAZ",
   "HgAAAO7WTsoCCnBsYWluBQRuMgEBBiJhIgAAgFb+vHhCB1noTkQ=",
   "IgAAAIL9CsACDnRvdWNoZWQGBG4zAAQCAQYiYiIAAIBW/rx4QgdtWBbK",
 ];
-/** None of them says anything about what the file holds. */
+/** Errors from opening a file that say nothing about its contents. */
 const REFUSALS = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
 
-/** Returns what is wrong, or null. */
 export function checkOtherReleases(pick: RandomInt): Promise<string | null> {
   return runStories("a node with files of others", 1, async (trail) => {
     const computer = computerOf(new FileTree(() => 0));

@@ -1,6 +1,6 @@
 /**
- * A node with a journal reports a promise only when its next incarnation would know of it, and needs a sync for that about once a second.
- * It notes each vote once and within a second, takes no copy for one, and keeps any number of votes through a rewrite.
+ * A node with a write-ahead log may send a Paxos promise only once it would survive a restart, at a cost of about one sync per
+ * second. It must log each vote once and within a second, never mistake a copy for a vote, and keep all votes through a rewrite.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -19,13 +19,12 @@ import { RecordMap } from "../../../../src/base/records/record-map.ts";
 
 const STORIES = 5;
 const STEPS = 30;
-/** With its vote. */
+/** An upper bound on the logged size of one record and its vote. */
 const RECORD_BYTES_MAX = 100;
 const SECOND_MS = 1000;
-/** Counters that follow the clock rise by so much in a second. */
+/** How much a clock-based ballot counter grows per second. */
 const SECOND = 1_024_000;
 
-/** Returns what is wrong, or null. */
 export async function checkPromisesAndVotes(pick: RandomInt): Promise<string | null> {
   return (
     (await runStories("the promises of a journal", STORIES, (trail) => promise(pick, trail))) ??
@@ -75,7 +74,7 @@ function promise(pick: RandomInt, trail: string[]): void {
 
 function vote(pick: RandomInt, trail: string[]): void {
   const clock = createControlledClock();
-  /** When each vote was given that is not noted yet. */
+  /** The votes that have not been logged yet, with the time of each. */
   const waiting: { readonly sign: number; readonly atMs: number }[] = [];
   function writeVotes(signs: readonly number[]): void {
     const due = waiting.splice(0, signs.length).map(({ sign }) => sign);
@@ -90,7 +89,7 @@ function vote(pick: RandomInt, trail: string[]): void {
     const record =
       way === 1 && before !== undefined ? before : recordOf(key, 1 + pick(2), oneOf(pick, ["a", "b"]));
     trail.push(`${way === 0 ? "drop" : "vote for"} ${textOf(record)}`);
-    // The same version comes again only after it was dropped.
+    // The same version can be stored again only after it was dropped.
     if (record !== before && before !== undefined && textOf(record) === textOf(before))
       held = held.remove(key);
     held = held.put(record);
@@ -115,7 +114,7 @@ function vote(pick: RandomInt, trail: string[]): void {
   must(clock.getPendingTimerCount() === 0, "a timer outlived it");
 }
 
-/** They take more than one entry. */
+/** Checks logging and rewriting with more votes than fit in one log entry. */
 async function voteOften(pick: RandomInt, trail: string[]): Promise<void> {
   const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
   const voted = keysOf(VOTES_MAX + oneOf(pick, [0, 1, 30, 100])).map((key) => recordOf(key, 1));

@@ -1,6 +1,7 @@
 /**
- * A journal gives its last incarnation, the newest record of each key that the node has owned since, and the votes for just these records.
- * It is whole after what a crash can do to its end, and damaged after anything else. Both keep all that comes before.
+ * Reading a log must return its last incarnation, the newest record of each key that the node has owned since writing it, and the
+ * votes for those records. A tail torn by a crash counts as whole, and any other corruption as damaged. Either way, earlier
+ * entries are kept.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Disk, UnopenedError } from "../../../../src/storage/wal/disk.ts";
@@ -25,7 +26,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STORIES = 20;
 const ENTRIES_MAX = 16;
-/** The length of such an entry takes three bytes. */
+/** A value size at which the entry's length needs three bytes. */
 const LARGE_BYTES = 70_000;
 
 interface Journal {
@@ -35,7 +36,6 @@ interface Journal {
   readonly votes: Set<string>;
 }
 
-/** Returns what is wrong, or null. */
 export function checkReadJournals(pick: RandomInt): Promise<string | null> {
   return runStories("a journal", STORIES, async (trail) => {
     const journal = drawJournal(pick, trail);
@@ -127,7 +127,10 @@ function requireContent(found: FoundLog, { incarnationState, records, votes }: J
   must(isDeepStrictEqual(found.votes, votes), `its votes were read as [${[...found.votes].join()}]`);
 }
 
-/** What cannot be read may have been confirmed. A file that cannot be opened says nothing at all. */
+/**
+ * An unreadable block must count as damage, since it may hold acknowledged writes. A file that cannot be opened must throw
+ * instead.
+ */
 async function failToRead(
   pick: RandomInt,
   bytes: Uint8Array,

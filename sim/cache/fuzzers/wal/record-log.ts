@@ -1,6 +1,7 @@
 /**
- * A journal at work on a slow disk, of which any call may fail. At every moment a crash would leave all that it has called kept. It
- * answers each call once and truly, reports failures, mends itself unasked, stays within its size, and is silent once it is closed.
+ * Runs a write-ahead log on a slow disk whose calls may fail. A crash at any moment must preserve everything acknowledged. The
+ * log must complete each call once and accurately, report failures, repair itself, stay within its size limit, and do nothing
+ * after it is closed.
  */
 import { createControlledClock, type ControlledClock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -26,11 +27,10 @@ interface Story {
   readonly node: LoggingNode;
   readonly log: RecordLog;
   readonly slackBytes: number;
-  /** How calls of the disk end in this story. */
+  /** The disk call outcomes from which this scenario draws. */
   readonly outcomes: readonly Outcome[];
 }
 
-/** Returns what is wrong, or null. */
 export function checkJournalSteps(pick: RandomInt): Promise<string | null> {
   return runStories("a journal", STORIES, async (trail) => {
     const story = await begin(pick, trail);
@@ -101,7 +101,7 @@ async function stepDisk({ pick, trail, disk, node, outcomes }: Story): Promise<v
   if (disk.safe !== safe || node.ends.length > endCount) await node.requireSafe(new FakeDisk(disk.safe));
 }
 
-/** The disk works again, and nobody asks for anything. */
+/** Lets the disk work again, and checks that the log repairs itself without further calls. */
 async function recover({ trail, clock, disk, node }: Story): Promise<void> {
   trail.push("the disk works");
   for (let round = 0; round < 3; round++) {
@@ -113,13 +113,16 @@ async function recover({ trail, clock, disk, node }: Story): Promise<void> {
   must(disk.jobs.length === 0 && clock.getPendingTimerCount() === 0, "it did not come to rest");
 }
 
-/** It is rewritten when it exceeds its slack and twice its size, and then reports all votes. */
+/**
+ * Checks that the log is rewritten once it exceeds both its slack and twice its initial size, and that the rewrite keeps all
+ * votes.
+ */
 async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void> {
   trail.push("two rewrites");
   const key = KEYS.find(node.mayHold) as string;
   for (const isFirst of [true, false]) {
     const [startBytes, { length }] = [disk.bytes.length, node.rewrittenBytes];
-    // A rewrite that found no room may have put the first one off.
+    // An earlier rewrite that ran out of space may have postponed the first one here.
     const limitBytes = (isFirst ? 4 * startBytes + 2000 : 2 * startBytes) + slackBytes;
     let bytes = startBytes;
     while (node.rewrittenBytes.length === length) {

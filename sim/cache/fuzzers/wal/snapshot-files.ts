@@ -1,6 +1,6 @@
 /**
- * A snapshot gives back what was written, in parts of any size, and also after an editor has saved it. Writing one replaces the file
- * that the path leads to, and nothing else. A file that cannot be read causes a `DiskError`, and does not stay open.
+ * A snapshot must read back unchanged with any chunk size, even after an editor has saved it. Writing one must replace only the
+ * file that the path resolves to. An unreadable file must cause a `DiskError`, and must not stay open.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
@@ -27,7 +27,7 @@ const EDITS: Readonly<Record<string, (text: string) => string>> = {
   "a byte order mark": (text) => `\ufeff${text}`,
   "no end of the last line": (text) => text.slice(0, -1),
 };
-/** As the first release wrote it. */
+/** A snapshot written by the first release. */
 const EARLIER = [
   'bf38c4da {"format":"cache-sim snapshot","version":1}\n',
   '9a0fac07 {"key":"key","value":"\\"\u00e9\\"","untilMs":1}\n',
@@ -42,7 +42,6 @@ interface Story {
   readonly read: (path: string) => Promise<SnapshotEntry[]>;
 }
 
-/** Returns what is wrong, or null. */
 export function checkSnapshotFiles(pick: RandomInt): Promise<string | null> {
   return runStories("a snapshot", STORIES, async (trail) => {
     const story = createStory(pick, trail);
@@ -110,7 +109,7 @@ function drawEntry(pick: RandomInt): SnapshotEntry {
     : { ...entry, namespace: text(), generation: text(), staleMs: 1, tags: [text()] };
 }
 
-/** Each attempt leaves all as it was. */
+/** Checks that failed exports leave the file system unchanged. */
 async function failToWrite({ pick, machine: { lucky }, trail, write }: Story): Promise<void> {
   await lucky.listen(SOCKET);
   const names = (await lucky.readdir("/")).join();

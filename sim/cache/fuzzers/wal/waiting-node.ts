@@ -1,4 +1,4 @@
-/** A node whose requests wait for a journal, and a fuzzer decides when and how each write of that journal ends. */
+/** A node whose requests wait for its write-ahead log. The fuzzer decides when and how each log write completes. */
 import type { RecordLog, WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import { createWriteAhead, type WriteAhead } from "../../../../src/replication/write-ahead.ts";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -8,26 +8,26 @@ import { must } from "../../workload/api/api-call.ts";
 import { textOf } from "./entries.ts";
 
 export interface Write {
-  /** Without those whose keys have gone to other owners since. */
+  /** The records being written, except those whose keys have since moved to other nodes. */
   records: readonly CacheRecord[];
-  /** The number of the incarnation that it keeps; 0 if it keeps records. */
+  /** The number of the incarnation state being written, or 0 for a write of records. */
   readonly incarnation: number;
   readonly done: (end: WriteEnd) => void;
-  /** `no-room`: the journal has kept a record for which the memory had no room. */
+  /** The write's outcome, or null while pending. `no-room` means that the log stored a record that did not fit in memory. */
   end: WriteEnd | "no-room" | null;
 }
 
 export class WaitingNode {
   readonly ahead: WriteAhead;
-  /** Those that have not ended, the oldest first. */
+  /** The pending log writes, oldest first. */
   readonly writes: Write[] = [];
-  /** For each request that it has handled, whether the disk had all that its last answer tells. */
+  /** For each handled request, whether the state revealed by its last reply was already on disk. */
   readonly wasSafe = new Map<RequestMessage, boolean>();
-  /** Numbers that rise with all that the node must remember besides records. */
+  /** A counter of changes to the node's durable state other than records. `keptIncarnation` is the value that is on disk. */
   incarnation = 1;
   keptIncarnation = 1;
   mayVote = true;
-  /** Whether its next answer on members binds it to something new. */
+  /** Decides whether the node's next reply to a membership request changes its durable state. */
   binds = (): boolean => false;
 
   constructor(kit: PolicyKit) {
@@ -53,7 +53,7 @@ export class WaitingNode {
     });
   }
 
-  /** The last write on its way that has a record of the key. */
+  /** Returns the last pending write that contains a record of the key. */
   writeOf(key: string): Write | undefined {
     return this.writes.findLast(({ records }) => records.some((record) => record.key === key));
   }

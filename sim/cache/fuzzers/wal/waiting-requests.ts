@@ -1,6 +1,7 @@
 /**
- * A node with a journal handles a request when all that it needs is on the disk, and not before. It says so if the disk is full, and
- * keeps silent if the disk has failed or the members have changed. Its memory has just what the journal has kept for its own keys.
+ * A node with a write-ahead log may reply to a request only when everything that the reply depends on is on disk. It must report
+ * a full disk, and not reply after a disk failure or membership change. Its memory must hold exactly the logged records of its
+ * own keys.
  */
 import type { Clock } from "@phyxius/clock";
 import { createCache, createInMemoryNetwork } from "../../../../src/index.ts";
@@ -21,12 +22,12 @@ const NODES = ["a", "b"];
 const KEYS = keysOf(6);
 const HEAD = { incarnation: 2, request: 7 };
 
-/** A call that has not had its answer, or its silence. */
+/** A request whose outcome has not been checked yet. */
 interface Call {
   readonly name: string;
   readonly needs: readonly Write[];
   readonly answers: string[];
-  /** The answer that is right when all these writes have ended. Empty for silence. */
+  /** Returns the expected reply, given the worst outcome of the writes in `needs`. An empty string means no reply. */
   readonly right: (worst: NonNullable<Write["end"]>) => string;
 }
 
@@ -37,7 +38,6 @@ interface Story {
   counter: number;
 }
 
-/** Returns what is wrong, or null. */
 export function checkWaitingRequests(pick: RandomInt, clock: Clock): Promise<string | null> {
   return runStories("a node with a slow journal", STORIES, async (trail) => {
     const [policy, kits] = withKits("abd");
@@ -81,7 +81,7 @@ function isOver({ name, needs, answers, right }: Call): boolean {
   return !ends.has(null);
 }
 
-/** A change of members begins, or ends. */
+/** Starts a membership change, or completes the current one. */
 function moveOn({ kit: { membership }, node }: Story): string {
   const { epoch, members, previous } = membership.configuration;
   const others = NODES.slice(0, 3 - members.length).map((id) => ({ id, zone: null }));
@@ -151,7 +151,7 @@ function askToStore(story: Story): Call {
   return { name: `${way} ${records.map(textOf).join()}`, needs, answers, right };
 }
 
-/** What the node knows of incarnations and members is on the disk before it reports that. */
+/** Sends a request whose reply reveals incarnation or membership state, which must be on disk before the node replies. */
 function askOfIncarnation(story: Story): Call {
   const { pick, kit, node } = story;
   const [{ epoch }, { length }] = [kit.membership, node.writes];
