@@ -1,4 +1,4 @@
-/** The public face of the cache. */
+/** The public API of the cache. */
 export { type AuditEntry, type AuditFilters } from "./base/observe/audit-log.ts";
 export { type Cache, type CacheStatistics, createCache } from "./node/cache.ts";
 export type { Configuration, Member, MemberChange, Owners } from "./base/configuration.ts";

@@ -1,17 +1,17 @@
-/** Notifies waiting calls that their signal was raised, with one listener for each signal, however many wait. */
+/** Notifies waiting calls when their `AbortSignal` fires. Each signal gets one listener, however many calls wait on it. */
 import { AbortedError } from "../base/errors.ts";
 
-/** Somebody who waits under a signal. */
+/** One caller's subscription to an `AbortSignal`. */
 export interface AbortWatch {
-  /** Rejects with an `AbortedError` as soon as the signal is raised, and never ends otherwise. */
+  /** Rejects with an `AbortedError` when the signal fires, and otherwise never settles. */
   readonly raised: Promise<never>;
-  /** Nobody waits any more. */
+  /** Unsubscribes from the signal. */
   end(): void;
 }
 
 export interface Aborts {
   watch(signal: AbortSignal, key: string): AbortWatch;
-  /** Ends as the work does, or with an `AbortedError` of the key as soon as the signal is raised. */
+  /** Settles as `work` does, or rejects with an `AbortedError` for the key as soon as the signal fires. */
   within<A>(signal: AbortSignal, key: string, work: Promise<A>): Promise<A>;
 }
 
@@ -50,7 +50,7 @@ export function createAborts(): Aborts {
     });
     add(signal, caller);
     if (signal.aborted) caller();
-    // Somebody may stop waiting before he begins.
+    // Prevents an unhandled rejection if the caller never awaits the promise.
     raised.catch(() => {});
     return { raised, end: () => remove(signal, caller) };
   }

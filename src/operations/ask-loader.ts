@@ -8,15 +8,14 @@ import type { LoadRequest } from "./load-request.ts";
 import { keyText } from "../base/key-names.ts";
 import type { OperationHost } from "./host.ts";
 
-/** What a loader gave. */
 export interface Given {
-  /** The text of the value, or null for none. */
+  /** The encoded value, or null if the loader found none. */
   readonly json: string | null;
-  /** How long it is fresh, from the start of the load. */
+  /** How long the value is fresh, measured from the start of the load. */
   readonly ttlMs: number;
 }
 
-/** Runs the loader of a load, by its number, under its own time limit. Rejects with a `LoadError` or a `StoppedError`. */
+/** Runs a request's loader under its time limit. `load` numbers the load. Rejects with a `LoadError` or a `StoppedError`. */
 export type AskLoader = (request: LoadRequest, load: number) => Promise<Given>;
 
 export function createAskLoader(

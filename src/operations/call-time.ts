@@ -1,7 +1,7 @@
 /**
- * How long a call for many keys waits. With a deadline it ends then, whatever is left. Without one each key has the usual
- * time, but who has kept silent for that long is not waited for again: an outage costs the call one deadline, and not
- * one for every few keys.
+ * Tracks the remaining time of a multi-key call. With a deadline, the whole call ends at that deadline. Without one, each key
+ * gets the default deadline, but a node that has timed out once is not awaited again. So an outage delays the call by one
+ * deadline in total, and not by one for every few keys.
  */
 import type { Clock } from "@phyxius/clock";
 import { IndeterminateError, UnavailableError } from "../base/errors.ts";
@@ -17,7 +17,7 @@ export class CallTime<Deadline extends number | undefined> {
   private readonly deadlineMs: Deadline;
   private readonly startMs: number;
   private readonly silent = new Set<string>();
-  /** How many of a key's replicas have to answer, as the last error said. */
+  /** How many of a key's replicas must respond, according to the last error. */
   private needed = 0;
 
   constructor(parts: CallTimeParts, deadlineMs: Deadline) {
@@ -27,12 +27,12 @@ export class CallTime<Deadline extends number | undefined> {
   }
 
   /**
-   * What the next key has of the deadline, in whole milliseconds; undefined for the usual time. It is at least 1, because 0 would
-   * be refused as a wrong argument.
+   * The time left for the next key in whole milliseconds, or undefined if the call has no deadline. It is at least 1, because 0
+   * would be rejected as an invalid argument.
    */
   get leftMs(): number | Deadline {
     const { deadlineMs } = this;
-    // What is no deadline is refused with each key, as it is for a single one.
+    // Pass an invalid deadline on unchanged, so that the operation for each key rejects it.
     if (deadlineMs === undefined || !(deadlineMs > 0)) return deadlineMs;
     const passedMs = this.passedMs();
     return passedMs === 0 ? deadlineMs : Math.max(1, Math.ceil(deadlineMs - passedMs));
@@ -42,9 +42,9 @@ export class CallTime<Deadline extends number | undefined> {
     return this.parts.clock.now().monoMs - this.startMs;
   }
 
-  /** Why the key need not be asked for any more; null if it may be answered. */
+  /** Returns an error if the call has timed out or too few of the key's replicas respond. Returns null if the key is worth trying. */
   refusalOf(key: string): UnavailableError | null {
-    // What is no key is refused as such, however late it is.
+    // An invalid key must be reported as invalid, even after the deadline.
     if (typeof key !== "string") return null;
     const { deadlineMs, silent, needed } = this;
     if (deadlineMs !== undefined && deadlineMs > 0 && this.passedMs() >= deadlineMs) {
@@ -61,7 +61,7 @@ export class CallTime<Deadline extends number | undefined> {
     );
   }
 
-  /** Learns from what became of a key who keeps silent. */
+  /** Records which nodes did not respond, according to the error of one key. */
   noteError(error: unknown): void {
     if (!(error instanceof UnavailableError || error instanceof IndeterminateError)) return;
     const { answers } = error;

@@ -1,6 +1,6 @@
 /**
- * Reads of one key in a namespace that can be cleared. A read goes to the keys of the generation that is known, and asks at the same
- * time which one is the present one. If it is another, it begins again.
+ * Single-key reads in a namespace that can be cleared. A read uses the last known generation of the namespace, and looks up the
+ * current generation concurrently. If the two differ, the read is retried.
  */
 import { InvalidArgumentError, NotSupportedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationViews, TOO_LATE, type View } from "./generation-views.ts";
@@ -23,13 +23,13 @@ export function createClearableReads(
 ): ClearableReads {
   const { deadlineMs: usualMs } = resolved.timing;
 
-  /** After a clearing, reads that return a version pass their refusal on too late for `inPresent`. */
+  /** Validates the arguments first. After a `clear`, reads that return a version reject too late for the read loop to notice. */
   function requireRead(key: string, options: OperationOptions | undefined): void {
     const { deadlineMs = usualMs } = options ?? {};
     check(key, options, deadlineMs);
   }
 
-  /** Counts a read once, however often it has begun. What was refused is no read. */
+  /** Counts a read once, however often it was retried. A read with invalid arguments is not counted. */
   async function counted<A>(reading: Promise<A>, isFound: (result: A) => boolean): Promise<A> {
     try {
       const result = await reading;
@@ -43,9 +43,11 @@ export function createClearableReads(
   }
 
   /**
-   * @param work gets the options for the time that is left
-   * @param onUnknown what becomes of it when the present generation cannot be found out
-   * @param aged corrects a result that has waited so long for the present generation
+   * Runs a read, and retries it until it has used the current generation.
+   *
+   * @param work receives options whose deadline is the remaining time
+   * @param onUnknown provides the outcome if the current generation cannot be read
+   * @param aged adjusts a result for the time that it waited for the generation lookup
    */
   async function inPresent<A, Options extends OperationOptions>(
     options: Options | undefined,
@@ -62,7 +64,7 @@ export function createClearableReads(
         found.atMs = clock.now().monoMs;
         found.remainingMs = remainingMs;
       });
-      // What cannot be is refused before anything is asked. Of the rest somebody hears below, or nobody has to.
+      // Let invalid arguments reject before the generation lookup starts. Later errors are returned below, or no longer matter.
       await Promise.race([attempt, Promise.resolve()]);
       attempt.catch(() => {});
       let now: View;
@@ -78,7 +80,7 @@ export function createClearableReads(
       const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
       if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
       left = { ...(options as Options), deadlineMs };
-      // The value has ended meanwhile. That is no miss: it may have been replaced before.
+      // The value expired during the wait. Read again instead of reporting a miss, because it may have been replaced first.
       if (now === tried) return work(tried.uncounted, left);
     }
   }

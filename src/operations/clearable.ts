@@ -1,11 +1,10 @@
 /**
- * The operations of a namespace that can be cleared. Its keys have the present generation of the namespace in them (see
- * `generations.ts`), so what belongs to an earlier one is not found any more, and expires.
+ * The operations of a namespace that can be cleared. Stored keys include the namespace's current generation (see
+ * `generations.ts`), so values of earlier generations are no longer found, and eventually expire.
  *
- * A read may begin again (see `clearable-reads.ts`). A write asks first: others may see what it does in an earlier generation, and
- * then it would have happened twice. Why that is linearizable where the policy is: whoever was notified of the earlier generation had
- * begun before the new one was there, so all operations in the earlier one may be taken to have happened before the clearing, in the
- * order that they had.
+ * A read may be retried in a newer generation (see `clearable-reads.ts`). A write looks up the generation first, because a
+ * retried write could be observed twice. This is linearizable if the policy is: an operation that saw the earlier generation
+ * began before the `clear` completed, so all such operations can be ordered before the `clear`, in their original order.
  */
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { AbortedError, UnavailableError } from "../base/errors.ts";
@@ -32,13 +31,13 @@ import type { Loaded } from "../base/results.ts";
 
 export interface Clearable extends KeyedOperations {
   /**
-   * Deletes all keys of the namespace, whoever wrote them: when it has resolved, nobody finds what was written before it.
-   * With `nearCopies`, other nodes may for `staleMsMax`. Throws as `set` does, and `NotSupportedError`.
+   * Deletes all keys of the namespace, whichever node wrote them. Once it resolves, no read returns a value written before it,
+   * except that other nodes may serve `nearCopies` for up to `staleMsMax`. Throws as `set` does, and `NotSupportedError`.
    */
   clear(options?: OperationOptions): Promise<void>;
 }
 
-/** Options of a load that is given out, and not stored. */
+/** Load options that return the loaded value without storing it. */
 const NOT_KEPT = { ttlMs: () => 0, staleMs: 0, negativeTtlMs: 0 };
 
 export function createClearable(parts: KeyedParts, name: string, count: CountEnd): Clearable {
@@ -49,7 +48,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
   const views = createGenerationViews(parts, name, count);
   const { latest, present, mayBeOutdated, unknown } = views;
 
-  /** Asks for the present generation, and then writes to its keys in the time that is left. */
+  /** Looks up the current generation, and then runs the write in it with the remaining time. */
   async function write<A, Options extends OperationOptions>(
     options: Options | undefined,
     work: (keyed: KeyedOperations, options: Options | undefined) => Promise<A>,
@@ -69,15 +68,15 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     return work(keyed, { ...(options as Options), deadlineMs: leftMs });
   }
 
-  /** The keys that a call goes to which asks first, since it is for many or may have to load. */
+  /** Returns the operations of the current generation, for multi-key reads and loads, which look it up before they start. */
   async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<KeyedOperations> {
     return (mayBeOutdated() ? latest() : await present(deadlineMs, waitsForGone)).keyed;
   }
 
   /**
-   * The same for a loader, which is asked also when the cache cannot be read. Then nothing is stored.
+   * Chooses the generation for a load. If the generation cannot be read, the loader still runs, but its value is not stored.
    *
-   * @returns the keys, and the options for the time that is left
+   * @returns the operations of that generation, and options whose deadline is the remaining time
    */
   async function viewToLoad<Options extends LoadOptions<never>>(
     options: Options | undefined,
@@ -95,7 +94,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       const keyed = await (signal instanceof AbortSignal ? aborts.within(signal, name, looking) : looking);
       return [keyed, left()];
     } catch (error) {
-      // Any keys will do for a call that was aborted: it ends as it begins, and says so of each key.
+      // An aborted call can use any generation, because it fails at once with an `AbortedError` for each key.
       if (error instanceof AbortedError) return [latest().keyed, options];
       if (mustRead || !(error instanceof UnavailableError)) throw error;
       return [unknown, { ...(left() as Options), ...NOT_KEPT }];
@@ -123,7 +122,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       write(options, (view, left) => view.increment(key, by, ttlMs, left)),
 
     async lookupOrLoad<T>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<Loaded<T>> {
-      // What cannot be is refused before anything is asked.
+      // Reject invalid arguments before sending any request.
       parts.client.admit(() => {
         requireKey(key, resolved.limits);
         requireLoad(parts, loader, options);
@@ -174,7 +173,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       try {
         await generations.end(group, options, deadlineMs);
       } finally {
-        // Whatever became of it, no near copy from before is read here.
+        // Even a failed `clear` may have taken effect, so this node stops serving older near copies.
         cleared.noteEnd(group);
       }
     },

@@ -1,37 +1,38 @@
 /**
- * What this node knows of namespaces that were cleared. A program may have several objects for the same namespace, and none of
- * them may read what another one knows to be gone. O(1) for each namespace that was ever cleared, and nothing for the others.
+ * Tracks the latest known generation of each cleared namespace. It is shared by all of a node's objects for a namespace, so that
+ * none reads values that another knows to be cleared. It uses O(1) memory per cleared namespace, and none for the others.
  *
- * Where a policy may lose its last writes, a clearing may be lost as well. Then the generation is an earlier one again, and who has met
- * the later one has to go back to it, or would be alone with it. Such a policy answers so to a question that was asked after that.
+ * A policy that can lose its last writes can also lose a `clear`. A node that has seen the lost generation must then return to
+ * the earlier one, or it would be the only node using it. It does so when a lookup that started later returns the earlier
+ * generation.
  *
- * Where reads are regular and no more, a later question may miss a clearing that an earlier one has met. Nobody goes back there, or a
- * client would not find what it has written since.
+ * If the policy's reads are regular but not linearizable, a later lookup can miss a `clear` that an earlier one saw. In that case
+ * the generation never moves back, because a client would otherwise miss its own later writes.
  */
 import { compareMaybeVersions, type Version } from "../base/version.ts";
 import type { PolicyPromise } from "../policies/policy.ts";
 
 export interface ClearedNamespaces {
-  /** The generation that was met here last; null for none. */
+  /** The latest generation that this node has seen for the group, or null if there is none. */
   latestOf(group: string): Version | null;
-  /** To be called when a question is asked, for `meet`. */
+  /** Call this when a generation lookup starts. Returns the lookup's sequence number, which is passed back with its result. */
   noteAsked(): number;
   meet(group: string, generation: Version | null, asked: number): void;
-  /** How many calls of `clear` have ended here. */
+  /** How many `clear` calls for the group have finished on this node. */
   endsOf(group: string): number;
   noteEnd(group: string): void;
 }
 
 interface Cleared {
   readonly latest: Version | null;
-  /** How many questions had been asked when it was met. */
+  /** How many lookups had started when `latest` was seen. */
   readonly askedThen: number;
   readonly ends: number;
 }
 
 const NEVER: Cleared = { latest: null, askedThen: 0, ends: 0 };
 
-/** @param promises those of the policy, with the options that it has */
+/** @param promises the policy's guarantees under its current options */
 export function createClearedNamespaces(promises: readonly PolicyPromise[]): ClearedNamespaces {
   const mayGoBack = promises.includes("linearizable") || !promises.includes("regular");
   const cleared = new Map<string, Cleared>();

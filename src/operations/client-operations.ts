@@ -1,6 +1,6 @@
 /**
- * How a call becomes an operation: checked first, numbered, run as an effect, written to the audit log at its start
- * and at its end, counted, and timed.
+ * The steps that turn a client's call into an operation: validate it, number it, run it as an effect, audit its start and end,
+ * and record its outcome and latency.
  */
 import { CacheError, messageOf } from "../base/errors.ts";
 import { countGetError, countLoading, countRefusal, failureKind } from "../base/observe/counting.ts";
@@ -17,32 +17,32 @@ import { createRunWrite, type RunWrite } from "./run-write.ts";
 import { type GenerationNow, isDeleted } from "./tags.ts";
 
 export interface Read {
-  /** Without `acceptStale`, what is stale is a miss. */
+  /** Without `acceptStale`, a stale value is reported as a miss. */
   <T>(operation: PendingOperation, acceptStale: false): Promise<Lookup<T>>;
   <T>(operation: PendingOperation, acceptStale: true): Promise<Lookup<T> | Stale<T>>;
 }
 
 export interface ClientOperations {
-  /** Lets a call become an operation; otherwise counts the refusal and throws it. */
+  /** Runs the argument check and verifies that the node is running. If either throws, counts the rejection and rethrows. */
   admit(check: () => void): void;
   begin(kind: OperationKind, key: string, deadlineMs: number): PendingOperation;
-  /** A time of records, such as `Operation.startedMs`, as wall time. */
+  /** Converts a time of the TTL clock, such as `Operation.startedMs`, to wall time. */
   wallMsOf(timeMs: number): number;
   readonly read: Read;
-  /** What a get finds, if it is a value that is fresh, or the word that there is none. Counted nowhere. */
+  /** Reads a key without updating statistics. Returns a fresh value or a fresh negative entry, and otherwise null. */
   look(operation: PendingOperation): Promise<Found | null>;
-  /** Whether what was found has neither ended nor become stale. */
+  /** Whether the found value is neither expired nor stale. */
   isFresh(found: Found): boolean;
-  /** The near copy, if there is one that may be served. Counted, and nothing else: it is no operation. */
+  /** Returns the key's near copy if it may be served. This counts as a hit, but starts no operation. */
   readNear<T>(key: string): Hit<T> | undefined;
-  /** For how long the near copy may still be served. */
+  /** How much longer the key's near copy may be served. */
   nearRemainingMs(key: string): number;
-  /** The value of a key that no other node owns, if there is one. Counted, and nothing else, as near copies are. */
+  /** Returns the local value of a key that has no other replica. This counts as a hit, but starts no operation. */
   readAlone<T>(key: string): Hit<T> | undefined;
-  /** A key is being written through this node, or was. */
+  /** Drops the key's near copy, because this node is writing the key or has just written it. */
   dropNear(key: string): void;
   readonly write: RunWrite;
-  /** Explains what an operation failed with, and names in the audit log the replicas that kept silent. */
+  /** Converts an operation's failure into the caller's error, and audits the replicas that did not respond. */
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
 
@@ -93,7 +93,7 @@ export function createClientOperations(
     throw error;
   }
 
-  /** What is notified of a record that was found: it may have been loaded to say that there is no value, or be stale. */
+  /** Turns a found record into the caller's result: a hit, a stale value, or a negative entry (a cached "no value"). */
   function reportHit<T>(
     operation: PendingOperation,
     found: Found,
@@ -124,7 +124,7 @@ export function createClientOperations(
       operation.remainingMs = publicRemainingMs(ttl.remainingMs({ expireAtMs }) - staleMs);
       operation.endMs = expireAtMs - staleMs;
     }
-    // Nobody calls a copy back when one of its tags is deleted.
+    // Tagged values get no near copy, because deleting a tag does not invalidate near copies.
     if (near !== null && heldAs !== null && tags === undefined) {
       near.offer(key, json, heldAs, version, staleMs);
     }
@@ -137,7 +137,7 @@ export function createClientOperations(
     return expireAtMs === undefined || ttl.remainingMs({ expireAtMs }) > decodeStored(value).staleMs;
   }
 
-  /** What was found, unless one of its tags was deleted since it was written. */
+  /** Returns the found value, or null if one of its tags has been deleted since it was written. */
   async function unlessDeleted(operation: PendingOperation, first: Found): Promise<Found | null> {
     const { key, untilMonoMs, waitsForGone } = operation;
     const leftMs = (): number => Math.max(1, Math.ceil(untilMonoMs - clock.now().monoMs));
@@ -148,7 +148,7 @@ export function createClientOperations(
       const isOver = await isDeleted(generationNow, tags, leftMs(), waitsForGone);
       const { expireAtMs = Number.POSITIVE_INFINITY, version } = found;
       if (!isOver && ttl.remainingMs({ expireAtMs }) > 0) return found;
-      // Something else may have been written before the tag was deleted, and then there never was nothing.
+      // Read again: the value may have been replaced before its tag was deleted, and then a miss would be wrong.
       const again = operations.begin("get", key, leftMs());
       again.waitsForGone = waitsForGone;
       again.precedesLoad = operation.precedesLoad;
@@ -156,7 +156,7 @@ export function createClientOperations(
       try {
         next = await operations.run(again, policy.get);
       } finally {
-        // An error names those who kept silent this time.
+        // An error should name the replicas that did not respond to this second read.
         operation.gather = again.gather;
       }
       operation.seen = again.seen;
@@ -177,7 +177,7 @@ export function createClientOperations(
       const turn = held === undefined ? null : yieldIfDue();
       if (turn !== null) {
         await turn;
-        // It may have ended while others had their turn, and may have been replaced before.
+        // The value may have expired during the yield. Read it again, because it may have been replaced first.
         const expireAtMs = held?.expireAtMs ?? Number.POSITIVE_INFINITY;
         if (ttl.remainingMs({ expireAtMs }) <= 0) held = policy.alone?.get(operation);
       }
@@ -239,7 +239,7 @@ export function createClientOperations(
 
     readAlone<T>(key: string): Hit<T> | undefined {
       const found = policy.alone?.peek(key) ?? null;
-      // What is stale, or has tags, takes more than a look.
+      // A value with a stale period or tags needs a full read operation.
       if (found === null || !isPlain(found.value)) return undefined;
       const { source, version, value } = found;
       const hit: Hit<T> = { status: "hit", value: values.decode<T>(value), source, version };

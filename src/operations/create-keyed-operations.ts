@@ -1,4 +1,4 @@
-/** Puts the operations on keys together, from reads, writes, updates and loads. */
+/** Assembles `KeyedOperations` from the reads, writes, updates and loads. */
 import { type CountEnd, createKeyCalls, type KeyedParts } from "./key-calls.ts";
 import { createLoadOne } from "./load-one.ts";
 import type { LoadOptions } from "./load-options.ts";
@@ -11,8 +11,8 @@ import { createWrites } from "./writes.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
 
 /**
- * @param prefix precedes each key: empty, or that of a namespace
- * @param lasting the same for the first generation of the namespace: its bytes count as bytes of the key
+ * @param prefix the namespace prefix of each key, or an empty string
+ * @param lasting the prefix without its generation, whose bytes count against the key size limit
  */
 export function createKeyedOperations(
   parts: KeyedParts,

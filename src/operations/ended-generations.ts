@@ -1,6 +1,6 @@
 /**
- * Frees the values of namespaces that were cleared. Nobody finds them any more, but without an expiry they would stay for ever.
- * Only a large store knows which generations it holds, and only there does this run.
+ * Frees the values of cleared namespaces. Reads no longer find them, but those without an expiry would stay in memory for ever.
+ * This runs only in large stores, because small ones do not track which generations they hold.
  */
 import { inBackground, ms } from "@phyxius/clock";
 import { CacheError } from "../base/errors.ts";
@@ -12,7 +12,7 @@ import { prefixIn } from "../replication/key-counts.ts";
 import type { Generations } from "./generations.ts";
 import type { OperationHost } from "./host.ts";
 
-/** So many generations are looked up in one round. */
+/** The maximum number of generations to look up in one round. */
 const ASKED_MAX = 16;
 
 export function freeEndedGenerations(
@@ -21,7 +21,7 @@ export function freeEndedGenerations(
   { expiryMs, deadlineMs }: Timing,
 ): void {
   const { clock, state, store, counts, steps, membership, operations } = node;
-  /** By prefix. They are freed a round later, when the operations that began in them are over. */
+  /** The key prefixes of cleared generations. They are freed one round later, when operations that still use them have ended. */
   let ended = new Set<string>();
   let unasked: string[] = [];
 
@@ -29,11 +29,11 @@ export function freeEndedGenerations(
     const { namespace, generation = "" } = namedKeyOf(prefix) ?? {};
     if (namespace === undefined) return;
     const group = generationKeyOf(namespace);
-    // A replica would have heard of a clearing.
+    // This node replicates the generation key and has no record of it, so the namespace was never cleared.
     if (membership.mayHold(group) && !state.deref().records.has(group)) return;
     try {
       const present = await generations.now(group, deadlineMs, false);
-      // The text of a version begins with its counter.
+      // A formatted version starts with its counter, which `parseInt` extracts.
       if (present !== null && (generation === "" || Number.parseInt(generation, 10) < present.counter))
         ended.add(prefix);
     } catch (error) {

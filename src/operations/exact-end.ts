@@ -5,15 +5,16 @@
 import type { OperationOptions } from "./operation-options.ts";
 
 /**
- * Wall time in milliseconds. In the options of a write, and in the `next` of an update, the value expires then, unless its time to live
- * ends earlier: the clock may have been set back. With it, a touch also shortens the time to live: see `PolicyNode.expire`.
+ * The property that holds an absolute expiry time, in wall milliseconds. In write options and in an update's `next`, the value
+ * expires at that time, unless its TTL ends earlier (the clock may have been set back). With it, a touch can also shorten the
+ * TTL: see `PolicyNode.expire`.
  */
 export const END = Symbol.for("cache-sim.end");
 
-/** Wall clocks count whole milliseconds, and a remaining time may have been reduced by a monotonic clock. */
+/** Tolerance for rounding: wall clocks count whole milliseconds, while remaining times may come from a monotonic clock. */
 const ROUNDING_MS = 2;
 
-/** With these options, the entries of `read` and `updateEntry` have their `END`. */
+/** Options that make `read` and `updateEntry` include each entry's absolute expiry time, under the `END` symbol. */
 export const WITH_END = endingAt(Number.POSITIVE_INFINITY);
 
 export function endingAt(endMs: number): OperationOptions {
@@ -25,8 +26,8 @@ export function endIn(holder: (object & { readonly [END]?: number }) | undefined
 }
 
 /**
- * The time to live with which a write ends at `endMs`. It is never less than 1 ms: a record that ended before it was written could be
- * forgotten before the one that it replaces.
+ * Returns the TTL that makes a write expire at `endMs`. It is at least 1 ms, because a record that expired before it was written
+ * could be dropped earlier than the record that it replaces.
  */
 export function ttlUntil(endMs: number, ttlMs: number, startedWallMs: number): number {
   const leftMs = Math.max(1, endMs - startedWallMs);
@@ -34,8 +35,8 @@ export function ttlUntil(endMs: number, ttlMs: number, startedWallMs: number): n
 }
 
 /**
- * The same for an update, whose `ttlMs` counts from `nowMs`, when it was computed. The result counts from the start of the operation,
- * or from now if the clock has been set back before that start, as `TtlClock.endMs` does.
+ * Like `ttlUntil`, for an update whose `ttlMs` was computed at `nowMs`. As in `TtlClock.endMs`, the result counts from the start
+ * of the operation, or from now if the clock has been set back to before that start.
  */
 export function updateTtlUntil(
   endMs: number,

@@ -1,15 +1,15 @@
 /**
- * Notifies a program of keys that change anywhere in the cluster, so that it can keep values outside of the cache.
+ * Notifies a program of key changes anywhere in the cluster, so that it can keep its own copies of values.
  *
- * Each node reports which keys have changed among those that it holds (`change-log.ts`). The rule is: of every change a follower hears
- * soon, or else that everything may have changed. That it hears
- * - when a node has been silent for `SILENCE_MS`, and again every `EVERYTHING_MS` for as long as that lasts; but once only when the
- *   node is known to be down, since then it answers no reads either;
- * - when a node does not know any more what it has reported, since it is another incarnation or has reported too much since;
+ * Each node reports changes of the keys that it holds (`change-log.ts`). For every change, a listener soon receives either that
+ * change or null, which means that any key may have changed. It receives null:
+ * - when a node has not responded for `SILENCE_MS`, and then every `EVERYTHING_MS` until it does (only once if the node is
+ *   known to be down, since it then serves no reads either);
+ * - when a node has lost the listener's position in its change log, because it restarted or the log overflowed;
  * - when the replicas of keys change.
  *
- * So whoever gives up what has changed, and everything when everything may have, keeps no value for ever that was replaced: who
- * answered the read that it came from will hold what replaces it, and report that, or will be silent.
+ * So a program that invalidates changed keys, and everything on null, never keeps a replaced value for ever. The replica that
+ * served the value will either store and report the replacement, or stop responding.
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import { StoppedError } from "../base/errors.ts";
@@ -24,30 +24,30 @@ import { pause } from "../base/timers.ts";
 import type { Json } from "../base/messages.ts";
 import type { ChangeLog, RecordChange } from "../replication/near/change-log.ts";
 
-/** A key at one of the nodes that hold it. Each of them reports the same change. */
+/** A change of a key, as reported by one replica. Each replica of the key reports the same change. */
 export interface KeyChange {
   readonly key: string;
-  /** Undefined for a key that is in none. */
+  /** The key's namespace, or undefined if it has none. */
   readonly namespace: string | undefined;
-  /** As reads name it. A write that had to be repeated may be reported under an earlier version as well. */
+  /** The new version, in the format that reads return. A retried write may also be reported with an earlier version. */
   readonly version: string;
-  /** The id of the operation that wrote it. Under `async-primary` its number is 0 if another node passed the write on. */
+  /** The id of the writing operation. Under `async-primary`, its number is 0 if another node forwarded the write. */
   readonly operation: string;
-  /** False when the value was deleted, or evicted there. */
+  /** False if the value was deleted, or the reporting replica evicted it. */
   readonly hasValue: boolean;
 }
 
-/** Null: everything may have changed. */
+/** Receives each change, or null if any key may have changed. */
 export type ChangeListener = (change: KeyChange | null) => void;
 
-/** Resolves when every node has begun to report, or is known to be silent; with a way to end it. */
+/** Subscribes to changes. Resolves with an unsubscribe function once every node has started to report or has timed out. */
 export type FollowChanges = (listener: ChangeListener) => Promise<() => void>;
 
 const TOPIC = "cache.changes";
 const SILENCE_MS = 3000;
 const EVERYTHING_MS = 10_000;
 const RETRY_MS = 500;
-/** What changes within that time is reported together. */
+/** The pause between two polls of a node. Changes within it are reported in one batch. */
 const TOGETHER_MS = 2;
 
 export interface FollowingParts {
@@ -69,15 +69,15 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
   });
 
   return async (listener) => {
-    /** What is still to come when it has ended is dropped. */
+    /** Passes a change to the listener, unless it has unsubscribed. */
     const hear: ChangeListener = (change) => {
       try {
         if (followers.has(move)) listener(change);
       } catch {
-        // A listener that fails must hear of the next change, and must not keep the cache from working.
+        // A listener that throws must still receive later changes, and must not disturb the cache.
       }
     };
-    /** Until then it has nothing that could have changed. */
+    /** False until the subscription is established. Before that, the listener has no copies to invalidate. */
     let hasBegun = false;
     const followed = new Map<string, Promise<void>>();
     const isFollowed = (node: string): boolean =>
@@ -111,8 +111,8 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
           pauseMs = RETRY_MS;
         }
         onBegun();
-        // A task of its own, since this one never ends, and would keep what each pause leaves to be cleaned up.
-        // A process stays until it has heard of what has just changed, but not for a node that may answer again.
+        // Each pause gets its own task, because this endless task would accumulate their cleanup callbacks. The short pause after
+        // a change keeps the process alive, but the pause before retrying an unresponsive node does not.
         const waiting = pauseMs === TOGETHER_MS ? parts.clock : clock;
         if (pauseMs > 0) await operations.task((context) => pause(waiting, context, pauseMs), null);
       }
@@ -122,7 +122,7 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
     function emit([full, version, operation, hasValue]: RecordChange): void {
       if (isLockKey(full)) return;
       const named = namedKeyOf(full);
-      // Whatever has a tag, or is in a namespace, was deleted at once.
+      // The changed key is a generation key, so a whole tag or namespace was deleted.
       if (named === null) hear(null);
       else hear({ key: named.key, namespace: named.namespace, version, operation, hasValue });
     }

@@ -7,8 +7,8 @@ import type { ManyLoader, ManyLoadOptions } from "./many-loads.ts";
 import type { OnFound, Reads } from "./reads.ts";
 
 /**
- * The keys of one generation of a namespace, whose versions end with the generation. Some policies count the writes of each
- * key, so a key of the next generation gets the same versions again. A compare-and-set must not take one for the other.
+ * Appends the namespace's generation to every version that the operations return. Some policies count writes per key, so the next
+ * generation reuses the same versions, and a compare-and-set must not confuse them.
  */
 export function withGeneration(keyed: Reads & KeyedOperations, generation: string): Reads & KeyedOperations {
   const ending = `/${generation}`;
@@ -22,7 +22,7 @@ export function withGeneration(keyed: Reads & KeyedOperations, generation: strin
     return new Map([...results].map(([key, result]) => [key, name(result)]));
   }
 
-  /** As the policy gave it. One of another generation is that of no value here. */
+  /** Removes the generation from an expected version. A version from another generation becomes one that matches no value. */
   function expectedHere(version: string | null): string | null {
     if (typeof version !== "string" || version === "") return version;
     return version.endsWith(ending) ? version.slice(0, -ending.length) : `${version}${ending}`;

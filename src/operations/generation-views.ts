@@ -1,4 +1,4 @@
-/** Which generation of a namespace is the present one, as far as this node knows, and the operations on its keys. */
+/** Tracks a namespace's current generation, as far as this node knows it, and provides the operations on that generation's keys. */
 import { generationKeyOf, prefixOf } from "../base/key-names.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../base/version.ts";
 import { withGeneration } from "./generation-versions.ts";
@@ -9,24 +9,24 @@ import type { Reads } from "./reads.ts";
 
 export const TOO_LATE = "the call has no time left after it was asked whether the namespace was cleared";
 
-/** The keys of one generation. */
+/** The operations on the keys of one generation of a namespace. */
 export interface View {
   readonly generation: Version | null;
   readonly keyed: KeyedOperations;
-  /** The same for what may begin again, and so is counted when it is over. */
+  /** Reads that do not update statistics, for callers that may retry and count the outcome themselves. */
   readonly uncounted: Reads;
 }
 
 export interface GenerationViews {
-  /** The keys of the generation that anybody has met here last. */
+  /** Returns the view of the latest generation that this node has seen, without a lookup. */
   readonly latest: () => View;
-  /** The keys of the generation that is the present one at some moment after the call. */
+  /** Looks up the generation, and returns the view of one that was current at some moment during the call. */
   readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<View>;
-  /** Whether `latest` will do: with near copies a read may be as old as these. */
+  /** Whether a read may use `latest` without a lookup. With near copies, the generation may be as stale as they are. */
   readonly mayBeOutdated: () => boolean;
-  /** Where nothing is ever stored: for when the generation cannot be found out. */
+  /** Operations on a placeholder generation that never holds values, for when the real one cannot be read. */
   readonly unknown: KeyedOperations;
-  /** Refuses the arguments that every generation would refuse. */
+  /** Validates a call's arguments, which does not depend on the generation. */
   readonly check: KeyCalls["check"];
 }
 
@@ -39,9 +39,9 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
   const group = generationKeyOf(name);
   let known: View = viewOf(cleared.latestOf(group));
   const unknown = keyedOf("?");
-  /** When the last question began that was answered with the generation that is known, by the monotonic clock. */
+  /** The monotonic start time of the last lookup that confirmed the known generation. */
   let askedMs = Number.NEGATIVE_INFINITY;
-  /** How many calls of `clear` had ended here by then. */
+  /** How many `clear` calls had finished on this node when that lookup started. */
   let endsThen = 0;
 
   function latest(): View {
@@ -72,13 +72,13 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
     const { monoMs } = clock.now();
     const before = cleared.endsOf(group);
     const asked = cleared.noteAsked();
-    // What is no deadline is refused by the operation itself.
+    // Use the default if the deadline is invalid. The operation itself will reject it.
     const askMs = Number.isInteger(deadlineMs) && deadlineMs > 0 ? deadlineMs : usualMs;
     const generation = await generations.now(group, askMs, waitsForGone);
     cleared.meet(group, generation, asked);
     const view = latest();
     const isLatest = compareMaybeVersions(generation, view.generation) === 0;
-    // An answer from before a clearing here may name what was cleared.
+    // A lookup that overlapped a local `clear` may have returned the cleared generation, so it confirms nothing.
     if (isLatest && cleared.endsOf(group) === before) {
       askedMs = Math.max(askedMs, monoMs);
       endsThen = before;

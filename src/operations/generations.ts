@@ -1,12 +1,11 @@
 /**
- * How a group of keys is deleted at once, though nobody knows all of them: the group has a generation, and what belongs to
- * it is kept with the one in which it was written. Ending the generation is one write.
+ * Deletes a group of keys (a namespace or a tag) at once, without enumerating them. The group has a generation, and each value is
+ * stored with the generation in which it was written. Ending the generation takes a single write.
  *
- * A generation is the version of a key of its own, the group's, whatever its value is. So the policy keeps it as it keeps
- * everything, no two are ever the same, and eviction, which leaves versions, changes nothing. Until a generation is ended
- * for the first time there is no such key, and no generation.
+ * A generation is the version of a special key for the group. So the policy replicates it like any other key, generations never
+ * repeat, and eviction, which keeps versions, does not affect it. Before the first deletion, the key does not exist.
  *
- * Another cluster may give the same versions. The value says when the generation began, which tells the two apart.
+ * Another cluster may use the same versions. The key's value is the time when the generation began, which distinguishes the two.
  */
 import { requireDeadline } from "../base/arguments.ts";
 import { requireOptions } from "../base/names.ts";
@@ -18,28 +17,28 @@ import type { OperationHost } from "./host.ts";
 import type { GenerationNow } from "./tags.ts";
 
 export interface NamedGeneration {
-  /** The version, as text. */
+  /** The formatted version of the group's generation key. */
   readonly version: string;
   readonly name: string;
 }
 
 export interface Generations {
   readonly now: GenerationNow;
-  /** The present one, with a name for it that no other cluster gives; both empty before the first end. */
+  /** Reads the group's current generation, with a name that is unique across clusters. Both are empty before the first deletion. */
   named(group: string, deadlineMs: number): Promise<NamedGeneration>;
-  /** @throws NotSupportedError where there are none: without versions */
+  /** @throws NotSupportedError if the policy has no versions, and therefore no generations */
   require(): void;
-  /** Ends the present one. Throws as `set` does, and `NotSupportedError`. */
+  /** Ends the group's current generation, which deletes its values. Throws as `set` does, and `NotSupportedError`. */
   end(group: string, options: OperationOptions | undefined, deadlineMs: number): Promise<void>;
 }
 
 interface Answer {
   readonly version: Version | null;
-  /** Empty when it was evicted. */
+  /** The wall time at which the generation began, or an empty string if that value was evicted. */
   readonly sinceText: string;
 }
 
-/** It must outlive every value: a hundred years. */
+/** The TTL of a generation key is 100 years, because it must outlive every value. */
 const TTL_MS = 3_155_760_000_000;
 
 export function createGenerations(
@@ -52,7 +51,7 @@ export function createGenerations(
   }: Pick<OperationHost, "operations" | "policy" | "policyName" | "clock" | "hooks">,
   client: ClientOperations,
 ): Generations {
-  /** Questions that are about to be asked: all who ask in the same moment share one. */
+  /** Generation lookups that start in the next microtask. Callers in the same tick share one lookup. */
   const upcoming = new Map<string, Promise<Version | null>>();
   hooks.holds?.("generations to be asked for", () => upcoming.size);
 
@@ -78,7 +77,7 @@ export function createGenerations(
     require: requireVersions,
 
     async now(group, deadlineMs, waitsForGone = true) {
-      // Without versions there are no generations either.
+      // A policy without versions has no generations.
       if (policy.fill === undefined) return null;
       const name = `${deadlineMs} ${waitsForGone} ${group}`;
       let asked = upcoming.get(name);

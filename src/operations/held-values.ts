@@ -1,4 +1,4 @@
-/** What a node holds and may serve, in the words of programs. */
+/** Converts a node's servable records into snapshot entries, with the keys, namespaces and tags that programs use. */
 import type { SnapshotEntry } from "../storage/wal/snapshot-format.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -9,10 +9,10 @@ import type { OperationHost } from "./host.ts";
 
 export type Lookup = (group: string) => Promise<NamedGeneration>;
 
-/** Of what is in no namespace. */
+/** The generation of keys that belong to no namespace. */
 export const NO_GROUP: NamedGeneration = { version: "", name: "" };
 
-/** The present generation of each group, asked for once. */
+/** Returns a function that reads each group's current generation once, and caches it. */
 export function createLookup(generations: Generations, deadlineMs: number): Lookup {
   const known = new Map<string, Promise<NamedGeneration>>();
   return (group) => {
@@ -22,7 +22,7 @@ export function createLookup(generations: Generations, deadlineMs: number): Look
   };
 }
 
-/** How many records are looked at together: each may take a question for its generation. */
+/** How many records are converted concurrently. Each may need a generation lookup. */
 const TOGETHER = 64;
 
 export async function* heldValues(
@@ -40,7 +40,7 @@ export async function* heldValues(
   }
 
   for (const held of records()) {
-    // However many there are, others have their turn.
+    // Yield to the event loop, so that a large store does not block other work.
     const turn = clock.giveWay?.() ?? null;
     if (turn !== null) await turn;
     if (held.value === null || isLockKey(held.key)) continue;

@@ -1,4 +1,4 @@
-/** What the operations of clients need of their node. */
+/** The parts of a node that client operations use. */
 import type { Atom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import type { InFlight } from "../base/in-flight.ts";
@@ -29,15 +29,15 @@ export interface OperationHost {
   readonly policyName: string;
   /** How many replicas hold a write once it is acknowledged. Null if the policy does not say. */
   readonly acknowledgedBy: number | null;
-  /** Null without the option. */
+  /** Null unless the `nearCopies` option is set. */
   readonly near: NearCopies | null;
-  /** Null unless values are evicted. */
+  /** Reports a hit to the key's replicas. Null unless eviction is on. */
   readonly noteHit: NoteHit | null;
   readonly loadTurns: LoadTurns;
   readonly underWay: InFlight;
   readonly questions: Questions;
   readonly store: Store;
-  /** Only with eviction and a write-ahead log. */
+  /** The log of evictions. It exists only with both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
   readonly steps: Steps;
   readonly counts: KeyCounts;
@@ -45,7 +45,7 @@ export interface OperationHost {
   readonly membership: Membership;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
-  /** Whether anybody keeps or hears the events of operations. Otherwise the frequent ones need not be made. */
+  /** Whether the audit log or a listener receives operation events. If not, callers skip creating the frequent ones. */
   readonly isAudited: () => boolean;
   readonly counted: FrequentCounts;
   readonly hooks: SimulationHooks;
@@ -54,13 +54,10 @@ export interface OperationHost {
   readonly values: Values;
 }
 
-/** The options that operations depend on, checked and with their defaults. */
+/** The validated options that operations depend on, with defaults applied. */
 export interface OperationSettings {
   readonly limits: Limits;
-  /**
-   * The grace period is longer by the possible error of wall clocks, so that it is never too short by the
-   * true time.
-   */
+  /** The grace period in `timing` includes the possible clock skew, so that it is never too short in real time. */
   readonly timing: Timing;
   readonly clockDriftPpm: number;
   readonly random: () => number;

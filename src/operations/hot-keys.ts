@@ -1,12 +1,12 @@
 /**
- * Keeps the values that clients read at all of their replicas, where values are evicted.
+ * With eviction on, keeps frequently read values on all of their replicas.
  *
- * A read may reach only a leader, a tail or a quorum, and a near copy answers it without any replica. The others would evict the hottest
- * keys first, and a failover would lose them. So the node that has the client reports its hits to the replicas, in batches. A replica counts
- * that as a use, and fetches the value again if it has evicted it. A node that starts, or gets new keys, asks its peers what they have used
- * last, since neither its log nor catch-up has that order.
+ * A read may reach only a leader, a tail or a quorum, and a near copy serves it without any replica. The other replicas would
+ * evict the hottest keys first, and a failover would lose them. So the client's node reports its hits to the replicas in batches.
+ * A replica counts each as a use, and fetches the value again if it has evicted it. A node that starts or gains keys requests its
+ * peers' most recently used keys, since neither its log nor catch-up records that order.
  *
- * All of it is best effort: a lost report costs at most a miss. Earlier releases refuse the questions, and answer a fetch.
+ * All of this is best effort: a lost report costs at most a miss. Earlier releases reject these requests, but serve the fetches.
  */
 import { inBackground, type TimerHandle } from "@phyxius/clock";
 import type { FetchRequest, Json, PullReply } from "../base/messages.ts";
@@ -19,7 +19,7 @@ import { RECORD_CHARACTERS } from "../replication/repair/pull-host.ts";
 import type { Operations } from "./operations.ts";
 import type { Questions } from "./questions.ts";
 
-/** A client of this node has found a value of the key. */
+/** Records that a client of this node has read a value of the key. */
 export type NoteHit = (key: string) => void;
 
 export interface HotKeysParts {
@@ -28,17 +28,20 @@ export interface HotKeysParts {
   readonly steps: Steps;
 }
 
-/** The body is a list of keys. */
+/** The topic that reports hits to a replica. The request body is a list of keys. */
 const HITS = "cache.hits";
-/** The body is how many of the most recently used keys to skip. The answer is that for the next page, or null, and then keys. */
+/**
+ * The topic that pages through a peer's most recently used keys. The request body is the number of keys to skip. The response is
+ * the next page's offset (or null), followed by the keys.
+ */
 const RECENT = "cache.recent";
 
-/** The hits of so long are reported together. */
+/** Hits are collected for this long, and then reported in one batch. */
 export const REPORT_MS = 25;
-/** Bounds a batch of hits, and what a node that starts asks for. */
+/** The maximum number of keys in a batch of hits, and in the LRU order that a starting node copies from its peers. */
 const KEYS_MAX = 32_768;
 const PAGE_CHARACTERS = 65_536;
-/** Connections may still be opening when a node starts. */
+/** How often a node tries to copy its peers' LRU order. Connections may still be opening when it starts. */
 const START_ATTEMPTS = 10;
 
 export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: HotKeysParts): NoteHit {
@@ -49,7 +52,7 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
   const restoring = new Set<string>();
   let reporting: TimerHandle | null = null;
   let adopting: TimerHandle | null = null;
-  /** The epoch for which this node has asked its peers. */
+  /** The last epoch in which this node requested its peers' LRU order. */
   let adoptedIn = 0;
   let isStopped = false;
 
@@ -73,7 +76,7 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
     return held?.value === null && ttl.remainingMs(held) > 0;
   }
 
-  /** Resolves when the values are back that any peer still has. @param first the peer to ask before the others */
+  /** Marks the keys as used, and fetches evicted values from any peer that still has them. @param first the peer to try first */
   async function use(keys: readonly string[], first?: string): Promise<void> {
     const evicted = keys.filter(
       (key) => store.get(key)?.value === null && isEvicted(key) && !restoring.has(key),
@@ -117,11 +120,11 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
     return [null, ...keys];
   }
 
-  /** Takes over the order of the peers' most recent keys, a page from each in turn. Resolves with whether any has answered. */
+  /** Copies the peers' LRU order, taking one page from each peer in turn. Resolves with whether any peer responded. */
   async function adoptOrder(): Promise<boolean> {
     const skipped = new Map(peersUp().map((peer) => [peer, 0]));
     const recent = new Set<string>();
-    // More would displace the first ones.
+    // Adopting more keys than the store holds would evict the hottest ones again.
     const countMax = Math.min(KEYS_MAX, Math.max(1, recordsOf(state).valueCount));
     let isAnswered = false;
 

@@ -1,4 +1,4 @@
-/** What all calls on a key have in common, for the whole cache or for one namespace of it: arguments, times to live, and counts. */
+/** The steps that all single-key calls share, in the whole cache or one namespace: validation, TTL jitter and statistics. */
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
 import { requireOptions } from "../base/names.ts";
@@ -16,7 +16,7 @@ import type { Generations } from "./generations.ts";
 import type { Loading } from "./loading.ts";
 import type { OperationSettings } from "./host.ts";
 
-/** Called with the end of each operation, in the terms of the statistics. */
+/** Counts the outcome of an operation, under the name of its statistics counter. */
 export type CountEnd = (what: "hits" | "misses" | "getErrors" | "writes" | "writeErrors") => void;
 
 export interface KeyedParts {
@@ -33,7 +33,7 @@ export interface KeyedParts {
 }
 
 export interface KeyCalls {
-  /** Checks the arguments, counts what is wrong with them, and gives the whole key. */
+  /** Validates the arguments, counts a rejection, and returns the key with its namespace prefix. */
   readonly check: (
     key: unknown,
     options: OperationOptions | undefined,
@@ -41,15 +41,15 @@ export interface KeyCalls {
     more?: () => void,
     names?: readonly string[],
   ) => string;
-  /** Shorter by up to the jitter, so that what was written together does not expire together. */
+  /** Shortens a TTL by a random share of up to `ttlJitter`, so that values written together do not expire together. */
   readonly jittered: (ttlMs: number) => number;
-  /** Runs a write, and counts its end. */
+  /** Runs a write, and counts its outcome. */
   readonly write: <A>(write: Write<A>) => Written<A>;
-  /** The same for one that only makes a value live longer, which does not outdate what is being loaded. */
+  /** Like `write`, for a write that only extends a TTL, and so does not invalidate running loads. */
   readonly prolong: KeyCalls["write"];
-  /** Counts a write that fails between its operations, while it asks about tags, and throws the error again. */
+  /** Counts a write that failed while it looked up tag generations, and rethrows the error. */
   readonly failWrite: (error: unknown) => never;
-  /** The near copy, counted as a hit if there is one. */
+  /** Returns the key's near copy, if there is one, and counts it as a hit. */
   readonly near: <T>(full: string) => Hit<T> | undefined;
   readonly count: CountEnd;
 }
@@ -61,8 +61,8 @@ export function resultOf<A>(written: Written<A>): Promise<A> {
 const OPTIONS = Object.keys({ deadlineMs: true } satisfies Record<keyof OperationOptions, true>);
 
 /**
- * @param prefix stands before each key: empty, or that of a namespace
- * @param lasting the part of it whose bytes count as bytes of the key
+ * @param prefix the namespace prefix of each key, or an empty string
+ * @param lasting the prefix without its generation, whose bytes count against the key size limit
  */
 export function createKeyCalls(
   { client, loading, resolved }: KeyedParts,
@@ -80,7 +80,7 @@ export function createKeyCalls(
         'a key must not begin with "\\u0000", as those of namespaces do; use cache.namespace(name)';
       throw new InvalidArgumentError("invalid-key", problem);
     }
-    // Its own form first: the prefix makes a key of an empty text.
+    // Validate the bare key first, because the prefix would make an empty key look valid.
     requireKey(key, limits);
     requireKey(lasting + key, limits);
     return prefix + key;
@@ -113,7 +113,7 @@ export function createKeyCalls(
     throw error;
   }
 
-  /** @param note is called when the write has begun, and again when it has ended */
+  /** @param note called with the key when the write starts, and again when it ends */
   function writing(note: (key: string) => void): KeyCalls["write"] {
     const onWritten: OnWritten = (key, isDone) => {
       count(isDone ? "writes" : "writeErrors");
@@ -126,7 +126,7 @@ export function createKeyCalls(
     };
   }
 
-  /** What is being loaded for the key may be outdated. */
+  /** A write makes running loads and the near copy of the key outdated. */
   function noteWrite(key: string): void {
     loading.noteWrite(key);
     client.dropNear(key);

@@ -1,9 +1,9 @@
 /**
- * The keys of the whole cluster, page by page, in the order of a hash that all nodes share. So a page begins where the last one
- * ended, whichever node is asked, and nobody has to remember who lists.
+ * Lists the keys of the whole cluster page by page, ordered by a hash that all nodes share. So any node can continue from a
+ * cursor, and no node keeps state for a listing.
  *
- * Every node reports what it holds. While fewer nodes are silent than acknowledge a write, a key that was there from the first page to
- * the last is listed, and one whose deletion was acknowledged before is not.
+ * Every node reports the keys that it holds. As long as fewer nodes are unresponsive than must acknowledge a write, the listing
+ * includes every key that existed throughout it, and no key whose deletion was acknowledged before it.
  */
 import { InvalidArgumentError } from "../base/errors.ts";
 import { describe, requireOptions } from "../base/names.ts";
@@ -18,11 +18,11 @@ import { listPage } from "./listing/pages.ts";
 import { Survey } from "./listing/survey.ts";
 
 export interface ListOptions extends OperationOptions {
-  /** The namespace whose keys are listed; those that are in none by default. */
+  /** The namespace to list. By default, the keys outside any namespace are listed. */
   readonly namespace?: string | undefined;
-  /** What `next` of the page before has said; the first page by default. */
+  /** The `next` cursor of the previous page. Omit it for the first page. */
   readonly from?: number | undefined;
-  /** About how many keys a page has; 1000 by default. */
+  /** The approximate number of keys per page. Default: 1000. */
   readonly count?: number | undefined;
 }
 
@@ -67,7 +67,7 @@ export function createKeyListing(
   };
 }
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError if the namespace is not a string */
 function namespaceIn(options: Pick<ListOptions, "namespace"> | undefined): string | null {
   const namespace: unknown = options?.namespace ?? null;
   if (namespace === null || typeof namespace === "string") return namespace;

@@ -6,25 +6,25 @@ import type { ManyLookups, ManyOptions, ManyWrites } from "./many.ts";
 import type { Hit, Loaded, Lookup, Swap } from "../base/results.ts";
 import type { OperationOptions, SetOptions } from "./operation-options.ts";
 
-/** What a key holds. */
+/** A key's value, with its remaining time and version. */
 export interface Entry<T = unknown> {
   readonly value: T;
-  /** For how many milliseconds from now on it may be served; `Infinity` for a value without an end. */
+  /** How many more milliseconds the value may be served, or `Infinity` if it never expires. */
   readonly remainingMs: number;
-  /** Names the write that it came from, as `lookup` does. */
+  /** Identifies the write that produced the value, in the format that `lookup` returns. */
   readonly version: string | null;
 }
 
-/** What is made of it. */
+/** The return value of an `updateEntry` callback. */
 export interface EntryChange<Result> {
-  /** Given to the caller. */
+  /** The value that `updateEntry` resolves with. */
   readonly result: Result;
-  /** What is there then; nothing changes without it. */
+  /** The new entry. If it is omitted, the key is left unchanged. */
   readonly next?:
     | {
-        /** Undefined deletes, also where nothing is: what is being loaded does not come after it. */
+        /** The new value. Undefined deletes the key. Even if the key is absent, that keeps a running load from storing its value. */
         readonly value: unknown;
-        /** Without it the value keeps the time that is left. */
+        /** The new time to live. If it is omitted, the value keeps its remaining time. */
         readonly ttlMs?: number | undefined;
       }
     | undefined;
@@ -44,7 +44,7 @@ export interface KeyedOperations {
    */
   peek<T = unknown>(key: string): Hit<T> | undefined;
   /**
-   * Returns the value with its source. If too few replicas answer, this is a result and not an error.
+   * Returns the value with its source. If too few replicas respond, it returns the status `unavailable` instead of throwing.
    *
    * @throws InvalidArgumentError, StoppedError
    */
@@ -70,7 +70,7 @@ export interface KeyedOperations {
    *   `fail`
    */
   getOrLoad<T = unknown>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<T | undefined>;
-  /** The same, with the source of the value. */
+  /** Like `getOrLoad`, but also returns where the value came from. */
   lookupOrLoad<T = unknown>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<Loaded<T>>;
   /**
    * Stores the value for `ttlMs` milliseconds from now. It refuses values that JSON would alter. With
@@ -146,7 +146,7 @@ export interface KeyedOperations {
     loader: ManyLoader<T>,
     options?: ManyLoadOptions<T>,
   ): Promise<ManyLoads<T>>;
-  /** Calls `set` for each entry, in the same way. If a key occurs several times, the last entry counts. */
+  /** Calls `set` for each entry, several at a time. If a key occurs several times, the last entry counts. */
   setMany(
     entries: Iterable<readonly [string, unknown]>,
     ttlMs?: number,

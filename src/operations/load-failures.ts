@@ -1,16 +1,16 @@
-/** Remembers which loads have failed, so that their source is left alone for a while. */
+/** Remembers recently failed loads, so that their loaders are not called again during a pause. */
 import type { Clock } from "@phyxius/clock";
 import { LoadError } from "../base/errors.ts";
 import { SIZES } from "../base/sizes.ts";
 import { lastingKeyOf } from "../base/key-names.ts";
 
 export interface LoadFailures {
-  /** @param keepMs for how long anybody may ask for it */
+  /** Records a failed load. @param keepMs how long to remember the failure */
   note(key: string, error: Error, keepMs: number): void;
-  /** What the key failed with, if that is less than `pauseMs` ago. */
+  /** Returns the key's last failure, if it happened less than `pauseMs` ago. */
   recent(key: string, pauseMs: number): Failure | null;
   forget(key: string): void;
-  /** How many it remembers beyond its limit. */
+  /** How many more failures are remembered than the limit allows. The simulator checks that this is 0. */
   readonly excess: () => number;
 }
 
@@ -25,12 +25,12 @@ interface Noted {
   readonly untilMs: number;
 }
 
-/** @param failuresMax of more, the newest are kept */
+/** @param failuresMax how many failures to remember; the oldest are dropped first */
 export function createLoadFailures(
   clock: Pick<Clock, "now">,
   failuresMax: number = SIZES.failedLoads,
 ): LoadFailures {
-  /** The oldest first. A source does not recover when its namespace is cleared, or when nobody knows whether it was. */
+  /** The failures, oldest first. They are keyed without the generation, since clearing a namespace does not repair the data source. */
   const failures = new Map<string, Noted>();
 
   function dropOld(nowMs: number): void {
@@ -61,7 +61,7 @@ export function createLoadFailures(
   };
 }
 
-/** The error of a call that comes during the pause. */
+/** Creates the error for a call that arrives during the pause after a failed load. */
 export function refuseForNow({ error, agoMs }: Failure, pauseMs: number): LoadError {
   const leftMs = Math.ceil(pauseMs - agoMs);
   return new LoadError(`${error.message}; it is asked again in ${leftMs} ms (pauseMs)`, error.cause);

@@ -1,4 +1,4 @@
-/** One load: asks the source of a value, and stores what it gives. */
+/** Runs a single load: calls the loader, and stores its value in the cache. */
 import { createAskLoader, type Given } from "./ask-loader.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import { countLoadError, countLoading, failureKind } from "../base/observe/counting.ts";
@@ -15,54 +15,54 @@ import { encodeStored, type Tags } from "../storage/store/stored-value.ts";
 import type { Version } from "../base/version.ts";
 import type { OperationHost } from "./host.ts";
 
-/** After a failure a source is left alone for so long, as long as there is a stale value to give out. */
+/** The default pause before a failed loader is called again, while a stale value can be served. */
 export const STALE_PAUSE_MS = 1000;
 /**
- * When the source has nothing to keep any more, what is stale must end at once. So that there is nothing takes its place, for the
- * shortest time.
+ * If a refresh yields nothing to cache, the stale value must disappear at once. A negative entry with this minimal TTL replaces
+ * it.
  */
 const STALE_END_MS = 1;
 
 export interface FlightEnd extends Given {
   readonly isStored: boolean;
-  /** It was loaded by another node meanwhile, and found in the cache. */
+  /** Set if another node loaded the value meanwhile, and it was read from the cache instead. */
   readonly found?: Found | undefined;
 }
 
-/** The version that a caller has met, or null for none. Undefined: the cache could not be read. */
+/** The version that a caller's cache read saw. It is null if the key had none, and undefined if the read failed. */
 export type Met = Version | null | undefined;
 
-/** How a caller's look at the cache ended. */
+/** The outcome of the cache read that precedes a load. */
 export interface Looked {
   readonly met: Met;
-  /** See the field of this name of an operation. */
+  /** The read's `Operation.forgotten`: the highest version counter that the responding replicas have dropped. */
   readonly forgotten: number;
-  /** It has met a value that is only given until it is loaded again. */
+  /** True if the read found a stale value, which is served only until it has been reloaded. */
   readonly isStale?: boolean;
 }
 
 export interface Flight {
   readonly number: number;
-  /** Newer when the cache was looked at again before the load. */
+  /** The version that the load's caller saw. It is updated if the cache is read again before the loader runs. */
   met: Met;
   end: Promise<FlightEnd>;
-  /** This node has written the key since it began, or a flush has deleted it. */
+  /** Whether this node has written the key, or a flush has deleted it, since the load began. */
   readonly isOutdated: () => boolean;
-  /** Infinity until the loader is called. */
+  /** When the load started, by the monotonic clock. Infinity while it waits for another node's load. */
   startMonoMs: number;
-  /** When the time of what it loads is over, by the monotonic clock, as far as that is known. */
+  /** When the loaded value expires, by the monotonic clock. Infinity while that is unknown. */
   overMonoMs: number;
   readonly tags: readonly string[];
-  /** Their generations before the source was asked; null where they could not be found out. */
+  /** The generations of the tags before the loader was called, or null if they could not be read. */
   generations: Tags | null;
-  /** The number of the last caller that came before it ended; null while it lasts. */
+  /** The number of the last caller that arrived before the load ended, or null while the load runs. */
   lastCaller: number | null;
 }
 
 export interface Flights {
-  /** Loads the value, and stores it as what follows the version that was met. */
+  /** Calls the loader, and stores its value as the successor of the version that the caller saw. */
   readonly fly: (request: LoadRequest, looked: Looked, next: Flight) => Promise<FlightEnd>;
-  /** The present generations of tags. Null when they cannot be found out: then nothing can be stored under them. */
+  /** Reads the current generations of the tags. Returns null if that fails, in which case the value cannot be stored. */
   readonly tagsOf: (names: readonly string[]) => Promise<Tags | null>;
 }
 
@@ -90,7 +90,7 @@ export function createFlights(
   ): Promise<FlightEnd> {
     const { number: flight, isOutdated } = next;
     const { key, staleMs } = request;
-    // Whoever begins a load may have what it gives, also if it is not to be kept.
+    // Use at least 1 ms, so that the caller that starts a load gets its value even with a TTL of 0.
     const ownTtlMs = typeof request.ttlMs === "number" ? request.ttlMs || 1 : Number.POSITIVE_INFINITY;
     next.startMonoMs = clock.now().monoMs;
     next.overMonoMs = next.startMonoMs + ownTtlMs + staleMs;
@@ -100,7 +100,7 @@ export function createFlights(
     operation.loadedIn = node.membership.epoch;
     const { id } = operation;
     emit({ type: "cache.load.started", operation: id, key });
-    // As they were before the source was asked: what is deleted meanwhile may be what the source still says.
+    // Read the tags before calling the loader, so that deleting a tag during the load also invalidates the loaded value.
     const tags = request.tags.length === 0 ? undefined : await tagsOf(request.tags);
     next.generations = tags ?? null;
     let given: Given;
@@ -129,7 +129,7 @@ export function createFlights(
       limiter?.release(flight);
     }
     const { json, ttlMs } = given;
-    // A policy that cannot tell when a value expires cannot tell that it is stale either.
+    // A policy without `fill` does not report expiry times, so it cannot serve stale values.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
     const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
@@ -155,7 +155,7 @@ export function createFlights(
     }
   }
 
-  /** False when it could not be stored, or might replace something newer. */
+  /** Stores a loaded value. Returns false if that failed, or if the value might overwrite a newer one. */
   async function store(
     operation: PendingOperation,
     text: string,
@@ -163,7 +163,7 @@ export function createFlights(
     seen: Version | null,
     isOutdated: () => boolean,
   ): Promise<boolean> {
-    // Its deadline is for storing; the loader has had its own time.
+    // Restart the deadline for the write, because the loader had its own time limit.
     operation.untilMonoMs = clock.now().monoMs + operation.deadlineMs;
     try {
       return await operations.run(operation, async (running) => {

@@ -16,12 +16,12 @@ export interface LoadLimiter {
    * @throws LoadShedError, also through the promise
    */
   acquire(load: number, key: string, batch: object | undefined): Promise<void> | null;
-  /** Does nothing for a load that was shed. */
+  /** Frees the load's slot or its place in the queue. Does nothing for a load that was shed. */
   release(load: number): void;
-  /** Registers a caller that waits for the key, until the result is called. Only loads with a caller are queued. */
+  /** Registers a caller that waits for the key, and returns a function that unregisters it. Only loads with a caller are queued. */
   addCaller(key: string): () => void;
   rejectQueued(error: Error): void;
-  /** The number of entries in its tables, which is 0 at rest. */
+  /** The total number of entries in the limiter's tables, which is 0 when no load is running. */
   readonly size: () => number;
 }
 
@@ -29,22 +29,22 @@ export interface LoadLimiter {
 interface LoaderCall {
   readonly id: object | number;
   readonly loads: Set<number>;
-  /** Starts each load that is queued. */
+  /** For each queued load of this call, the function that starts it. */
   readonly starts: Map<number, () => void>;
   /** The keys that the loader waits for, once per wait. */
   readonly awaitedKeys: string[];
-  /** Null while it is queued. */
+  /** The slot in which the call runs, or null while it is queued. */
   slot: Slot | null;
 }
 
-/** The call that took the slot, followed by those that borrowed it. Only the last one may lend it. */
+/** A concurrency slot: the call that took it, followed by the calls that borrowed it. Only the last one may lend it further. */
 type Slot = LoaderCall[];
 
 interface Demand {
   callers: number;
-  /** The loaders among the callers. */
+  /** The callers that are loaders themselves (nested loads). */
   readonly loaders: LoaderCall[];
-  /** Rejects each load of the key that is queued. */
+  /** For each queued load of the key, the function that rejects it. */
   readonly queued: Map<number, (error: Error) => void>;
 }
 
@@ -55,7 +55,7 @@ export function createLoadLimiter(
   const callsById = new Map<LoaderCall["id"], LoaderCall>();
   const callsByLoad = new Map<number, LoaderCall>();
   const demands = new Map<string, Demand>();
-  /** In order of arrival. */
+  /** The calls that wait for a slot, in order of arrival. */
   const queue = new Set<LoaderCall>();
   let slotsInUse = 0;
 

@@ -1,11 +1,11 @@
-/** All times are in milliseconds. */
+/** The options of `getOrLoad` and `lookupOrLoad`. All times are in milliseconds. */
 export interface LoadOptions<T = unknown> {
   /**
    * The time to live, from the start of the load. It may be a function of the value. With 0, the value is
    * returned and not stored. Default: `defaultTtlMs`.
    */
   readonly ttlMs?: number | ((value: T) => number) | undefined;
-  /** How long after that the value is still returned while it is loaded again. Default: 0. */
+  /** How long after its time to live the value is still returned, while it is reloaded in the background. Default: 0. */
   readonly staleMs?: number | undefined;
   /** How long the cache remembers that there is no value. Default: 0. */
   readonly negativeTtlMs?: number | undefined;
@@ -16,16 +16,13 @@ export interface LoadOptions<T = unknown> {
    * value, or fails at once if there is none. Default: 1000 with a stale value, and 0 without.
    */
   readonly pauseMs?: number | undefined;
-  /**
-   * How long to wait for another node that is loading the key. With 0, the default, nodes do not ask each
-   * other.
-   */
+  /** How long to wait for another node that is loading the same key. With 0, the default, nodes do not coordinate their loads. */
   readonly waitForOthersMs?: number | undefined;
   /** How long this caller waits, in whole milliseconds. Default: as long as reading and loading may take. */
   readonly deadlineMs?: number | undefined;
   /** Tags of the loaded value: see `SetOptions`. */
   readonly tags?: readonly string[] | undefined;
-  /** Ends the waiting of this caller only. */
+  /** Aborts this caller's wait. The load itself continues for other callers. */
   readonly signal?: AbortSignal | undefined;
   /** What to do if the cache cannot be read: `load` (the default) or `fail`. */
   readonly whenUnavailable?: "load" | "fail" | undefined;

@@ -1,30 +1,28 @@
-/** What a call asks for that loads what the cache does not have. */
-
-/** Gives the value, or undefined when there is none. */
+/** Fetches a key's value from the data source. Returns undefined if there is none. */
 export type Loader<T> = (key: string) => Promise<T | undefined> | T | undefined;
 
-/** What a call asks for, with every default in its place. Times are milliseconds. */
+/** The arguments of one load call, with all defaults applied. Times are in milliseconds. */
 export interface LoadRequest {
   readonly key: string;
   readonly loader: Loader<unknown>;
-  /** Decided by the value if it is a function. */
+  /** The TTL, or a function that computes it from the loaded value. */
   readonly ttlMs: number | ((value: unknown) => number);
   readonly staleMs: number;
   readonly negativeTtlMs: number;
-  /** How long the load may take, whoever waits for it. */
+  /** The time limit of the loader, which is independent of any caller's deadline. */
   readonly loadMs: number;
-  /** How long after a failure the loader is left alone; undefined for the usual. */
+  /** How long the loader is not called after a failure. Undefined selects the default. */
   readonly pauseMs: number | undefined;
   /** How long this caller waits. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
   readonly tags: readonly string[];
-  /** How long a load by another node is waited for. */
+  /** How long to wait for another node's load of the same key. */
   readonly waitForOthersMs: number;
   readonly whenUnavailable: "load" | "fail";
-  /** Called with how the lookup ended. */
+  /** Counts the outcome of the cache read in the statistics. */
   readonly count: (end: "hits" | "misses" | "getErrors") => void;
-  /** Called when this caller waits for the load of another one or for a free slot, after which its own loader may still be called. */
+  /** Called when this caller waits for another caller's load or for a free slot. Its own loader may still be called afterwards. */
   readonly onWait: () => void;
   /** Identifies the loader call that this load would share with other keys, if it started now. */
   readonly batch?: (() => object) | undefined;

@@ -1,10 +1,10 @@
 /**
- * One load of a key at a time in the whole cluster. Whoever is about to call a loader asks one replica of the key for its turn.
- * That one gives it to the first and lets the others wait, until the load is over and stored; then they find the value
- * in the cache. If it was not stored the next one has its turn.
+ * Allows one load per key at a time in the whole cluster. Before it calls a loader, a node requests a turn from one replica of
+ * the key. That replica grants the first request and holds the others until the value is stored, so that they find it in the
+ * cache. If the value was not stored, the next waiter gets the turn.
  *
- * Nothing but the number of loads depends on it: what is stored, and what is read, is ordered by the policy as ever. So it may
- * be forgotten when that replica restarts, and two nodes that take different replicas for the first both load.
+ * This only reduces the number of loads, and the policy still orders all reads and writes. So it is harmless if that replica
+ * restarts and forgets its turns, or if two nodes choose different replicas and both load.
  */
 import { EffectTimeoutError } from "@phyxius/effect";
 import { CacheError } from "../base/errors.ts";
@@ -13,19 +13,19 @@ import type { PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { Operations } from "./operations.ts";
 
 export interface LoadTurns {
-  /** Resolves when it is this node's turn, when what another node loaded is stored, or after `waitMs`. */
+  /** Resolves when this node may load the key, when another node has stored the value, or after `waitMs`. */
   take(key: string, waitMs: number): Promise<void>;
-  /** The load is over, or there was none. Also to be called by who waited in vain. */
+  /** Ends this node's turn. It must be called after every `take`, even if that timed out or nothing was loaded. */
   end(key: string, isStored: boolean): void;
-  /** Answers a peer that asks for a turn, or has ended its own; null for later. */
+  /** Handles a peer's request to take or end a turn. Returns null if the response comes later, or none is needed. */
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
 
-/** The kind of a request for a turn, and that of the word that one is over. */
+/** The message kinds that request a turn and that end one. */
 const TAKE = "load-turn";
 const END = "load-over";
 
-/** Whoever asks for a key, which nobody loads any more, clears away so many others of that sort. */
+/** Each request for a turn removes up to this many expired turns of other keys. */
 const CLEARED = 4;
 
 interface Asker {
@@ -35,11 +35,11 @@ interface Asker {
 
 interface Turn {
   readonly holder: string;
-  /** Which incarnation of the holder. */
+  /** The holder's incarnation. A restart of the holder ends its turn. */
   readonly incarnation: number;
-  /** Monotonic time. */
+  /** When the turn expires, by the monotonic clock. */
   readonly untilMs: number;
-  /** By the numbers of their requests. */
+  /** The requests that wait for this turn, keyed by sender and request number. */
   readonly waiting: Map<string, Asker>;
 }
 
@@ -51,7 +51,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
   const { self, clock, incarnation, incarnations, membership, rpc, state } = kit;
   const turns = new Map<string, Turn>();
 
-  /** Who gives the turns of the key, as far as this node knows. */
+  /** Returns the node that grants turns for the key: its first replica that appears to be up. */
   function giverOf(key: string): string {
     const { nodes } = state.deref();
     const replicas = membership.ownersOf(key);
@@ -128,7 +128,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
           await kit.gather(running, { targets: [giverOf(key)], needed: 1, request }).ended;
         });
       } catch (error) {
-        // It has waited long enough, or there is nobody to ask.
+        // After a timeout, or if the replica is unreachable, load without a turn.
         if (!(error instanceof EffectTimeoutError || error instanceof CacheError)) throw error;
       }
     },

@@ -1,35 +1,35 @@
 /**
- * Which loads wait for which, so that one that would wait for itself is noticed at once: a loader that asks for its own
- * key, or for one whose loader asks for the first. Each would wait until its time is over.
+ * Tracks which loads wait for which, to detect a deadlock at once: a loader that requests its own key, directly or through other
+ * loaders. Otherwise each of them would wait until it timed out.
  *
- * Node tells on whose behalf code runs (`AsyncLocalStorage`), which makes every promise dearer. So it is asked to only
- * while a loader runs.
+ * `AsyncLocalStorage` identifies the calling loader. It slows down every promise in the process, so it is enabled only while a
+ * loader runs.
  */
-// The numbers that this module gives out differ between runs. What it keeps for a caller does not.
+// The async ids of this module are nondeterministic, but the stored context, which is all that is used here, is not.
 // oxlint-disable-next-line no-restricted-imports
 import { AsyncLocalStorage } from "node:async_hooks";
 import { InvalidArgumentError } from "../base/errors.ts";
 import type { Hooks } from "../base/hooks.ts";
 import { keyText } from "../base/key-names.ts";
 
-/** Loads by number. */
+/** The wait-for graph of running loads, which are identified by number. */
 export interface LoadWaits {
-  /** Starts the loader of a load: whatever it asks for until `ended` is called, it is known who asks. */
+  /** Runs a load's loader. Until `ended` is called, cache calls made by the loader are attributed to this load. */
   run<A>(load: number, loader: () => A): A;
   ended(load: number): void;
-  /** The load whose loader calls this, if any. */
+  /** Returns the load whose loader is making the current call, if any. */
   caller(): number | undefined;
-  /** Whether whoever calls this is the loader of the load, or of one that the load waits for. */
+  /** Whether the current call comes from this load's loader, or from the loader of a load that it waits for. */
   isWaitingForCaller(load: number): boolean;
-  /** If a loader calls this, its load waits for this one until the result is called. */
+  /** Records that the calling loader, if any, waits for this load. Returns a function that ends the wait. */
   begin(load: number): () => void;
-  /** For loads that share a call of one loader. Each calls the result: they all wait for the first, which makes the call. */
+  /** Groups loads that share one loader call. Each load calls the returned function, and then counts as waiting for the first. */
   group(): () => void;
 }
 
 export function createLoadWaits(hooks: Pick<Hooks, "holds" | "whenCutOff"> = {}): LoadWaits {
   const calling = new AsyncLocalStorage<number>();
-  /** By load whose loader runs: those it waits for, each as often as it does. */
+  /** For each load whose loader is running, the loads that it waits for, with one entry per wait. */
   const running = new Map<number, number[]>();
   hooks.holds?.("loaders that run", () => running.size);
   hooks.whenCutOff?.(() => calling.disable());

@@ -1,16 +1,15 @@
 /**
- * Loads what the cache does not have, once for all who ask.
+ * Loads a missing value once for all concurrent callers.
  *
- * Single flight. A load belongs to the key and to the version that its caller had met (or to there being none).
- * Whoever meets the same one or an older one while the load is under way, or had begun to look before it ended, shares
- * its end. Whoever meets a newer one, a delete say, does not: what the load found may be what was deleted. Nor does
- * who came when the time of what is being loaded was over already, since time to live counts from the start of the load:
- * the value may be as old as that.
+ * Single flight: a load belongs to a key and to the version that its first caller saw (or to its absence). Another caller shares
+ * the result if it saw the same or an older version, and began its read before the load ended. A caller that saw a newer version,
+ * such as a delete, does not share it, because the loader may have fetched the deleted value. Nor does a caller that arrived
+ * after the value's TTL had passed, which counts from the start of the load.
  *
- * Late fills. What was loaded is stored as what follows the version met at first, so a set or a delete that came
- * meanwhile stays, whoever made it. A policy that cannot order it so stores it unless this node wrote the key
- * meanwhile; of what other nodes wrote it knows nothing. And who could not read the key, and so met nothing, shares
- * only with others who could not, and what is loaded for them is not stored: it might replace something newer.
+ * Late fills: a loaded value is stored as the successor of the version that was seen, so a concurrent set or delete on any node
+ * wins. A policy that cannot order writes this way stores the value unless this node wrote the key meanwhile, and so misses
+ * writes through other nodes. Callers whose read failed share a load only with each other. Their value is not stored, because it
+ * might overwrite a newer one.
  */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { createAborts } from "./aborts.ts";
@@ -46,28 +45,28 @@ import type { OperationHost } from "./host.ts";
 
 export interface Loading {
   load<T>(request: LoadRequest): Promise<Loaded<T>>;
-  /** See `LoadWaits`. */
+  /** Groups loads that share one loader call, for deadlock detection: see `LoadWaits.group`. */
   readonly group: LoadWaits["group"];
-  /** This node writes the key: what is being loaded for it is outdated where versions do not say so. */
+  /** Records that this node is writing the key, so that a running load counts as outdated even if the policy has no versions. */
   noteWrite(key: string): void;
 }
 
-/** Until it has begun. */
+/** A placeholder for a load's result until the load has started. */
 const NO_END = new Promise<never>(() => {});
 
-/** Somebody who asks for a key. */
+/** One call that waits for a key to be loaded. */
 interface Caller {
-  /** See `Interest`. */
+  /** The caller's sequence number among the callers for this key. */
   readonly number: number;
   readonly sinceMonoMs: number;
 }
 
-/** Of one key: who is asking for it at the moment, and the last load since somebody has been. */
+/** The loading state of one key: its current callers and its latest load. It exists only while there is a caller or a running load. */
 interface Interest {
   callers: number;
-  /** Numbers the callers, from the first since there has always been one. */
+  /** The sequence number of the latest caller. */
   lastCaller: number;
-  /** How often this node has written the key meanwhile. */
+  /** How many writes of the key this node has noted since this state was created. */
   writes: number;
   flight: Flight | null;
 }
@@ -91,8 +90,8 @@ export function createLoading(
   node.hooks.holds?.("keys that are being loaded", () => interests.size);
 
   /**
-   * Waits until no other node loads the key, and looks again. What was loaded meanwhile is in the cache, and newer than
-   * whatever anybody who shares this load has met.
+   * Waits until no other node is loading the key, and reads the cache again before it calls the loader. A value that was loaded
+   * meanwhile is newer than any version that this load's callers have seen.
    */
   async function flyInTurn(
     request: LoadRequest,
@@ -115,7 +114,8 @@ export function createLoading(
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
       }
       next.met = again.seen;
-      // Somebody here who had met something newer at first has not waited for this load, but may have met the same by now.
+      // A local caller that saw a newer version has started its own load. Share that load if the second read saw the same
+      // version.
       const { flight } = interest;
       if (flight !== null && flight !== next && isShareable(flight, next.met)) return await flight.end;
       const end = await fly(request, { ...looked, met: again.seen, forgotten: again.forgotten }, next);
@@ -126,7 +126,7 @@ export function createLoading(
     }
   }
 
-  /** A value that this node cannot parse gives way to what it loads. */
+  /** Whether this node can decode the stored value. If not, a load replaces it. */
   function isReadable(stored: string): boolean {
     try {
       const { json } = decodeStored(stored);
@@ -138,7 +138,7 @@ export function createLoading(
     }
   }
 
-  /** The load that this caller may share, or else a new one. */
+  /** Returns the existing load if this caller may share it, and otherwise starts a new one. */
   function flightFor(request: LoadRequest, interest: Interest, caller: Caller, looked: Looked): Flight {
     const { met } = looked;
     const { flight, writes } = interest;
@@ -162,7 +162,7 @@ export function createLoading(
       generations: null,
       lastCaller: null,
     };
-    // What it stores follows from what its caller has met.
+    // The load's write depends on the caller's read, so the work counts as in flight from the start of that read.
     const endUnderWay = underWay.begin(caller.sinceMonoMs);
     const isAlone = request.waitForOthersMs === 0 || met === undefined;
     next.end = (isAlone ? fly(request, looked, next) : flyInTurn(request, looked, next, interest)).finally(
@@ -172,18 +172,18 @@ export function createLoading(
         forgetUnlessNeeded(request.key, interest);
       },
     );
-    // Callers that wait get the result; none has to wait.
+    // Prevents an unhandled rejection if no caller waits for the load.
     next.end.catch(() => {});
     interest.flight = next;
     return next;
   }
 
-  /** The end of a load that somebody else began; undefined if one of its tags was deleted since it asked the source. */
+  /** Waits for another caller's load. Returns undefined if one of its tags was deleted after its loader was called. */
   async function sharedEnd(flight: Flight, { whenUnavailable }: LoadRequest): Promise<FlightEnd | undefined> {
     if (flight.tags.length === 0) return flight.end;
     const [end, now] = await Promise.all([flight.end, tagsOf(flight.tags)]);
     if (end.found !== undefined) return end;
-    // Where the tags cannot be found out, one load for all is better than one for each, unless a caller wants to be sure.
+    // If the tags cannot be read, still share the load to spare the source, unless the caller chose `whenUnavailable: "fail"`.
     const isSure = now !== null || whenUnavailable === "load";
     return isSure && haveSameTags(flight.generations, now) ? end : undefined;
   }
@@ -199,7 +199,7 @@ export function createLoading(
     ending: () => Promise<FlightEnd | undefined>,
     endMs: number,
   ): Promise<Loaded<T> | undefined> {
-    // A clock may count parts of milliseconds; a duration has none.
+    // Round up, because the clock may have fractions of a millisecond and a timeout may not.
     const leftMs = Math.max(0, Math.ceil(endMs - clock.now().monoMs));
     const endWaiting = waits.begin(flight.number);
     const watched = signal && aborts.watch(signal, key);
@@ -209,9 +209,9 @@ export function createLoading(
       );
       if (end === undefined) return undefined;
       const { json, ttlMs, isStored, found } = end;
-      // What was found in the cache may have ended while this caller waited for something else.
+      // A value that was found in the cache may have expired while this caller waited.
       if (found !== undefined && !client.isFresh(found)) return undefined;
-      // Whoever began the load may always have what it gave.
+      // Use at least 1 ms, so that the caller that started the load always gets its value.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
       if (json === null) return { status: "negative" };
@@ -257,7 +257,7 @@ export function createLoading(
           }
           return found;
         }
-        // A value that cannot be read any more was met all the same, and gives way to what is loaded.
+        // An undecodable value still has a known version, so the load can replace it.
         const isUnknown = found.status === "unavailable" && !(found.error instanceof UnreadableValueError);
         if (isUnknown && request.whenUnavailable === "fail") throw found.error;
         const pauseMs = request.pauseMs ?? 0;
@@ -275,7 +275,7 @@ export function createLoading(
           const ending = () => (flight === other ? sharedEnd(flight, request) : flight.end);
           const loaded = await waitFor<T>(request, flight, ending, endMs);
           if (loaded === undefined) {
-            // It has ended, or the caller may know of the deletion, so nobody shares it any more.
+            // The result is expired or invalidated, so no later caller may share this load.
             if (interest.flight === flight) interest.flight = null;
           } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
         }
@@ -293,14 +293,14 @@ export function createLoading(
   };
 }
 
-/** Whether who has met this may be given what the load gives. */
+/** Whether a caller that saw the version `own` may use this load's result. */
 function isShareable({ isOutdated, met }: Flight, own: Met): boolean {
   return !isOutdated() && isAsNew(met, own);
 }
 
-/** Whether a load that began with the first met nothing older than the second. */
+/** Whether version `a` is at least as new as `b`. The outcome of a failed read (undefined) only matches another failed read. */
 function isAsNew(a: Met, b: Met): boolean {
   if (a === undefined || b === undefined) return a === b;
-  // The tombstone of an evicted value is no newer write.
+  // The tombstone that replaces an evicted value does not count as a newer write.
   return compareMaybeVersions(a, b) >= 0 || (a !== null && isMissOf(b, a));
 }

@@ -1,6 +1,6 @@
 /**
- * Many keys from the cache, and what is missing from one call of a loader. Each missing key is a load as any other: it is
- * shared with whoever asks for the key meanwhile, and never replaces what was written since.
+ * Reads many keys, and loads the missing ones with a single loader call. Each missing key is still an ordinary load: concurrent
+ * callers share it, and it never overwrites a later write.
  */
 import { inBackground, type TimerHandle } from "@phyxius/clock";
 import { requireLoader } from "../base/arguments.ts";
@@ -14,7 +14,7 @@ import { distinctKeys, eachOf, requireCacheError } from "./many.ts";
 import type { Loaded } from "../base/results.ts";
 import { after } from "../base/timers.ts";
 
-/** Gives what there is of the keys; those that it leaves out have no value. */
+/** Fetches the values of several keys from the data source. A key that is missing from the result has no value. */
 export type ManyLoader<T> = (
   keys: readonly string[],
 ) => Promise<ReadonlyMap<string, T>> | ReadonlyMap<string, T>;
@@ -24,7 +24,7 @@ export interface ManyLoadOptions<T = unknown> extends LoadOptions<T> {
   readonly concurrency?: number | undefined;
 }
 
-/** By key, each once, in the order in which they were asked for. */
+/** The result for each distinct key, in request order. */
 export type ManyLoads<T = unknown> = ReadonlyMap<
   string,
   Loaded<T> | { readonly status: "failed"; readonly error: CacheError }
@@ -33,7 +33,7 @@ export type ManyLoads<T = unknown> = ReadonlyMap<
 export interface ManyLoadParts extends CallTimeParts {
   readonly loadOne: LoadOne;
   readonly loading: Pick<Loading, "group">;
-  /** Who has waited for so long to load a key probably waits for another node, and does not hold up the other keys. */
+  /** A key that has waited this long for its turn is probably being loaded by another node, and no longer delays the batch. */
   readonly turnMs: number;
 }
 
@@ -41,14 +41,14 @@ export interface ManyLoadParts extends CallTimeParts {
 interface Batch<T> {
   readonly keys: string[];
   readonly join: () => void;
-  /** Null until it is called. */
+  /** The loader's result, or null until the loader is called. */
   values: Promise<ReadonlyMap<string, T>> | null;
-  /** Lets it be called. */
+  /** Closes the batch, which allows the loader to be called. */
   readonly close: () => void;
   readonly isClosed: Promise<void>;
 }
 
-/** The time of a load runs while other keys are looked up. After this share of it, those that are known to be missing are loaded. */
+/** The load's time limit runs while other keys are still being read. After this share of it, the misses found so far are loaded. */
 const LOOKING = 1 / 10;
 
 export async function getOrLoadMany<T>(
@@ -76,7 +76,7 @@ export async function getOrLoadMany<T>(
   }
 
   function openBatch(): Batch<T> {
-    // Who has waited for somebody else may come when the call for the others has gone out.
+    // A key that waited for another load may arrive after the loader was called, and then needs a new batch.
     if (batch.values !== null) batch = createBatch();
     return batch;
   }
@@ -88,12 +88,12 @@ export async function getOrLoadMany<T>(
     own.keys.push(key);
     own.join();
     await own.isClosed;
-    // The first that comes to this asks for all.
+    // The first key to get here calls the loader for the whole batch.
     own.values ??= callLoader(loader, own.keys);
     return (await own.values).get(key);
   }
 
-  /** @param looked called when the key is among those to be loaded, or waits for somebody else */
+  /** @param looked called once the key has joined a batch, or waits for another load */
   async function loadWith(key: string, looked: () => void): Promise<Loaded<T>> {
     const askForAll = (): Promise<T | undefined> => {
       const value = valueOf(key);

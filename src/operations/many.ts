@@ -1,4 +1,4 @@
-/** Many keys in one call. Each is an operation of its own, with its own end. */
+/** `getMany` and `setMany`. Each key is a separate operation with its own outcome. */
 import { CacheError, InvalidArgumentError } from "../base/errors.ts";
 import type { Values } from "../storage/store/serializer.ts";
 import { describe, requireOptions } from "../base/names.ts";
@@ -7,19 +7,19 @@ import type { Lookup } from "../base/results.ts";
 import type { OperationOptions } from "./operation-options.ts";
 
 export interface ManyOptions {
-  /** How long the whole call may take, in whole milliseconds. By default as long as its keys are answered. */
+  /** How long the whole call may take, in whole milliseconds. By default, only the operation for each key has a deadline. */
   readonly deadlineMs?: number | undefined;
   /** How many operations run at a time; 16 by default. */
   readonly concurrency?: number | undefined;
 }
 
-/** By key, each once, in the order in which they were asked for. */
+/** The result for each distinct key, in request order. */
 export type ManyLookups<T = unknown> = ReadonlyMap<
   string,
   Lookup<T> | { readonly status: "refused"; readonly error: CacheError }
 >;
 
-/** By key. The error says, as that of `set`, whether it may have happened. */
+/** The outcome for each key. As with `set`, the type of an error says whether the write may have happened. */
 export type ManyWrites = ReadonlyMap<
   string,
   { readonly status: "stored" } | { readonly status: "failed"; readonly error: CacheError }
@@ -81,7 +81,7 @@ function checked(options: ManyOptions | undefined): ManyOptions {
 }
 
 /**
- * The last value of each key, as it is now: the program may change it while others are stored.
+ * Returns the last entry for each key. Values are encoded now, because the program may mutate them while others are stored.
  *
  * @throws InvalidArgumentError
  */
@@ -102,18 +102,18 @@ export function distinctEntries(
   return [...new Map(pairs)].map(([key, value]) => [key, values.keep(value)] as const);
 }
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError if `keys` is not an iterable object */
 export function distinctKeys(keys: Iterable<string>): readonly string[] {
   if (isList(keys)) return [...new Set(keys)];
   throw new InvalidArgumentError("invalid-key", `expected a list of keys, got ${describe(keys)}`);
 }
 
-/** A text could be gone through as well, letter by letter. */
+/** Whether `items` is an iterable object. Strings are iterable too, but are rejected. */
 function isList(items: unknown): boolean {
   return typeof items === "object" && items !== null && Symbol.iterator in items;
 }
 
-/** What the work gave for each item; never more than `concurrency` are under way. */
+/** Maps the items through `work`, with at most `concurrency` calls running at a time. */
 export async function eachOf<Item, Result>(
   items: readonly Item[],
   concurrency: number | undefined,
@@ -141,7 +141,7 @@ function concurrencyOf(concurrency: number = CONCURRENCY): number {
   );
 }
 
-/** Anything else is a bug, and not the result of one key. */
+/** Returns a `CacheError`, and rethrows any other error, which is a bug and not the outcome for one key. */
 export function requireCacheError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
   throw error;

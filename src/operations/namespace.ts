@@ -3,21 +3,20 @@ import { hitRateOf } from "../base/observe/statistics.ts";
 import { type Clearable, createClearable } from "./clearable.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
 
-/** What happened to the keys of a namespace through this node, in the terms of `Statistics`. */
+/** The counters of `Statistics`, restricted to this node's operations in one namespace. */
 export interface NamespaceStatistics {
   readonly hits: number;
   readonly misses: number;
   readonly getErrors: number;
   readonly writes: number;
   readonly writeErrors: number;
-  /** Hits of all hits and misses, 0 before the first. */
+  /** Hits divided by the sum of hits and misses, or 0 before the first read. */
   readonly hitRate: number;
 }
 
 /**
- * A part of the cache with keys of its own: what is written under a key here is not found under the same key
- * elsewhere. Everything else (the policy, limits, deadlines, the audit log) is that of the cache, and the bytes of the
- * name count as bytes of the key.
+ * A separate key space within the cache. It shares the cache's policy, limits, deadlines and audit log. The bytes of its name
+ * count against the key size limit.
  */
 export interface Namespace extends Clearable {
   readonly name: string;
@@ -25,10 +24,10 @@ export interface Namespace extends Clearable {
 }
 
 const NAME_LENGTH_MAX = 128;
-/** Control characters, among them the one that ends the name within a key, and halves of surrogate pairs. */
+/** Characters that a namespace name must not contain: control characters (one of which ends the prefix) and lone surrogates. */
 const NO_NAME = /[\p{Cc}\p{Surrogate}]/u;
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError if the name is empty, too long, or contains forbidden characters */
 export function createNamespace(parts: KeyedParts, name: string): Namespace {
   if (typeof name !== "string" || name === "" || name.length > NAME_LENGTH_MAX || NO_NAME.test(name)) {
     const expected = `a text of 1 to ${NAME_LENGTH_MAX} characters, without control characters`;

@@ -1,9 +1,11 @@
 /**
- * What programs on the nodes of a cluster ask each other, beside the data: which keys a node holds, or who listens there.
+ * Request-response messaging between the programs on a cluster's nodes, separate from the cached data. A request is called a
+ * question.
  *
- * The cache asks questions of its own in the same way. A program cannot replace their answers, and small limits do not refuse them.
+ * The cache uses it too, for example to list keys. A program cannot replace the handlers of the cache's own topics, and a low
+ * `limits.valueBytesMax` does not apply to them.
  *
- * A question is sent once, so whoever answers hears it at most once. Nodes of an earlier release keep silent.
+ * A question is sent once, so its handler runs at most once. Nodes of releases without this feature do not respond.
  */
 import { inBackground } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError, type RunContext } from "@phyxius/effect";
@@ -26,7 +28,7 @@ import { type Json, type PolicyReply, type PolicyRequest, QUESTION } from "../ba
 import type { OperationOptions } from "./operation-options.ts";
 import type { Operations } from "./operations.ts";
 
-/** What it throws is sent to the node that asked. */
+/** Handles a question from the node `from`. If it throws, the error message is sent back to that node. */
 export type AnswerQuestion = (body: Json, from: string) => Json | Promise<Json>;
 
 export type AskQuestion = (
@@ -42,19 +44,22 @@ export interface Asking {
 }
 
 export interface Questions extends Asking {
-  /** The same, for what nobody may be waiting for: a process that has nothing else to do ends all the same. */
+  /** Like `ask`, for background work: the wait does not keep the Node.js process alive. */
   readonly askAside: AskQuestion;
-  /** What programs use. */
+  /** The interface for user programs, whose topics cannot collide with the cache's own. */
   readonly programs: Asking;
-  /** Answers a peer; null for later. */
+  /** Handles a peer's question. Returns null, because the response is sent asynchronously. */
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
 
 type Work = (context: RunContext) => Promise<Json>;
 
-/** A node that is behind learns the configuration within two round trips, unless a message is lost. */
+/**
+ * The number of attempts without a pause. A lagging node learns the configuration within two round trips, unless a message is
+ * lost.
+ */
 const ATTEMPTS_AT_ONCE = 3;
-/** Stands before the topic of a program where the cache has the same one. */
+/** The prefix that escapes a program's topic if the cache has a topic of the same name. */
 const MARK = "\u0000";
 
 export function createQuestions(
@@ -79,14 +84,14 @@ export function createQuestions(
   const ownTopics = new Set<string>();
   const ownBytesMax = ownBodyBytesMax(limits);
 
-  /** The topic of a program in messages. One that has marks already gets another, so that no two become the same. */
+  /** Escapes a program's topic if it collides with one of the cache's. An already escaped name gets another mark, to stay distinct. */
   function marked(topic: string): string {
     let bare = topic;
     while (bare.startsWith(MARK)) bare = bare.slice(MARK.length);
     return ownTopics.has(bare) ? MARK + topic : topic;
   }
 
-  /** Nodes may come and go. A new member may be known before there is a connection to it. */
+  /** Throws unless the node is a peer or a member. A new member may be known before there is a connection to it. */
   function requireNode(node: string): void {
     const known = new Set([self, ...state.deref().nodes.keys(), ...nodesOf(membership.configuration)]);
     if (known.has(node)) return;
@@ -118,7 +123,7 @@ export function createQuestions(
     return given;
   }
 
-  /** The program here fails as one on another node does. */
+  /** Runs the local handler, and reports its failure in the same way as a remote handler's. */
   async function askHere(topic: string, body: Json): Promise<Json> {
     try {
       return await answerHere(topic, body, self);
@@ -151,9 +156,9 @@ export function createQuestions(
             body: body ?? null,
           };
           const reply = await rpc.ask(node, { type: "policy", ...message });
-          // Otherwise it has reported another configuration, and will answer in that one.
+          // Any other response means that the two nodes had different configurations, so the question is sent again.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
-          // A node that is behind may take a while to learn that one.
+          // A lagging node may need some time to learn the current configuration.
           if (attempt >= ATTEMPTS_AT_ONCE) await pause(inBackground(clock), context, timing.retryMs);
         }
       });
@@ -223,7 +228,7 @@ function quoted(topic: string): string {
   return `"${topic.startsWith(MARK) ? topic.slice(MARK.length) : topic}"`;
 }
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError if the body cannot be serialized as JSON */
 function textOf(body: Json): string {
   try {
     return JSON.stringify(body) ?? "";

@@ -17,7 +17,7 @@ export interface QuorumRetryOptions {
   readonly clock: Clock;
   readonly retryMs: number;
   readonly retryMsMax: number;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   readonly mayAnswer: MayAnswer;
   /** Whether a deadline ends an operation that is still running. */

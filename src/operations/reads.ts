@@ -1,4 +1,4 @@
-/** Reads of one key: from a near copy, from what this node knows alone, or from the replicas. */
+/** Single-key reads, which are served from a near copy, from the local store if the key has no other replica, or by the replicas. */
 import { NotSupportedError } from "../base/errors.ts";
 import { END, endIn } from "./exact-end.ts";
 import type { KeyCalls, KeyedParts } from "./key-calls.ts";
@@ -8,7 +8,7 @@ import type { OperationOptions } from "./operation-options.ts";
 import type { PendingOperation } from "../replication/operation.ts";
 import { endOf, type Hit, type Lookup } from "../base/results.ts";
 
-/** Hears for how long a value that was just found may be served. It is for callers who wait for something else before they answer. */
+/** Receives the remaining time of a value that was just found, for callers that wait for something else before they return it. */
 export type OnFound = (remainingMs: number) => void;
 
 export interface Reads extends Pick<KeyedOperations, "peek" | "get"> {
@@ -19,7 +19,7 @@ export interface Reads extends Pick<KeyedOperations, "peek" | "get"> {
 
 const RESERVED_CODE = RESERVED.charCodeAt(0);
 
-/** @param prefix stands before each key */
+/** @param prefix the namespace prefix of each key, or an empty string */
 export function createReads(
   { client, policy, policyName, resolved }: KeyedParts,
   { check, count, near }: KeyCalls,
@@ -27,7 +27,7 @@ export function createReads(
 ): Reads {
   const { timing } = resolved;
 
-  /** What this node knows alone, without near copies. */
+  /** Reads a key from the local store if it has no other replica. */
   function held<T>(full: string): Hit<T> | undefined {
     const hit = client.readAlone<T>(full);
     if (hit !== undefined) count("hits");
@@ -46,7 +46,7 @@ export function createReads(
 
   return {
     peek<T>(key: string): Hit<T> | undefined {
-      // What there is a copy of had a key that was checked; for the rest there is time to say what is wrong.
+      // A hit implies a valid key, so the full validation runs only after a miss.
       const isKey = typeof key === "string" && (prefix !== "" || key.charCodeAt(0) !== RESERVED_CODE);
       const full = prefix === "" ? key : prefix + key;
       const hit = isKey ? (near<T>(full) ?? held<T>(full)) : undefined;
@@ -69,7 +69,7 @@ export function createReads(
     },
 
     async get<T>(key: string, options?: OperationOptions): Promise<T | undefined> {
-      // Not by way of `lookup`, which would cost a promise more.
+      // This repeats the code of `lookup`, because calling it would allocate another promise.
       const { deadlineMs = timing.deadlineMs } = options ?? {};
       const full = check(key, options, deadlineMs);
       const copy = near<T>(full);
@@ -94,7 +94,7 @@ export function createReads(
         const entry = { value, version, remainingMs: remainingMs ?? Number.POSITIVE_INFINITY };
         return wantsEnd ? Object.assign(entry, { [END]: client.wallMsOf(endMs) }) : entry;
       }
-      // What a compare-and-set expects there.
+      // A null version is what `compareAndSet` expects for an absent key.
       return { value: undefined, version: null, remainingMs: 0 };
     },
 

@@ -17,18 +17,18 @@ export interface Snapshots {
 }
 
 export interface Exported {
-  /** How many values the file has. */
+  /** The number of values written to the file. */
   readonly values: number;
 }
 
 export interface Imported {
-  /** How many values were stored. */
+  /** The number of values that were stored. */
   readonly stored: number;
-  /** How many were left out because they have expired, or because this cluster has written or deleted their keys. */
+  /** The number of values that were skipped because they have expired, or because this cluster has written or deleted their keys. */
   readonly skipped: number;
-  /** How many could not be stored. The import is complete only if this is 0. */
+  /** The number of values that could not be stored. The import is complete only if this is 0. */
   readonly failed: number;
-  /** Why the first of them could not; null for none. */
+  /** The error for the first value that could not be stored, or null if all succeeded. */
   readonly error: CacheError | null;
 }
 
@@ -46,7 +46,7 @@ export function createSnapshots(
     files: hooks.files ?? COMPUTER_FILES,
     bytesPerPart: sizeOf(hooks, "snapshotBytesPerPart"),
   };
-  /** One after the other, since each has the same name for what is not ready yet. */
+  /** The latest export. Exports run one at a time, because they use the same temporary file name. */
   let exporting: Promise<unknown> = Promise.resolve();
 
   return {
@@ -70,7 +70,7 @@ export function createSnapshots(
         requirePath(file);
         requireImports(node);
       });
-      // The whole file is looked at before anything of it is believed.
+      // Validate the whole file before importing any of it.
       for await (const _ of readSnapshot(place, file)) await clock.giveWay?.();
       const target = {
         node,

@@ -1,18 +1,18 @@
 /**
- * Tags: names under which values can be deleted together. A value is kept with the generation that each of its tags had
- * before it was written, or before it began to be loaded; deleting a tag ends its generation (see `generations.ts`). Who reads
- * a value with tags then asks whether these generations are still the present ones.
+ * Tags let a program delete a group of values at once. A value is stored with the generation that each of its tags had before its
+ * write or load began. Deleting a tag ends its generation (see `generations.ts`), and a read of a tagged value checks that the
+ * stored generations are still current.
  *
- * So deleting a tag also deletes what somebody began to write before it was over, however long that takes. What such a write
- * has replaced is gone with it.
+ * So deleting a tag also deletes the values of writes that began before the deletion finished, however long they take. The values
+ * that those writes replaced are gone too.
  */
 import { formatVersion, type Version } from "../base/version.ts";
 import { encodeStored, type Tags } from "../storage/store/stored-value.ts";
 import { tagKeyOf } from "../base/key-names.ts";
 
 /**
- * The generation that the group has at some moment after the call, and before it resolves; null before the first end.
- * @param waitsForGone whether it waits for replicas that are known to be gone
+ * Reads the generation that a namespace or tag has at some moment during the call. Returns null if it was never deleted.
+ * @param waitsForGone whether to wait for replicas that are known to be down
  * @throws UnavailableError, StoppedError
  */
 export type GenerationNow = (
@@ -21,7 +21,7 @@ export type GenerationNow = (
   waitsForGone?: boolean,
 ) => Promise<Version | null>;
 
-/** The present generation of each tag. Throws as `now` does. */
+/** Reads the current generation of each tag. Throws as `now` does. */
 export async function generationsOf(
   now: GenerationNow,
   tags: readonly string[],
@@ -35,7 +35,7 @@ export async function generationsOf(
   return Object.fromEntries(await Promise.all(entries));
 }
 
-/** Whether one of them was deleted since the value was written. */
+/** Whether any of a value's tags has been deleted since the value was written. */
 export async function isDeleted(
   now: GenerationNow,
   tags: Tags,
@@ -45,13 +45,13 @@ export async function isDeleted(
   return !haveSameTags(tags, await generationsOf(now, Object.keys(tags), deadlineMs, waitsForGone));
 }
 
-/** Whether these are the same generations of the same tags, or neither could be found out. */
+/** Whether each tag in `one` has the same generation in `other`. Null (the tags could not be read) equals only null. */
 export function haveSameTags(one: Tags | null, other: Tags | null): boolean {
   if (one === null || other === null) return one === other;
   return Object.entries(one).every(([tag, generation]) => other[tag] === generation);
 }
 
-/** What is stored of a value with tags. The write itself fails with what finding that out has failed with. */
+/** Reads the tags' generations, and returns a function that encodes the value with them. If the read failed, the function throws. */
 export async function tagged(
   now: GenerationNow,
   json: string,

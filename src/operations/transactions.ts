@@ -1,6 +1,7 @@
 /**
- * Runs transactions for the Redis server: all that it starts in one turn share an effect and a deadline. Each key of a transaction
- * counts as a get, a set or an update in the statistics and the audit log. Its events are made only if somebody keeps or hears them.
+ * Runs transactions for the Redis server. Transactions that start together share one effect and deadline. In the statistics and
+ * the audit log, each key of a transaction counts as a get, a set or an update. Events are created only if something receives
+ * them.
  */
 import { requireKey, requireTtl } from "../base/arguments.ts";
 import { IndeterminateError, messageOf } from "../base/errors.ts";
@@ -30,21 +31,21 @@ import { createKeyCalls, type KeyedParts } from "./key-calls.ts";
 import type { Entry, EntryChange } from "./keyed-operations.ts";
 
 export interface Transaction {
-  /** Of its namespace, with the generation; empty for none. */
+  /** The key prefix of the transaction's namespace, including the generation. Empty without a namespace. */
   readonly prefix: string;
-  /** Each key once. */
+  /** The distinct keys of the transaction, and how it accesses each. */
   readonly uses: readonly Pick<Access, "key" | "kind">[];
-  /** See `PolicyTransaction`. */
+  /** Passed on to the policy as `PolicyTransaction.isSerial`. */
   readonly isSerial: boolean;
-  /** Its commands may as well run one by one, so it is declined where that is cheaper. */
+  /** True if the commands may also run one by one. The transaction is then declined if that is cheaper. */
   readonly isDivisible: boolean;
-  /** Otherwise its entries have none. */
+  /** Whether the transaction needs versions. If false, the entries passed to `run` have a null version. */
   readonly comparesVersions: boolean;
-  /** Gets the id of each operation that may write, before it does. */
+  /** Called in advance with the id of each operation that may write. */
   readonly onWriter: ((operation: string) => void) | null;
-  /** Gets what each key holds, and returns what is to be there instead. May be called several times. */
+  /** Receives the current entry of each key, and returns the new entries. It may be called several times. */
   run(entries: readonly (Entry | undefined)[]): readonly EntryChange<unknown>["next"][];
-  /** @param error null when the last run has taken effect; `DECLINED` if it cannot run as one step */
+  /** Reports the outcome. @param error null if the last `run` took effect, or `DECLINED` if the transaction cannot run atomically */
   end(error: unknown): void;
 }
 
@@ -60,12 +61,12 @@ interface Parts extends KeyedParts {
 }
 
 const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
-/** No transaction has more, since it is computed without a pause, and other commands wait meanwhile. */
+/** The maximum number of keys in a transaction. It is computed synchronously, and blocks other commands meanwhile. */
 const KEYS_MAX = 16_384;
-/** Any frame has room for an entry of so many characters. */
+/** A transaction entry of up to this many characters always fits into a frame, so its exact size is not computed. */
 const CHARACTERS_FREE = 65_536;
 
-/** Null if the policy has none. */
+/** Returns null if the policy does not support transactions, or if near copies are on. */
 export function createTransactions(
   node: OperationHost,
   keyed: KeyedParts,
@@ -73,7 +74,7 @@ export function createTransactions(
 ): Transactions | null {
   const { policy, client, resolved } = keyed;
   const { transactions: offered } = policy;
-  // Reads of near copies are in no order with other commands.
+  // Reads from near copies are not ordered with other commands, so they rule out transactions.
   if (offered === undefined || node.near !== null) return null;
   const parts: Parts = {
     ...keyed,
@@ -116,7 +117,7 @@ export function createTransactions(
           start(isReadOnly(transaction) ? "get" : "update", [transaction]);
         else (isReadOnly(transaction) ? reads : updates).push(transaction);
       }
-      // Apart, since a flush ends the operations that write.
+      // Reads and updates run as separate operations, because a flush aborts operations that write.
       start("get", reads);
       start("update", updates);
     },
@@ -127,7 +128,7 @@ function isReadOnly({ uses }: Transaction): boolean {
   return uses.every(({ kind }) => kind === "read");
 }
 
-/** A read is sent before it is computed, so the size of its keys is checked first. */
+/** Whether the keys alone exceed the limits. This is checked first, because a read-only transaction is sent before it is computed. */
 function hasTooManyKeys(parts: Parts, { prefix, uses }: Transaction): boolean {
   if (!isLarge(uses.length)) return false;
   return (
@@ -139,7 +140,10 @@ function hasTooManyKeys(parts: Parts, { prefix, uses }: Transaction): boolean {
   );
 }
 
-/** Keys and values count twice: they are sent and stored twice, in the time that the longest value has. @param rows one for each key */
+/**
+ * Whether the rows (one per key) fit into a frame. They count twice, because a transaction is sent and stored twice within the
+ * time allowed for the largest value.
+ */
 function fitsFrame({ resolved }: Parts, rows: readonly unknown[]): boolean {
   return (
     2 * Buffer.byteLength(JSON.stringify(rows)) + KEY_BYTES * rows.length <= resolved.limits.valueBytesMax
@@ -193,7 +197,7 @@ class TransactionRun implements PolicyTransaction {
 
   decide(operation: Operation): boolean {
     const { accesses, transaction } = this;
-    // Tags take questions of their own.
+    // Decline if a value has tags, because checking them needs separate reads.
     if (accesses.some(hasTags)) return false;
     const nexts = transaction.run(
       accesses.map(({ held, isLive }) => (isLive ? this.entryOf(held as CacheRecord) : undefined)),
@@ -207,7 +211,7 @@ class TransactionRun implements PolicyTransaction {
 
   end(error: unknown): void {
     this.isOver = true;
-    // Its commands are run again in another way, and counted then.
+    // A declined transaction is not counted here, because its commands are run again separately.
     if (error !== DECLINED) {
       const { clock, hooks, operations } = this.parts.node;
       const tookMs = clock.now().monoMs - this.operation.startedMonoMs;
@@ -273,7 +277,7 @@ class TransactionRun implements PolicyTransaction {
     const { accesses, transaction, parts } = this;
     let characters = 0;
     for (const { key, next } of accesses) {
-      // By itself, a long value travels as a patch.
+      // Outside a transaction, a long value can be sent as a patch, which is cheaper.
       if (transaction.isDivisible && next !== null && isLong(next.value)) return false;
       characters += KEY_BYTES / 4 + key.length + (next?.value?.length ?? 0);
     }
@@ -303,7 +307,10 @@ class TransactionRun implements PolicyTransaction {
       for (const event of this.eventsOf(access, place, error)) node.emit(event);
   }
 
-  /** Its start is written with its end, since the transaction might have been declined until then. */
+  /**
+   * Creates the audit events for one key. The start event is emitted only at the end, since the transaction may be declined until
+   * then.
+   */
   private eventsOf(
     { key, kind, number, held, isLive, next }: Access,
     place: number,

@@ -1,12 +1,12 @@
 /**
- * Changes of a value that depend on it: in one step, whoever else writes.
+ * Atomic read-modify-write operations: `update`, `updateEntry` and `increment`.
  *
- * The function of the caller may be called several times, by turns with what others write. What it throws it throws to the
- * caller, and changes nothing.
+ * The caller's function may run several times if other writes intervene. If it throws, the caller gets the error and nothing
+ * changes.
  *
- * Whether a tag of the value was deleted takes a question to others, which cannot be asked within that step. So an update that
- * meets tags changes nothing at first, asks, and begins again. If a tag is deleted after that, so is what the update wrote:
- * it keeps the tags as they were.
+ * Checking whether a value's tag was deleted needs a separate read, which cannot happen inside the atomic step. So an update that
+ * finds tags changes nothing, reads their generations, and starts again. If a tag is deleted after that, the updated value is
+ * deleted too, because it keeps the old generations.
  */
 import { requireAddend, requireChange, requireTtl } from "../base/arguments.ts";
 import { InvalidArgumentError, NotSupportedError } from "../base/errors.ts";
@@ -26,10 +26,10 @@ import { keyText } from "../base/key-names.ts";
 type End =
   | { readonly kind: "done"; readonly result: unknown; readonly isChanged: boolean }
   | { readonly kind: "threw"; readonly error: unknown }
-  /** It depends on whether one of these was deleted. */
+  /** The value has tags, whose generations must be read before the update can proceed. */
   | { readonly kind: "asks"; readonly text: string; readonly tags: Tags };
 
-/** In the time of records: when the operation began, and when the value ends that it found. */
+/** When the operation started and when the current value expires, both by the TTL clock. */
 interface Times {
   readonly startedMs: number;
   readonly endMs: number;
@@ -52,7 +52,7 @@ export function createUpdates(
     );
   }
 
-  /** @param change what it throws is thrown to the caller */
+  /** Runs an atomic update. @param change computes the new value; an error that it throws is passed to the caller */
   async function run(
     key: string,
     change: (
@@ -71,7 +71,7 @@ export function createUpdates(
       if (policy.update === undefined) refuse();
     });
     const time = new CallTime(parts, deadlineMs);
-    /** The last text with tags that was asked about. */
+    /** The last tagged value whose tags were checked, and whether one of them was deleted. */
     let asked: { readonly text: string; readonly isOver: boolean } | null = null;
     let startedMs = 0;
 
@@ -121,7 +121,7 @@ export function createUpdates(
     }
   }
 
-  /** @param ttlMs undefined for the time that is left */
+  /** Builds the update that stores `json`. @param ttlMs undefined keeps the value's remaining time */
   function replace(
     held: StoredValue,
     json: string | null,
@@ -208,7 +208,7 @@ export function createUpdates(
   };
 }
 
-/** A promise has no `next`, so it would pass for the wish to change nothing. */
+/** Rejects an async callback. Its promise has no `next`, so it would silently change nothing. */
 function requireAtOnce<Result>(change: EntryChange<Result>): EntryChange<Result> {
   if (!(change instanceof Promise)) return change;
   change.catch(() => {});
@@ -221,7 +221,7 @@ function add(key: string, value: unknown, by: number): number {
     throw new InvalidArgumentError("invalid-value", `${keyText(key)} is no number but ${describe(value)}`);
   }
   const sum = value + by;
-  // Beyond that, numbers leave some out, and what is added gets lost.
+  // Above the safe integer range, additions are rounded and increments can be lost.
   if (Math.abs(sum) <= Number.MAX_SAFE_INTEGER) return sum;
   throw new InvalidArgumentError(
     "invalid-value",

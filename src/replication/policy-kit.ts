@@ -1,4 +1,3 @@
-/** What a node gives to its policy and to its background work: time, messages, storage, placement, audit log and limits. */
 import type { Fence } from "./membership/fence.ts";
 import type { DurableLog } from "../storage/wal/durable-log.ts";
 import type { DurableState } from "../storage/wal/durable-state.ts";
@@ -32,10 +31,10 @@ import type { ReplyMessage } from "../base/messages.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 
-/** What a policy works with. */
+/** The services that a node provides to its policy and background work: time, messaging, storage, placement, audit log and limits. */
 export interface PolicyKit {
   readonly self: string;
-  /** The other nodes that the transport knew when this one started. `state` has the present ones. */
+  /** The peers that the transport knew when this node started. `state` has the current ones. */
   readonly peers: readonly string[];
   readonly incarnation: number;
   /**
@@ -50,31 +49,28 @@ export interface PolicyKit {
   /** True if records are on disk before they are confirmed. */
   readonly isDurable: boolean;
   readonly health: HealthThresholds;
-  /** Measures times to live. A policy that uses nothing else for this supports both modes. */
+  /** The clock for times to live. A policy that uses only this clock for expiry supports both TTL modes. */
   readonly ttl: TtlClock;
-  /** How wrong wall clocks may be: see the option of the same name. */
+  /** The maximum error of any wall clock, from the `clockSkewMs` option. */
   readonly clockSkewMs: number;
   readonly state: Atom<CacheState>;
   readonly store: Store;
-  /**
-   * Stores a record: at once in memory, or with a journal when it is on disk. Then it calls back, at most
-   * once.
-   */
+  /** Stores a record, and calls back at most once: immediately without a write-ahead log, and otherwise when it is on disk. */
   readonly keep: KeepRecord;
-  /** The same for a batch, with one write to the log. False if the store or the disk did not take all of it. */
+  /** Like `keep` for a batch, with a single log write. `isWhole` is false if the store or the disk rejected any record. */
   readonly keepAll: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
-  /** State transfer from a peer. */
+  /** Copies records from a peer (state transfer). */
   readonly copyFrom: CopyFrom;
   /** The policy's own state that survives a crash. */
   readonly durable: DurableState;
   /** The policy's own log that survives a crash. Unlike `durable`, it writes only what has changed. */
   readonly log: DurableLog;
-  /** One-way messages, requests outside of operations, and answers that come later. */
+  /** Sends one-way messages, requests outside of operations, and delayed responses. */
   readonly messages: PolicyMessages;
   readonly timers: PolicyTimers;
-  /** Calls back when this node will remember even after a crash that it made a promise up to this counter. */
+  /** Makes a Paxos promise up to the given counter durable, and then calls back. */
   readonly keepPromise: KeepPromise;
-  /** With a journal: for which records this node has voted, in earlier incarnations too. */
+  /** The records that this node has voted for, including before a restart. Null without a write-ahead log. */
   readonly votes: Pick<VoteLog, "has" | "add"> | null;
   readonly placement: Placement;
   /**
@@ -87,30 +83,24 @@ export interface PolicyKit {
   readonly rpc: Rpc;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  /**
-   * Starts a {@link QuorumCall}: asks several replicas and repeats lost requests. It ends with the operation
-   * at the latest.
-   */
+  /** Starts a {@link QuorumCall}, which sends a request to several replicas and retries lost ones until the operation ends. */
   readonly gather: (operation: Operation, options: QuorumCallOptions) => QuorumCall;
-  /** Sends a delayed answer to a peer or to this node itself. */
+  /** Sends a delayed response to a peer or to this node itself. */
   readonly reply: (to: string, reply: ReplyMessage) => void;
-  /**
-   * Asks a node, which may be this one, to store a record, and does not wait. Returns the number of the
-   * request.
-   */
+  /** Sends a record to a node (possibly this one) to store, without waiting for the response. Returns the request number. */
   readonly handOver: (to: string, record: CacheRecord) => number;
   readonly hints: Hints;
   readonly underWay: InFlight;
-  /** Only with eviction. Work in `underWay` must not wait for a node that the fence excludes, or stubs cannot be forgotten. */
+  /** Present only with eviction. Work in `underWay` must not wait for a fenced-off node, or eviction stubs could never be dropped. */
   readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift" | "hasWaitingBarrier"> | undefined;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
-  /** Counts a record that was refused because its timestamp was too far ahead. */
+  /** Counts a record that was rejected because its timestamp was too far in the future. */
   readonly countStampAhead: () => void;
   readonly hooks: SimulationHooks;
   /** Stops the node if it reaches a state that must never occur. */
   readonly failStop: FailStop;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /** Runs a function when the cache stops. */
   readonly onStop: (cleanUp: () => void | Promise<void>) => void;

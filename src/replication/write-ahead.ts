@@ -19,7 +19,7 @@ import type { KeepRecord, RecordLog, WriteEnd } from "../storage/wal/record-log.
 export interface WriteAhead {
   /** Returns the response to a request. If it returns null, it may call `reply` instead. */
   serve(from: string, request: RequestMessage, reply: (message: ReplyMessage) => void): ReplyMessage | null;
-  /** Keeps the records that are newer than the stored ones. Calls back with false if any could not be kept. */
+  /** Logs and stores the records that are newer than the stored ones. Calls back with false if that failed for any of them. */
   readonly keepAll: (records: readonly CacheRecord[], done: (areAllKept: boolean) => void) => void;
   /** Calls back when the store has the record or a newer version, or with the reason for a failure. */
   readonly keep: KeepRecord;
@@ -40,7 +40,7 @@ export interface WriteAheadOptions {
   readonly failStop: FailStop;
   /** False if the policy will reject the record, which then must not be logged. */
   readonly admits: (record: CacheRecord) => boolean;
-  /** Handles a request at once. */
+  /** Handles a request immediately, without waiting for the disk. */
   readonly answer: (from: string, request: RequestMessage) => ReplyMessage | null;
 }
 
@@ -67,7 +67,7 @@ const BEST_TO_WORST: readonly PersistResult[] = ["kept", "store-full", "full", "
 
 /** The records of one append to the log. */
 interface Batch {
-  /** Excludes records whose keys have moved to other replicas since the append began. */
+  /** The records to apply after the sync. Keys that have moved to other replicas since the append began are removed. */
   records: readonly CacheRecord[];
   readonly callbacks: ((result: PersistResult) => void)[];
 }
@@ -117,7 +117,7 @@ class PendingWrites {
     const records = batch.records.filter(({ key }) => membership.mayHold(key));
     // Apply the records synchronously, because the next rewrite of the log copies the store.
     const isStoreFull = result === "kept" && !store.applyAll(records);
-    // Remove them only afterwards, so that each record is always either pending or stored.
+    // Remove the pending entries only after applying them, so that each record is always either pending or stored.
     for (const { key } of appended)
       if (this.newestByKey.get(key)?.batch === batch) this.newestByKey.delete(key);
     if (result === "kept" && !isStoreFull && !this.checkStored(records)) return;

@@ -43,7 +43,7 @@ export function createBackups(
   let recentBatches = 0;
   let releaseTombstones: (() => void) | undefined;
 
-  /** Keeps the cluster from dropping tombstones during and between batches: see `import-entry.ts`. */
+  /** Keeps the cluster from dropping tombstones during and between batches. `import-entry.ts` explains why. */
   async function keepingTombstones<T>(batch: () => Promise<T>): Promise<T> {
     if (recentBatches++ === 0) releaseTombstones = node.underWay.begin(node.clock.now().monoMs);
     try {

@@ -31,7 +31,7 @@ export interface ValuePage {
 
 type VersionPage = {
   readonly epoch: number;
-  /** False while the node is catching up. */
+  /** False while the responding node is catching up. */
   readonly isCurrent: boolean;
   readonly versions: readonly (readonly [fullKey: string, version: string])[];
   readonly next: number | null;

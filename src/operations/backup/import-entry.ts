@@ -20,12 +20,12 @@ import { NO_GROUP, tagsNow } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 import type { PageSource } from "./cluster-values.ts";
 
-/** `overwrite` stores the value like a `set`, whatever the cluster knows of its key. */
+/** `keep-newer` skips keys that the cluster has written or deleted. `overwrite` always stores the value, like a `set`. */
 export type ImportMode = "keep-newer" | "overwrite";
 
 /**
- * `present`: the key has this value already. `superseded`: it was changed or deleted in this cluster. `undecidable`: the cluster has dropped
- * tombstones.
+ * `present`: the key already has this value. `superseded`: the key was changed or deleted in this cluster. `undecidable`: the
+ * cluster has dropped tombstones, so it cannot tell whether the key was deleted.
  */
 export type ImportOutcome = "stored" | "present" | "expired" | "superseded" | "undecidable";
 
@@ -41,7 +41,7 @@ interface Write {
 
 export const CONCURRENT_IMPORTS = 64;
 
-/** @throws NotSupportedError */
+/** @throws NotSupportedError if the policy cannot tell whether a key was written after the export */
 export function requireImports({ policy, policyName }: OperationHost): void {
   if (policy.fill !== undefined) return;
   throw new NotSupportedError(
@@ -49,7 +49,7 @@ export function requireImports({ policy, policyName }: OperationHost): void {
   );
 }
 
-/** @throws CacheError */
+/** @throws CacheError if the entry exceeds this cluster's limits, or cannot be read or written */
 export async function importEntry(
   target: ImportTarget,
   entry: SnapshotEntry,

@@ -1,4 +1,4 @@
-/** What a node answers when any node lists or counts keys. Questions without `isIndexed` are those of earlier releases. */
+/** A node's responses to requests that list or count keys. Requests without `isIndexed` come from earlier releases. */
 import { hashText } from "../../base/hash.ts";
 import type { Json } from "../../base/messages.ts";
 import type { Version } from "../../base/version.ts";
@@ -15,33 +15,33 @@ export const COUNT_MAX = 10_000;
 
 export type Question = Readonly<Record<string, Json>>;
 
-/** Earlier releases leave out what is optional. */
+/** The fields that all listing responses share. Earlier releases omit the optional ones. */
 export interface ListingReply {
   readonly epoch?: number;
-  /** What the full keys begin with. */
+  /** The namespace prefix of the listed keys. */
   readonly prefix?: string;
-  /** The node has not caught up, so it says nothing about a key by lacking it. */
+  /** True if the node has not caught up, so a key that it lacks may still exist. */
   readonly isBehind?: boolean;
 }
 
 export interface PageAnswer extends ListingReply, KeyPage {}
 
 export interface VersionsAnswer extends ListingReply {
-  /** For each key that was asked for; null where nothing is held. */
+  /** The stored version of each requested key, or null if the node has no record of it. */
   readonly versions?: readonly (readonly [version: Version, isLive: boolean] | null)[];
 }
 
 export interface CountAnswer extends ListingReply {
-  /** Left out where only a listing can tell. */
+  /** The key counts per replica set. Omitted if the keys can only be counted by listing them. */
   readonly groups?: readonly KeyGroup[];
-  /** The node is counting anew, and is to be asked again. */
+  /** True if the node is rebuilding its counts, and the request should be repeated. */
   readonly isCounting?: boolean;
 }
 
 export function answerListings(node: OperationHost, generations: Generations, deadlineMs: number): void {
   const { self, state, questions, membership, evictions } = node;
 
-  /** Keys move when members change, so it answers what it finds while they stay the same. */
+  /** Keys move when the membership changes, so this repeats `find` until it completes within one epoch. */
   async function inOneEpoch<Found>(
     question: Question,
     find: (held: HeldKeys, question: Question) => Promise<Found>,
@@ -70,7 +70,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
     };
   }
 
-  /** For earlier releases: the keys here, by the replicas that have to count them before this node does. O(records). */
+  /** Counts the local keys for a request from an earlier release, grouped by the replicas that precede this node. O(records). */
   async function countByReplicas(held: HeldKeys, question: Question) {
     const nodes = namesIn(question["nodes"]);
     const counts = new Map<string, readonly [before: readonly string[], count: number]>();
@@ -98,7 +98,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
   });
 }
 
-/** The asking node has checked the question, so anything else is taken for the first page. */
+/** Returns one page of keys. The requester has validated the cursor and count, so invalid ones just get defaults. */
 async function pageOf(held: HeldKeys, question: Question): Promise<KeyPage> {
   const from = isCount(question["from"]) ? question["from"] : 0;
   const count = isCount(question["count"]) ? question["count"] : COUNT_MAX;

@@ -1,8 +1,8 @@
 /**
- * Counts the keys of the cluster from the counts of its nodes, which costs the same at any size.
+ * Counts the cluster's keys from its nodes' counters, in constant time.
  *
- * Replicas that agree on count and digest hold the same keys. If they do not agree, either writes are under way, and a count between theirs
- * is as good as any; or one has missed something, and the keys must be listed.
+ * Replicas with the same count and digest hold the same keys. If they differ, either writes are in progress, and any count
+ * between theirs is acceptable, or a replica has missed writes, and the keys must be listed.
  */
 import { ms } from "@phyxius/clock";
 import type { KeyGroup } from "../../replication/key-counts.ts";
@@ -12,7 +12,7 @@ import { COUNT, type CountAnswer } from "./answers.ts";
 import { listPage } from "./pages.ts";
 import type { Survey } from "./survey.ts";
 
-/** To list so many takes one page. Writes under way do not make replicas differ by more. */
+/** This many keys fit into one page of a listing. Writes in progress do not make replicas differ by more than that. */
 const FEW = 2048;
 const PAUSE_MS = ms(20);
 
@@ -55,7 +55,7 @@ async function countByListing(node: OperationHost, survey: Survey, onProgress: (
   return count;
 }
 
-/** For each set of replicas, what each of them has counted, ascending. Null if a node cannot tell. */
+/** For each replica set, returns the count of each replica in ascending order. Returns null if a node has no exact count. */
 function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null {
   const byReplicas = new Map<string, Map<string, KeyGroup>>();
   for (const [name, { groups }] of answers) {
@@ -78,7 +78,7 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
   return views.some((view) => view.length === 0) ? null : views;
 }
 
-/** While members change, a key has more replicas. One newcomer cannot outvote those who hold it, but two could. */
+/** How many replicas must agree on a count. During a membership change, two new replicas could outvote those that hold the keys. */
 function quorumOf(view: readonly KeyGroup[], replication: number): number {
   const replicas = medianOf(view)[0].length;
   return replicas > replication + 1 ? replicas : majorityOf(Math.max(replication, view.length));

@@ -8,7 +8,7 @@ import type { Survey } from "./survey.ts";
 
 const READS_AT_ONCE = 64;
 
-/** Reads the keys, since a miss is final. Returns those that may still exist: they were found, or not read within the time limit. */
+/** Reads the keys through the policy, which makes a miss permanent. Returns the keys that were found or could not be read in time. */
 export async function possiblyPresent(
   { operations, policy }: OperationHost,
   survey: Survey,

@@ -1,4 +1,4 @@
-/** The keys of one namespace that a get would find at this node. */
+/** Lists and counts the keys of one namespace that a `get` would find on this node. */
 import { hashText } from "../../base/hash.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import { generationKeyOf, prefixOf } from "../../base/key-names.ts";
@@ -11,21 +11,21 @@ import { entryOf, type Lookup } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 
 export interface KeyPage {
-  /** Each once. A page may be empty without being the last one. */
+  /** The distinct keys of this page. A page may be empty without being the last one. */
   readonly keys: readonly string[];
-  /** Where the next page begins; null after the last one. */
+  /** The cursor of the next page, or null after the last page. */
   readonly next: number | null;
 }
 
 export type HashedKey = readonly [hash: number, key: string];
 
-/** How many records are looked at together: each may take a question for the generation of a tag. */
+/** How many records are checked concurrently. Each may need a lookup of its tags' generations. */
 const TOGETHER = 64;
-/** Whoever counts must hear something within its deadline. */
+/** The time limit for subtracting expired keys from a count, so that the requester gets a response within its deadline. */
 const SUBTRACT_MS_MAX = 200;
 
 export class HeldKeys {
-  /** What the keys of the present generation begin with. */
+  /** The key prefix of the namespace's current generation. */
   readonly prefix: string;
   private readonly node: OperationHost;
   private readonly generationOf: Lookup;
@@ -42,7 +42,7 @@ export class HeldKeys {
     return new HeldKeys(node, generationOf, prefix);
   }
 
-  /** Of each record, whether a get would find its value. */
+  /** Returns, for each record, whether a `get` would find its value. */
   async areLive(records: readonly (CacheRecord | undefined)[]): Promise<boolean[]> {
     const { ttl, clock } = this.node;
     const nowMs = ttl.nowMs();
@@ -61,18 +61,18 @@ export class HeldKeys {
     return areLive;
   }
 
-  /** In the order of the hashes of their full keys. It ends early among many keys of other namespaces. */
+  /** Returns a page of keys, ordered by the hash of the full key. The page ends early if it scans many keys of other namespaces. */
   async page(from: number, count: number): Promise<KeyPage> {
     const { counts, state, hooks } = this.node;
     const recordsMax = sizeOf(hooks, "recordsPerStep");
     const isEmpty = state.deref().records.size > recordsMax && counts.of(this.prefix)?.groups.size === 0;
     if (isEmpty) return { keys: [], next: null };
-    // One more tells whether the page is the last one.
+    // Find one extra key, which shows whether this page is the last.
     const { found, next } = await this.find(from, count + 1, count + recordsMax);
     return this.cut(found, count, next);
   }
 
-  /** The same for the keys whose values were evicted. */
+  /** Like `page`, for the keys whose values were evicted. */
   evictedPage(from: number, count: number): KeyPage {
     const { state, store, steps } = this.node;
     const withoutValues = { from, valueEndMs: -Infinity, tombstoneEndMs: Infinity };
@@ -83,18 +83,18 @@ export class HeldKeys {
     return this.cut(found, count, next);
   }
 
-  /** O(records). */
+  /** Returns all live keys of the namespace, in O(records). */
   async all(): Promise<HashedKey[]> {
     return (await this.find(0, Infinity, Infinity)).found;
   }
 
-  /** A page of the first of these keys, which ascend. @param next where it goes on after all of them */
+  /** Makes a page from the first keys of `found`, which is sorted by hash. @param next the cursor that follows all of `found` */
   cut(found: readonly HashedKey[], count: number, next: number | null): KeyPage {
     const bytesMax = sizeOf(this.node.hooks, "bytesPerKeyPage");
     const keys: string[] = [];
     let bytes = 0;
     for (const [hash, key] of found) {
-      // Keys of the same hash are never apart.
+      // The cursor is a hash, so keys with the same hash must stay on one page.
       if ((keys.length >= count || bytes >= bytesMax) && hash !== found[keys.length - 1]?.[0])
         return { keys, next: hash };
       keys.push(key);
@@ -103,7 +103,7 @@ export class HeldKeys {
     return { keys, next };
   }
 
-  /** Null while a large store is counted anew, or frees a mass of expired values. */
+  /** Counts the keys. Returns null while a large store rebuilds its counts, or has many expired values to free. */
   async tally(): Promise<KeyTally | null> {
     const { counts, state, hooks, membership } = this.node;
     const records = recordsOf(state);
@@ -117,7 +117,7 @@ export class HeldKeys {
     return tally;
   }
 
-  /** These are mostly few, since the store frees them within seconds. False if they are too many. */
+  /** Subtracts expired values from the tally. The store frees them within seconds, so they are usually few. Returns false if not. */
   private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<boolean> {
     const { ttl, clock, membership, store, steps } = this.node;
     if (store.freeExpired(steps.recordsMax)) return false;
@@ -159,7 +159,7 @@ export class HeldKeys {
   }
 }
 
-/** As a message has it, without the quotes: a control character takes six bytes. */
+/** The size of a key in a JSON message, without the quotes. A control character takes six bytes. */
 export function jsonBytesOf(key: string): number {
   return Buffer.byteLength(JSON.stringify(key)) - 2;
 }

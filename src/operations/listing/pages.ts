@@ -1,4 +1,4 @@
-/** Makes one page of the cluster's keys from the pages of its nodes. */
+/** Merges the key pages of all nodes into one page for the cluster. */
 import { hashText } from "../../base/hash.ts";
 import { SIZES } from "../../base/sizes.ts";
 import { compareVersions } from "../../base/version.ts";
@@ -8,14 +8,14 @@ import { possiblyPresent } from "./evicted-keys.ts";
 import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
 import type { Survey } from "./survey.ts";
 
-/** Added to a cursor that goes by the order of earlier releases, since one of them was asked for the first page. */
+/** Added to a cursor to mark a listing that uses the key order of earlier releases, because such a node is in the cluster. */
 const EARLIER_ORDER = 4_294_967_296;
-/** What the answer about one key may take. */
+/** The maximum size of one key's version in a response. */
 const VERSION_BYTES = 256;
 /** Each evicted key costs a write, so a page covers only this many from each node. */
 const EVICTED_MAX = 500;
 
-/** @param checksEvicted see `evicted-keys.ts` */
+/** @param checksEvicted whether to read keys that an unresponsive replica may still hold: see `evicted-keys.ts` */
 export async function listPage(
   node: OperationHost,
   survey: Survey,
@@ -45,7 +45,7 @@ export async function listPage(
           ).values(),
         ]
       : [];
-  // Beyond that, some nodes have not listed their keys yet.
+  // The merged page ends at the lowest cursor, because some node has not listed its keys beyond that.
   const end = Math.min(...[...pages, ...evictedPages].map(({ next }) => next ?? Infinity));
   const holders = new Map<string, number>();
   for (const { keys, next, prefix = "", isBehind = false } of pages) {
@@ -72,12 +72,15 @@ export async function listPage(
   return { keys: [...holders.keys()], next: end === Infinity ? null : end + offset };
 }
 
-/** A replica that lacks a key has missed its write, or the others have missed its deletion. The newest version decides. */
+/**
+ * Returns the keys whose newest version is a deletion. A replica that lacks a key has either missed its write or seen its
+ * deletion.
+ */
 async function deletedAmong(survey: Survey, keys: readonly string[]): Promise<string[]> {
   const answers = [...(await survey.ask<VersionsAnswer>(LIST, { keys })).values()];
   return keys.filter((_, place) => {
     const held = answers.map(({ versions }) => versions?.[place] ?? null).filter((each) => each !== null);
-    // Of the same version, one may be what an eviction has left.
+    // Among records of the same version, prefer the live one, because the other may be an eviction stub.
     const [newest] = held.sort(
       (one, other) => compareVersions(other[0], one[0]) || Number(other[1]) - Number(one[1]),
     );

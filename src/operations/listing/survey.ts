@@ -1,4 +1,4 @@
-/** Asks the members the questions of one call of `listKeys` or `countKeys`. A node that was silent once is not waited for again. */
+/** Sends the requests of one `listKeys` or `countKeys` call to all members. A node that has timed out once is not awaited again. */
 import { nodesOf } from "../../base/configuration.ts";
 import { UnavailableError } from "../../base/errors.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -9,7 +9,7 @@ import type { TimerHandle } from "@phyxius/clock";
 import { after } from "../../base/timers.ts";
 import { requireDeadline } from "../../base/arguments.ts";
 
-/** A node that can be spared is awaited for this share of the time. The rest is for further questions to the others. */
+/** The share of the deadline to wait for a node whose response is not essential. The rest is kept for follow-up requests. */
 const PATIENCE = 0.75;
 
 export class Survey {
@@ -27,7 +27,7 @@ export class Survey {
     this.renew();
   }
 
-  /** The whole time limit begins again. */
+  /** Restarts the time limit from now. */
   renew(): void {
     this.untilMs = this.node.clock.now().monoMs + this.limitMs;
   }
@@ -40,21 +40,21 @@ export class Survey {
     return this.silent.size > 0;
   }
 
-  /** Does not ask those who are suspected to be gone, if the others know every key. */
+  /** Skips the members that are suspected to be down, if the remaining members hold every key. */
   skipSuspects(): void {
     const { membership } = this.node;
     const all = this.members();
     const suspects = all.filter((name) => this.isSuspected(name));
-    // All replicas of a key may be among them. And who suspects most members may be cut off itself.
+    // The suspects may include all replicas of a key. Also, a node that suspects most members may be partitioned itself.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
     for (const name of suspects) this.silent.add(name);
   }
 
   /**
-   * The answers by node. Asks again until all are from the epoch whose members were asked.
+   * Returns the response of each member. Repeats the request until all responses are from the epoch in which it was sent.
    *
-   * @throws UnavailableError when those who answer may not know all, or the members change all the time
+   * @throws UnavailableError if the responding members may lack some keys, or the membership keeps changing
    */
   async ask<Kind extends ListingReply>(
     topic: string,
@@ -105,13 +105,13 @@ export class Survey {
     }).finally(() => timer?.cancel());
     if (problem !== null && !isEnough()) throw problem;
     for (const name of nodes) if (!answers.has(name)) this.silent.add(name);
-    // Late answers must not change it.
+    // Return a copy, so that late responses cannot change the result.
     return new Map(answers);
   }
 
   /**
-   * Where less than a majority acknowledges a write, a silent node may be the only one that holds a key. Once it is
-   * suspected, reads do without it, and so do listings.
+   * Whether the listing can do without these nodes. If fewer than a majority acknowledge a write, an unresponsive node may hold
+   * the only copy of a key. Once it is suspected, reads proceed without it, and so do listings.
    */
   private maySpare(silent: readonly string[]): boolean {
     const { membership, acknowledgedBy } = this.node;

@@ -1,18 +1,21 @@
 import type { Clock, TimerHandle } from "@phyxius/clock";
 import { after } from "../../base/timers.ts";
 
-/** A lock in the hands of its holder, who may assume that nobody else has it as long as `isHeld`. */
+/** An acquired lock. Its holder may assume exclusive ownership as long as `isHeld` returns true. */
 export interface Lock {
   readonly key: string;
   /**
-   * Higher than that of every holder before. Whatever is done under the lock should go with it, to somebody who refuses a
-   * lower one than the highest that he has seen: a process that stands still does not know that it has lost the lock.
+   * The fencing token, which is higher than that of every earlier holder. Send it with each action under the lock, to a service
+   * that rejects tokens below the highest it has seen, because a paused process does not know that it has lost the lock.
    */
   readonly token: number;
-  /** Raised when the lock is lost, a tenth of its time before anybody else can have it, and when it is released. */
+  /** Aborts when the lock is released or lost. A loss is signalled a tenth of the TTL before anyone else can acquire the lock. */
   readonly signal: AbortSignal;
   isHeld(): boolean;
-  /** Resolves when others may have it. Harmless when it is lost; throws as `delete` does, and may then be called again. */
+  /**
+   * Resolves when others can acquire the lock. It does nothing if the lock was lost. It throws as `delete` does, and can be
+   * retried.
+   */
   release(): Promise<void>;
 }
 
@@ -20,21 +23,21 @@ export interface HeldLockOptions {
   readonly clock: Clock;
   readonly key: string;
   readonly token: number;
-  /** For how long it is held after each renewal, by the clock of the holder, in milliseconds. */
+  /** How long the lock stays held after each renewal, in milliseconds of the holder's clock. */
   readonly heldMs: number;
-  /** The monotonic time before the question by which it was acquired. */
+  /** The monotonic time just before the request that acquired the lock. */
   readonly sinceMs: number;
-  /** False when somebody else has it. Rejects when nobody knows. */
+  /** Renews the lock. Resolves with false if another holder has it, and rejects if the outcome is unknown. */
   readonly renew: (deadlineMs: number) => Promise<boolean>;
   readonly release: () => Promise<void>;
 }
 
-/** So much of the time is left to those who work under a lock, to stop. */
+/** The holder gives up the lock this share of its lease early, so that work under the lock has time to stop. */
 const SPARE = 1 / 10;
-/** And after so much of it the lock is renewed, or renewing it is tried again. */
+/** The shares of the lease after which the lock is renewed, and after which a failed renewal is retried. */
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
-/** The time counts from the question. However long the answer took, it is renewed when so much is over. */
+/** The lease counts from the request. Even after a slow response, renewal starts once this share of the lease has passed. */
 const RENEW_BY = 1 / 2;
 
 export class HeldLock implements Lock {
@@ -46,7 +49,7 @@ export class HeldLock implements Lock {
   private untilMs = 0;
   private renewal: TimerHandle | null = null;
   private end: TimerHandle | null = null;
-  /** It was given up before it was lost, and others may not know yet. */
+  /** True from the first `release` of a held lock until the cluster has acknowledged the release. */
   private isToBeReleased = false;
 
   constructor(options: HeldLockOptions) {
@@ -59,7 +62,7 @@ export class HeldLock implements Lock {
   }
 
   isHeld(): boolean {
-    // Once it has said no, it never says yes again, even if a renewal comes late.
+    // Once the lease has run out, the lock stays lost, even if a renewal succeeds late.
     if (this.leftMs() <= 0) this.lose();
     return !this.signal.aborted;
   }
@@ -72,7 +75,7 @@ export class HeldLock implements Lock {
     this.isToBeReleased = false;
   }
 
-  /** Nobody renews it any more. */
+  /** Stops renewing the lock, and aborts its signal. */
   lose(): void {
     this.renewal?.cancel();
     this.end?.cancel();
@@ -83,14 +86,14 @@ export class HeldLock implements Lock {
     return this.untilMs - this.options.clock.now().monoMs;
   }
 
-  /** @param askedMs the monotonic time before the question by which it was acquired or renewed */
+  /** @param askedMs the monotonic time just before the request that acquired or renewed the lock */
   private keepFrom(askedMs: number): void {
     const { clock, heldMs } = this.options;
     this.untilMs = askedMs + heldMs * (1 - SPARE);
     this.keep(Math.min(heldMs * RENEW_AFTER, askedMs + heldMs * RENEW_BY - clock.now().monoMs));
   }
 
-  /** Watches for the end, and renews the lock before it. */
+  /** Sets the timers for the end of the lease and for the next renewal. */
   private keep(renewInMs: number): void {
     this.renewal?.cancel();
     this.end?.cancel();
@@ -108,7 +111,7 @@ export class HeldLock implements Lock {
     try {
       isOurs = await renew(leftMs);
     } catch {
-      // Perhaps next time. The lock is lost when there is none.
+      // The renewal is retried below. The lock is lost if no retry succeeds before the lease ends.
     }
     if (!this.isHeld()) return;
     if (isOurs === null) this.keep(heldMs * RETRY_AFTER);

@@ -1,13 +1,14 @@
 /**
- * Locks that are held by one at a time while a majority of their key's owners can talk, whatever clocks show and whoever stands
- * still.
+ * Distributed locks. A lock has one holder at a time, despite clock skew and process pauses, and is available while a majority of
+ * its key's replicas can communicate.
  *
- * Who holds a lock renews it. Who wants it, and finds it held, may take it when it has seen the same renewal for as long as the lock
- * is held after one, by its own monotonic clock. The holder counts from before he asked for the renewal, so he has given up by then.
- * No wall clock takes part, as long as none is wrong by an hour (C. Gray, D. Cheriton, "Leases", SOSP 1989, with the waiting on the other side).
+ * The holder renews the lock periodically. A contender may take it once it has seen the same renewal for a whole TTL on its own
+ * monotonic clock. The holder measures the TTL from before it requested the renewal, so it has given up by then. Wall clocks do
+ * not matter unless one is wrong by an hour. This follows C. Gray and D. Cheriton, "Leases", SOSP 1989, except that the contender
+ * waits.
  *
- * The token is the counter of the change by which the lock was taken. The owners of a key never accept a lower one, not even when
- * they have forgotten the lock, so tokens only grow.
+ * The fencing token is the version counter of the write that took the lock. Replicas never accept a lower counter for a key, even
+ * after they have dropped its record, so tokens only grow.
  */
 import { inBackground } from "@phyxius/clock";
 import { EffectInterruptedError } from "@phyxius/effect";
@@ -26,15 +27,15 @@ import type { OperationHost, OperationSettings } from "../host.ts";
 import { resultOf } from "../key-calls.ts";
 
 export interface LockOptions {
-  /** For how long nobody else gets it when its holder is gone: 10 s by default. While he is there it is renewed. */
+  /** How long the lock stays taken after its holder has died. A live holder renews it automatically. Default: 10 s. */
   readonly ttlMs?: number | undefined;
-  /** For how long to wait while somebody else has it; not at all by default. */
+  /** How long to wait while another holder has the lock. Default: 0. */
   readonly waitMs?: number | undefined;
-  /** How long each question may take, in whole milliseconds; `timing.deadlineMs` by default. */
+  /** How long each request to the replicas may take, in whole milliseconds. Default: `timing.deadlineMs`. */
   readonly deadlineMs?: number | undefined;
 }
 
-/** Resolves with undefined when somebody else has the lock. */
+/** Acquires a lock. Resolves with undefined if another holder has it. */
 export type TakeLock = (key: string, options?: LockOptions) => Promise<Lock | undefined>;
 
 const OPTIONS = Object.keys({ ttlMs: true, waitMs: true, deadlineMs: true } satisfies Record<
@@ -42,9 +43,9 @@ const OPTIONS = Object.keys({ ttlMs: true, waitMs: true, deadlineMs: true } sati
   true
 >);
 export const LOCK_TTL_MS = 10_000;
-/** What nobody renews any more is forgotten after so long, and counts until then. */
+/** The minimum TTL of a lock's record. The record of an abandoned lock expires after this long. */
 const KEPT_MS = 3_600_000;
-/** How long those who wait for a lock leave it alone, at first and at most. */
+/** The first and the longest backoff between attempts to acquire a lock. */
 const PAUSE = { firstMs: 10, maxMs: 250 };
 
 export function createLocks(
@@ -74,7 +75,7 @@ export function createLocks(
     );
   }
 
-  /** Changes the lock in one step. */
+  /** Updates the lock's record atomically. */
   function change<Result>(
     key: string,
     deadlineMs: number,
@@ -95,7 +96,7 @@ export function createLocks(
 
   async function take(key: string, ttlMs: number, deadlineMs: number): Promise<HeldLock | null> {
     const sinceMs = clock.now().monoMs;
-    // However short values may live: with less, it would matter what wall clocks show.
+    // Ignore `limits.ttlMsMax` here: with a short record TTL, mutual exclusion would depend on wall clocks.
     const keptMs = Math.max(KEPT_MS, 2 * ttlMs);
     const put = (token: number, renewal: number) => {
       return { value: writeLock({ token, ttlMs, renewals: renewal }), ttlMs: keptMs, keepsEnd: false };
@@ -104,18 +105,18 @@ export function createLocks(
       text === null || seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
     );
     if (token === null) return null;
-    // Nobody would renew it, or notify its holder that it is lost.
+    // The node has stopped, so it could neither renew the lock nor tell the holder that it is lost.
     if (hasEnded) throw new StoppedError();
     let renewals = 0;
     const lock = new HeldLock({
-      // A process that has nothing else to do may end, and leave the lock to others.
+      // The renewal timers must not keep an otherwise idle process alive.
       clock: inBackground(clock),
       key,
       token,
       heldMs: ttlMs * slowestRate(clockDriftPpm),
       sinceMs,
       renew(leftMs) {
-        // Also those that failed count. Others may have seen their text, and would count the time of the same text from then.
+        // Failed renewals use up a number too. Contenders may have seen their record, and would time an identical one from then.
         const renewal = ++renewals;
         return change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
           text !== null && readLock(text).token === token
@@ -153,7 +154,7 @@ export function createLocks(
       requireKey(key, limits);
       requireOptions("", options, OPTIONS);
       requireTtl(ttlMs, limits);
-      // Without an end, nobody could ever have what its holder has left behind.
+      // A lock needs a finite TTL, or it could never be taken over from a dead holder.
       requireSpan("the ttlMs of a lock", ttlMs, limits);
       requireSpan("waitMs", waitMs, limits);
       requireDeadline(deadlineMs);

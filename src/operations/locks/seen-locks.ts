@@ -2,9 +2,9 @@ import type { Clock } from "@phyxius/clock";
 import { SIZES } from "../../base/sizes.ts";
 import { readLock } from "../../base/lock-record.ts";
 
-/** Since when this node has seen the locks of others as they are. */
+/** Tracks how long this node has seen each lock of another holder without a renewal. */
 export interface SeenLocks {
-  /** Whether nobody can have the lock any more who held it by this text. */
+  /** Whether this node has seen the same lock record (`text`) for a whole TTL, so that its holder must have given it up. */
   isOver(key: string, text: string): boolean;
 }
 
@@ -12,16 +12,15 @@ interface Seen {
   readonly text: string;
   readonly ttlMs: number;
   readonly sinceMs: number;
-  /** When somebody last asked for it. */
+  /** When a local caller last tried to acquire the lock, by the monotonic clock. */
   askedMs: number;
 }
 
-/** @param locksMax how many it follows at a time. Others have their turn when one of these is taken, or not asked for any more */
+/** @param locksMax how many locks are tracked at a time. Further locks wait until a tracked one is no longer requested */
 export function createSeenLocks(clock: Clock, locksMax: number = SIZES.locksSeen): SeenLocks {
-  /** With the monotonic time. */
   const seen = new Map<string, Seen>();
 
-  /** Forgets the first that nobody has asked for as long as it lasts. False if there is none. */
+  /** Stops tracking the first lock that no caller has requested for a whole TTL. Returns false if there is none. */
   function makeWay(monoMs: number): boolean {
     for (const [key, { askedMs, ttlMs }] of seen) if (monoMs >= askedMs + ttlMs) return seen.delete(key);
     return false;

@@ -1,6 +1,6 @@
 /**
- * The hashes and sets of the Redis server, as values and as JSON: see `src/server/collection.ts`. Parsing and writing the JSON of a large
- * one would take far longer than a command on one field. So their entries stay as they are in it, until somebody reads `packed`.
+ * The JSON encoding of the Redis server's hashes and sets (see `src/server/collection.ts`). Parsing and serializing a large
+ * collection would take far longer than a command on one field, so its entries stay JSON-escaped until `packed` is read.
  */
 export type CollectionType = "hash" | "set";
 
@@ -11,7 +11,7 @@ export interface Collection {
   readonly [COLLECTION]: CollectionType;
   readonly size: number;
   readonly packed: string;
-  /** The JSON of all this. Not enumerable, and missing in a copy. */
+  /** The JSON encoding of the whole collection. It is not enumerable, so a copy of the object lacks it. */
   readonly json?: string;
 }
 
@@ -26,25 +26,25 @@ const PACKED: PropertyDescriptor = {
   },
 };
 
-/** @param parts of `packed`, with the escapes of JSON */
+/** @param parts the pieces of `packed`, already JSON-escaped */
 export function collectionOf(type: CollectionType, size: number, parts: readonly string[]): Collection {
   return withJson(type, size, [`${START}"${type}","size":${size},"packed":"`, ...parts, END].join(""));
 }
 
-/** Null for the JSON of another value. */
+/** Wraps the JSON of a collection without parsing its entries. Returns null if the JSON is not a collection. */
 export function collectionIn(json: string): Collection | null {
   const head =
     json.startsWith(START) && json.endsWith(END) ? HEAD.exec(json.slice(0, HEAD_LENGTH_MAX)) : null;
   return head && withJson(head[1] as CollectionType, Number(head[2]), json);
 }
 
-/** Undefined for another value, and for a copy. */
+/** Returns a collection's cached JSON, or undefined if the value is a copy or not a collection. */
 export function jsonOfCollection(value: unknown): string | undefined {
   const isCollection = typeof value === "object" && value !== null && COLLECTION in value;
   return isCollection && !Object.keys(value).includes("json") ? (value as Collection).json : undefined;
 }
 
-/** `packed`, with the escapes of JSON. O(1), except for a copy. */
+/** Returns `packed` in its JSON-escaped form. This takes O(1), unless the collection is a copy without cached JSON. */
 export function escapedIn(collection: Collection): string {
   const json = jsonOfCollection(collection);
   return json?.slice(json.indexOf("|"), -END.length) ?? JSON.stringify(collection.packed).slice(1, -1);

@@ -1,14 +1,13 @@
 /**
- * What a full replica does with a new key. `refuse`: it says so, and the write fails. `lru`: it gives up a value
- * whose time is over, or else the one that was used longest ago.
+ * How a full replica handles a new key. With `refuse`, the write fails. With `lru`, the replica evicts an expired value, or else
+ * the least recently used one.
  *
- * Giving up a value must not uncover an older one that another replica has kept. So what is left of it is a stub: a
- * record of the same version without a value, which to everybody else is a tombstone. It stays as long as a tombstone
- * would, until the grace after its end, is counted apart, and goes through journal, repair and catch-up as any record
- * does. A reader that meets the value and a stub of it takes the value.
+ * Evicting a value must not expose an older one on another replica. So eviction leaves a stub: a record with the same version and
+ * no value, which other nodes treat as a tombstone. A stub stays until the grace period after its expiry, has a separate limit,
+ * and is logged, repaired and copied like any record. A read that finds both a value and its stub returns the value.
  *
- * A stub is not final, since a peer may still have the value. So a linearizable policy replaces it by a tombstone of a higher version
- * before it reports a miss, and a stub is forgotten only when every replica has durably evicted the value.
+ * A stub is not final, since a peer may still have the value. So a linearizable policy replaces it by a tombstone of a higher
+ * version before it reports a miss, and a stub is dropped only when every replica has durably evicted the value.
  */
 import { hashText } from "../../base/hash.ts";
 import { LOG_KEY } from "../../base/key-names.ts";
@@ -18,12 +17,12 @@ import { SlotOrder } from "./slot-order.ts";
 
 export type Eviction = "refuse" | "lru";
 
-/** Knows which value goes next. It keeps no keys: the latest records, which each method is given, have the slot of each. */
+/** Chooses the next value to evict. It stores no keys: the `RecordMap` that each method receives holds each key's LRU slot. */
 export class LruEvictor {
-  /** Labelled with the hashes of the keys. */
+  /** The LRU order. Each slot is labelled with the hash of its key. */
   private readonly order = new SlotOrder();
 
-  /** The record has just been put into `records`. */
+  /** Updates the LRU order after a record was put into `records`. */
   noteHeld(records: RecordMap, { key, value }: CacheRecord): void {
     if (value === null || key === LOG_KEY) this.noteDropped(records, key);
     else if (records.slotOf(key) === 0) records.markSlot(key, this.order.add(hashText(key)));
@@ -35,7 +34,7 @@ export class LruEvictor {
     if (slot !== 0) this.order.use(slot);
   }
 
-  /** The key is about to be removed from `records`. */
+  /** Removes a key from the LRU order. Call this before removing the key from `records`. */
   noteDropped(records: RecordMap, key: string): void {
     const slot = records.slotOf(key);
     if (slot === 0) return;
@@ -43,7 +42,7 @@ export class LruEvictor {
     records.markSlot(key, 0);
   }
 
-  /** The key of the value that expired first, or else of the one used longest ago, which may be hidden. O(log n). */
+  /** Returns the key of an expired value, or else of the least recently used one, even if a flush has hidden it. O(log n). */
   next(records: RecordMap, nowMs: number): string | undefined {
     const { valueEndMs } = records;
     const ended = valueEndMs <= nowMs ? records.page({ ...VALUES, valueEndMs }, 1).records[0] : undefined;
@@ -51,13 +50,13 @@ export class LruEvictor {
     for (let slot = this.order.oldest(); slot !== 0; slot = this.order.oldest()) {
       const key = records.keyInSlot(slot, this.order.labelOf(slot));
       if (key !== undefined) return key;
-      // A policy has removed it from the state by itself.
+      // The slot is orphaned, because a policy removed its record directly from the state.
       this.order.delete(slot);
     }
     return undefined;
   }
 
-  /** The keys of values, the one used last first. O(skipped) before the first one. */
+  /** Yields the keys that have values, most recently used first. Skipping takes O(skipped). */
   *recentKeys(records: RecordMap, skipped: number): Iterable<string> {
     const { order } = this;
     for (let slot = order.before(0), place = 0; slot !== 0; slot = order.before(slot), place++) {
@@ -66,7 +65,7 @@ export class LruEvictor {
     }
   }
 
-  /** How many keys are listed without a value, have one and are not listed, or are in the wrong place: 0, unless the list is wrong. */
+  /** A consistency check: counts the keys that are missing from the LRU order, superfluous or misplaced. It should return 0. */
   differencesFrom(records: RecordMap): number {
     const listed = records.page(VALUES).records.filter(({ key }) => records.slotOf(key) !== 0).length;
     const exempt = (records.get(LOG_KEY)?.value ?? null) === null ? 0 : 1;

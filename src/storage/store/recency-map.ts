@@ -1,20 +1,20 @@
 /**
- * A map in the order of last use, each step O(1). (A `Map` keeps insertion order too, but finding its first key means
- * walking over all that were deleted before it.)
+ * A map ordered by last use, with O(1) operations. (A `Map` also keeps insertion order, but finding its first key scans all
+ * deleted entries before it.)
  *
- * Each key has a slot, and the order is a list of slots in two arrays of numbers: to move a key touches a few bytes
- * that lie close together, and nothing that the garbage collector has to look at.
+ * Each key has a slot, and the order is a linked list of slots in two typed arrays. So moving a key touches only a few nearby
+ * bytes, and no objects that the garbage collector must trace.
  */
 export class RecencyMap<Value> {
   private readonly slots = new Map<string, number>();
   private readonly keys: (string | undefined)[] = [];
   private readonly values: (Value | undefined)[] = [];
-  /** Of each slot, the one used before it and the one used after it, or `NONE`. */
+  /** The links of the list: for each slot, the next older and the next newer slot, or `NONE`. */
   private before = new Int32Array(SLOTS_MIN);
   private after = new Int32Array(SLOTS_MIN);
-  /** Slots that are free again. */
+  /** The slots of deleted keys, for reuse. */
   private readonly free: number[] = [];
-  /** The slot used longest ago, and the one used last. */
+  /** The least and the most recently used slot. */
   private first = NONE;
   private last = NONE;
 
@@ -22,15 +22,15 @@ export class RecencyMap<Value> {
     return this.slots.size;
   }
 
-  /** The value; its key is the newest from now on. */
+  /** Returns the key's value, and marks the key as most recently used. */
   use(key: string): Value | undefined {
     const slot = this.useSlot(key);
     return slot === undefined ? undefined : this.values[slot];
   }
 
   /**
-   * The slot of a key, which is the newest from now on: a small whole number that is the key's own until it is deleted,
-   * so that more can be kept of it in arrays.
+   * Marks the key as most recently used, and returns its slot: a small integer that is stable until the key is deleted, so
+   * callers can use it to index their own arrays.
    */
   useSlot(key: string): number | undefined {
     const slot = this.slots.get(key);
@@ -40,7 +40,7 @@ export class RecencyMap<Value> {
     return slot;
   }
 
-  /** The slot, which does not count as a use. */
+  /** Returns the key's slot without marking the key as used. */
   slotOf(key: string): number | undefined {
     return this.slots.get(key);
   }
@@ -49,13 +49,13 @@ export class RecencyMap<Value> {
     return this.values[slot];
   }
 
-  /** The value, which does not count as a use. */
+  /** Returns the key's value without marking the key as used. */
   peek(key: string): Value | undefined {
     const slot = this.slots.get(key);
     return slot === undefined ? undefined : this.values[slot];
   }
 
-  /** The key is the newest from now on. Returns its slot. */
+  /** Stores the value, marks the key as most recently used, and returns its slot. */
   set(key: string, value: Value): number {
     let slot = this.slots.get(key);
     if (slot === undefined) {
@@ -94,7 +94,7 @@ export class RecencyMap<Value> {
     return this.first === NONE ? undefined : this.keys[this.first];
   }
 
-  /** How many keys are not where they belong in the order: 0, unless it is wrong. */
+  /** A consistency check: counts the keys that are not linked correctly. It should return 0. */
   misplaced(): number {
     let inOrder = 0;
     let before = NONE;
@@ -134,5 +134,5 @@ export class RecencyMap<Value> {
 }
 
 const NONE = -1;
-/** Few, so that most maps have grown. */
+/** The initial capacity is tiny, so that almost every map exercises the code that grows it. */
 const SLOTS_MIN = 2;

@@ -1,6 +1,7 @@
 /**
- * Keeps sums over all records up to date, such as Merkle trees. When they must be computed anew, as after a change of members, that
- * takes short steps in the order of the hashes. Meanwhile changes behind the cursor are added, and those ahead of it wait for it.
+ * Maintains aggregates over all records, such as Merkle trees. A rebuild, for example after a membership change, proceeds in
+ * short steps in hash order. Meanwhile, changes behind the cursor are applied at once, and the rebuild picks up those ahead of
+ * it.
  */
 import type { Atom } from "@phyxius/atom";
 import { hashText } from "../../base/hash.ts";
@@ -10,17 +11,16 @@ import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
 
 export interface Sums {
-  /** A record takes the place of another one. Either may be missing. @param hash of their key */
+  /** Updates the aggregate when a record is added, replaced or removed. @param hash the hash of the record's key */
   replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void;
 }
 
-/** Changes of one key each, which together led from the records `before` to those `after`. */
+/** Receives the per-key changes that turned the record map `before` into `after`. */
 export type NoteChanges = (changes: readonly Change[], before: RecordMap, after: RecordMap) => void;
 
 export interface Change {
   readonly held: CacheRecord | undefined;
   readonly record: CacheRecord | undefined;
-  /** The hash of the key. */
   readonly hash: number;
 }
 
@@ -29,20 +29,20 @@ export class RecordIndex<Kind extends Sums> {
   private readonly steps: Steps;
   private readonly create: () => Kind;
   private sums: Kind | null = null;
-  /** The records after the last change that was noted. */
+  /** The record map that the aggregates currently describe. */
   private followed: RecordMap | null = null;
-  /** The sums cover all lower hashes; null once they cover everything. */
+  /** During a rebuild, the aggregates cover all hashes below this one. Null once they cover all records. */
   private cursor: number | null = null;
   private isBuilding = false;
 
-  /** @param create returns empty sums */
+  /** @param create returns an empty aggregate */
   constructor(state: Atom<CacheState>, steps: Steps, create: () => Kind) {
     this.state = state;
     this.steps = steps;
     this.create = create;
   }
 
-  /** Null while they are being computed, which this begins. With few records that takes no time. */
+  /** Returns the aggregates. If they are outdated, starts a rebuild and returns null. A small store is rebuilt synchronously. */
   get(): Kind | null {
     if (!this.isBuilding && this.peek() === null) {
       this.isBuilding = true;
@@ -51,7 +51,7 @@ export class RecordIndex<Kind extends Sums> {
     return this.peek();
   }
 
-  /** The same, but begins nothing. */
+  /** Like `get`, but never starts a rebuild. */
   peek(): Kind | null {
     return this.cursor === null && this.followed === this.state.deref().records ? this.sums : null;
   }
@@ -69,10 +69,10 @@ export class RecordIndex<Kind extends Sums> {
     this.followed = null;
   }
 
-  /** Returns whether there is more to do. */
+  /** Adds the next page of records to the aggregates. Returns whether more remain. */
   private step(): boolean {
     const all = recordsOf(this.state);
-    // Every step of the sweep would make it begin again.
+    // Wait until flushed records have been swept away, because each step of that sweep would restart the rebuild.
     if (all.hasHidden) return true;
     if (this.sums === null || all !== this.followed) {
       this.sums = this.create();

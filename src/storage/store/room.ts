@@ -1,4 +1,4 @@
-/** How much a store may hold: by its limits, and by the heap. Everything here is O(1). */
+/** Decides how much a store may hold, given its configured limits and the heap size. Every operation is O(1). */
 import { LOG_KEY } from "../../base/key-names.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { bytesOf, type Content, heapBytesOf, isLarger } from "../../base/records/record-bytes.ts";
@@ -7,15 +7,15 @@ import type { Eviction } from "./eviction.ts";
 
 export interface RoomOptions {
   readonly recordsMax: number;
-  /** `Infinity` by default. */
+  /** The limit for the total size of the stored values, in bytes. Default: `Infinity`. */
   readonly bytesMax?: number | undefined;
-  /** What all records may take of the heap, tombstones too. `Infinity` by default. */
+  /** The heap memory that all records may use, including tombstones. Default: `Infinity`. */
   readonly heapBytesMax?: number | undefined;
-  /** What the policy keeps besides each record. 0 by default. */
+  /** The heap memory that the policy uses for each key, in addition to its record. Default: 0. */
   readonly heapBytesPerKey?: number | undefined;
-  /** `refuse` by default. */
+  /** Whether a full store rejects new keys or evicts values. Default: `refuse`. */
   readonly eviction?: Eviction | undefined;
-  /** How many records without a value are kept besides, where values are evicted. */
+  /** With eviction, how many records without a value (stubs and tombstones) are kept in addition to `recordsMax`. */
   readonly stubsMax?: number | undefined;
 }
 
@@ -24,14 +24,14 @@ export interface Growth {
   readonly bytes: number;
 }
 
-/** `full`: there is no capacity now, so the transaction is rejected. `small`: the limits never allow such an entry, so it is split. */
+/** Whether a transaction entry fits. `full`: not now, so the transaction is rejected. `small`: never, so the transaction is split. */
 export type EntryRoom = "enough" | "full" | "small";
 
-/** By this share of its limits a full node may exceed them, for deletions and for what has begun elsewhere. */
+/** A full node may exceed its limits by this share, for deletions and for writes that other replicas have already accepted. */
 const RESERVE = 0.5;
 const HEAP_RESERVE = 0.25;
 
-/** See `Store` for the methods of the same names. */
+/** The capacity calculations of a store. `Store` documents the methods that have the same names. */
 export class Room {
   private readonly evicts: boolean;
   private readonly recordsMax: number;
@@ -60,10 +60,10 @@ export class Room {
 
   isFull(records: RecordMap, held?: CacheRecord): boolean {
     if (held === undefined && records.size >= this.keysMax) return true;
-    // Otherwise tombstones would displace all values.
+    // With eviction, tombstones may use at most half of the heap budget, or they would displace all values.
     if (this.evicts) return held === undefined && this.tombstoneBytesOf(records) >= this.heapBytesMax / 2;
     if (records.bytes >= this.bytesMax || this.heapBytesIn(records) >= this.heapBytesMax) return true;
-    // A deleted key can be set again, but not in the reserve: deletions and sets in turn would use it up.
+    // Setting a deleted key again may not use the reserve, or alternating deletes and sets would exhaust it.
     return held?.value === null && records.valueCount >= this.keysMax;
   }
 
@@ -76,12 +76,15 @@ export class Room {
   forEntry(records: RecordMap, { keys, bytes }: Growth, entry: Growth): EntryRoom {
     if (keys > 0 && records.size + keys > this.keysMax) return "full";
     if (!this.evicts) return bytes > 0 && records.bytes + bytes > this.bytesMax ? "full" : "enough";
-    // The entry stays beside its records for a moment, and must not evict them.
+    // The transaction entry is briefly stored alongside its records, and must not evict them.
     const bytesMax = Math.min(this.bytesMax, this.heapBytesMax / 2);
     return 4 * entry.bytes <= bytesMax && entry.keys < this.recordsMax ? "enough" : "small";
   }
 
-  /** Whether the limits and their reserve allow for it. Where values are evicted, only deletions and the entry of a transaction may use the reserve. */
+  /**
+   * Whether the record fits within the limits plus reserve. With eviction, only deletions and transaction entries may use the
+   * reserve.
+   */
   takes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
     const mayUseReserve = !this.evicts || record.value === null || record.key === LOG_KEY;
     if (held === undefined && records.size >= this.keysMax * (mayUseReserve ? 1 + RESERVE : 1)) return false;
@@ -89,7 +92,7 @@ export class Room {
     return this.evicts || records.bytes < this.bytesMax * (1 + RESERVE) || !isLarger(record, held);
   }
 
-  /** The same of the heap alone. This bound has no exceptions. */
+  /** Whether the record fits within the heap budget plus reserve. No write is exempt from this bound. */
   heapTakes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
     const share =
       (this.evicts ? 2 * this.tombstoneBytesOf(records) : this.heapBytesIn(records)) / this.heapBytesMax;

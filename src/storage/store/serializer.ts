@@ -1,10 +1,9 @@
 /**
- * Values as the text that is kept, and back. By default that is JSON, which is given only what it keeps; a program may
- * have a serializer of its own. Its texts begin with a mark, so that they and JSON may stand side by side: in a cluster
- * that is given the option node by node, and in a journal from before.
+ * Encodes values as stored text, and decodes them. The default is JSON, restricted to values that it preserves exactly. A program
+ * may supply its own serializer, whose texts get a marker prefix. So both formats can coexist, during a rolling configuration
+ * change or in an older write-ahead log.
  *
- * Bytes (a `Uint8Array` that is the whole value) are kept too. To nodes of earlier releases, which cannot read them, they look
- * like the text of a serializer that they do not have, or that refuses it.
+ * A value that is a `Uint8Array` is supported too. Nodes of earlier releases reject it as the text of an unknown serializer.
  */
 import { isUint8Array } from "node:util/types";
 import { LONE_SURROGATE } from "../../base/arguments.ts";
@@ -14,25 +13,25 @@ import type { Limits } from "../../base/options.ts";
 import { collectionIn, jsonOfCollection } from "./collection-text.ts";
 import { jsonOf } from "./whole-json.ts";
 
-/** Turns values into text and back: `JSON` is one, and so are many packages for richer values. */
+/** Converts values to text and back. `JSON` implements this interface, and so do many packages for richer values. */
 export interface Serializer {
   stringify(value: unknown): string;
   parse(text: string): unknown;
 }
 
 export interface Values {
-  /** @throws InvalidArgumentError for what would not be kept whole, or is too long */
+  /** @throws InvalidArgumentError if the value is too large, or would not survive encoding unchanged */
   encode(value: unknown): string;
   /**
-   * What `encode` makes the same text of, even if the program changes the value meanwhile: for a write that has to ask something
-   * first. What `encode` would refuse is returned as it is.
+   * Captures a value for a later `encode`, so that the program may mutate it while a write waits. An invalid value is returned
+   * unchanged, so that `encode` rejects it then.
    */
   keep(value: unknown): unknown;
-  /** @throws UnreadableValueError */
+  /** @throws UnreadableValueError if this node has no serializer that can parse the text */
   decode<T>(text: string): T;
 }
 
-/** No program can make one, or find one. */
+/** A value that is already encoded. The class is private, so a program's value can never be mistaken for one. */
 class KeptValue {
   readonly text: string;
 
@@ -42,9 +41,9 @@ class KeptValue {
 }
 
 const QUOTE = 0x22;
-/** No JSON begins so. */
+/** The prefix of a custom serializer's text. No JSON text starts with it. */
 const MARK = "=";
-/** Then follows Base64. */
+/** The prefix of a binary value, which follows in Base64. */
 const BYTES = "=\u0000bytes:";
 
 export function createValues(serializer: Serializer | undefined, limits: Limits): Values {
@@ -109,16 +108,16 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
   };
 }
 
-/** @throws InvalidArgumentError for the text of a value that is too long */
+/** @throws InvalidArgumentError if the encoded value exceeds `valueBytesMax` */
 export function requireSize(text: string, { valueBytesMax }: Limits): void {
-  // No UTF-16 code unit takes more than three bytes.
+  // Fast path: a UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= valueBytesMax) return;
   const bytes = Buffer.byteLength(text);
   if (bytes <= valueBytesMax) return;
   throw refusal(`the value has ${bytes} bytes as text; at most ${valueBytesMax} (limits.valueBytesMax)`);
 }
 
-/** Whether it is the JSON of a string without escapes. Such a value needs no parser and no copy. */
+/** Whether the text is a JSON string without escapes, which can be decoded by removing the quotes. */
 function isPlainString(text: string): boolean {
   return text.charCodeAt(0) === QUOTE && text.indexOf('"', 1) === text.length - 1 && !text.includes("\\");
 }
@@ -127,7 +126,7 @@ function base64Of({ buffer, byteOffset, byteLength }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, byteLength).toString("base64");
 }
 
-/** In memory of their own: small buffers share theirs with others. */
+/** Copies the bytes into their own memory, because small `Buffer`s share a pool with unrelated data. */
 function bytesOf(base64: string): Uint8Array {
   return new Uint8Array(Buffer.from(base64, "base64"));
 }

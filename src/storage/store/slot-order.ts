@@ -1,16 +1,17 @@
 /**
- * Slots in the order of their last use, each step O(1). A slot is a small whole number above 0.
+ * Keeps slots in order of last use, with O(1) operations. A slot is a small positive integer.
  *
- * This is a circular list through slot 0, in a typed array, which the garbage collector does not have to look into.
+ * The order is a circular linked list with slot 0 as its sentinel. It is stored in a typed array, which the garbage collector
+ * skips.
  */
 export class SlotOrder {
   size = 0;
-  /** For each slot: the one used before it, the one used after it, and its label. */
+  /** Three numbers per slot: the next older slot, the next newer slot, and the label. */
   private cells = new Uint32Array(SLOTS_MIN * STRIDE);
-  /** The first of the free slots, which are chained by `AFTER`; 0 for none. */
+  /** The head of the free list, which is linked through the `AFTER` field. 0 if the list is empty. */
   private free = 0;
 
-  /** Returns a slot, which is the newest. @param label 32 bits to keep with it */
+  /** Allocates a slot as the most recently used one. @param label a 32-bit number to store with the slot */
   add(label: number): number {
     const slot = this.free === 0 ? this.size + 1 : this.free;
     if (slot * STRIDE === this.cells.length) {
@@ -37,12 +38,12 @@ export class SlotOrder {
     this.size--;
   }
 
-  /** 0 for none. */
+  /** Returns the least recently used slot, or 0 if there is none. */
   oldest(): number {
     return this.at(0, AFTER);
   }
 
-  /** The slot that was used just before this one. That of 0 is the newest; 0 for none. */
+  /** Returns the next older slot, or 0 if there is none. `before(0)` is the most recently used slot. */
   before(slot: number): number {
     return this.at(slot, BEFORE);
   }
@@ -51,7 +52,7 @@ export class SlotOrder {
     return this.at(slot, LABEL);
   }
 
-  /** How many slots are not where they belong in the order: 0, unless it is wrong. */
+  /** A consistency check: counts the slots that are not linked correctly. It should return 0. */
   misplaced(): number {
     let linked = 0;
     let slot = 0;
@@ -83,5 +84,5 @@ const BEFORE = 0;
 const AFTER = 1;
 const LABEL = 2;
 const STRIDE = 3;
-/** Few, so that most lists have grown. */
+/** The initial capacity is tiny, so that almost every list exercises the code that grows it. */
 const SLOTS_MIN = 2;

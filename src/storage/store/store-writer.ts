@@ -36,7 +36,7 @@ interface Draft {
 }
 
 export class StoreWriter {
-  /** Null if eviction is off. */
+  /** The LRU order, or null if eviction is off. */
   evictor: LruEvictor | null;
   /** The uncommitted draft in which `together` collects the calls of `apply`. */
   pending: (Draft & { readonly written: CacheRecord[] }) | null = null;
@@ -263,8 +263,8 @@ export class StoreWriter {
   }
 
   /**
-   * Tells the simulator, once, that writes may be rejected. Policies reserve capacity, so that can happen before the
-   * store is full.
+   * Notifies the simulator, once, that writes may now be rejected. Policies reserve capacity, so that can happen before the store
+   * is full.
    */
   reportNearLimit(records: RecordMap, isTooLarge = false): void {
     if (

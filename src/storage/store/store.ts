@@ -11,43 +11,46 @@ import type { TtlClock } from "../ttl/ttl-clock.ts";
 import { type EntryRoom, type Growth, Room } from "./room.ts";
 import { FREED_PER_WRITE, type StoreOptions, StoreWriter } from "./store-writer.ts";
 
-/** The records of one replica. Keeps for each key the newest version it was ever given. */
+/** The records of one replica. For each key, the store keeps the newest version that it has received. */
 export interface Store {
   /** Whether a full store evicts values. */
   readonly evicts: boolean;
-  /** What is held of the key, live or not, ending by the clock as it is set now; but not what is past its grace. */
+  /** Returns the key's record, even if expired or deleted, until its grace period ends. The expiry is corrected for clock steps. */
   get(key: string): CacheRecord | undefined;
-  /** The same for background work: where values are evicted, this does not count as a use. */
+  /** Like `get`, but does not update the LRU order. Background work uses this. */
   peek(key: string): CacheRecord | undefined;
-  /** All records for an observer, also those of `together` that the state does not have yet. */
+  /** Returns all records for inspection, including the uncommitted ones of a running `together`. */
   observed(): RecordMap;
-  /** The keys of values in the order of their last use, the latest first. None without eviction. The store must not change meanwhile. */
+  /** Yields keys with values, most recently used first, or nothing without eviction. The store must not change during iteration. */
   recentKeys(skipped: number): Iterable<string>;
-  /** Gives evicted values back: those of which just this version is held without its value. Others may be evicted for them. */
+  /** Restores evicted values whose stubs have exactly the same version. This may evict other values. */
   restore(records: readonly CacheRecord[]): void;
   /**
-   * Whether the record, from any replica, is the stub of an evicted value that another replica or a log may still have. A tombstone from a
-   * clock that is ahead looks the same for a moment. Generations do not count, since only their versions matter.
+   * Whether a record (from any replica) is the stub of an evicted value, which another replica or a log may still have. A
+   * tombstone written by a fast clock briefly looks the same. Generation keys are never stubs, since only their versions matter.
    */
   isStub(record: CacheRecord): boolean;
   /** Evicts the values that have the same versions as these stubs of a peer. */
   evictLike(stubs: readonly CacheRecord[]): void;
-  /** True while there is no room for another key; or for a larger value in the place of what is held. */
+  /** Whether the store has no capacity for a new key or, if `held` is given, for a larger value in place of that record. */
   isFull(held?: CacheRecord): boolean;
   /**
-   * Whether a write may begin that leaves this here. What has begun is kept beyond the limits, up to a reserve: one replica may hold
-   * it already, and then it can only be read if others hold it too.
+   * Whether a new write of this record may start. Writes that have started may exceed the limits, up to a reserve, because a
+   * record that one replica holds can only be read once others hold it too.
    */
   hasRoomFor(record: Content): boolean;
-  /** Whether an entry of a log may begin, by which the store would grow so much. */
+  /** Whether the store has capacity for a transaction entry of size `entry`, whose writes add `growth`. */
   roomForEntry(growth: Growth, entry: Growth): EntryRoom;
-  /** False for a value that could not stay if all others were evicted. Without eviction the last value may exceed the limit. */
+  /**
+   * False if the value exceeds the limits even with all others evicted. Always true without eviction: the last value may
+   * overshoot.
+   */
   fits(record: Content): boolean;
-  /** Which share is left of the room for what cannot make way: 1 for all. */
+  /** The unused share of the capacity that eviction cannot reclaim, from 0 (full) to 1 (empty). */
   freeShare(): number;
   /**
-   * The same for records without a value, where values are evicted for their bytes; 1 elsewhere. Such values may never come near
-   * their number, and what they leave of it is no room: there is no memory for it.
+   * The unused share of the capacity for stubs and tombstones, if values are evicted by a byte limit, and otherwise 1. Such a
+   * store may hold far fewer values than `recordsMax`, but has no memory to use the difference for stubs.
    */
   freeStubShare(): number;
   /**
@@ -55,58 +58,58 @@ export interface Store {
    * capacity is what the values leave. If the values leave none, the share is 0, because dropping tombstones would not help.
    */
   stubShare(): number;
-  /** Whether the records take so much of the heap that nothing should be kept longer than it must. */
+  /** Whether the records use so much heap that expired data should be freed as early as possible. */
   isHeapShort(): boolean;
   /**
-   * Keeps the record unless a newer one is held already. False when its key is new and the reserve is used up. Without
-   * eviction nothing makes way for it, since a replica that forgets what it confirmed breaks the quorum it was part
-   * of; with eviction an expired value does, or the one used longest ago, and leaves its version behind.
+   * Stores the record unless a newer one is stored already. Returns false if the key is new and the reserve is exhausted. Without
+   * eviction, no other record is removed, since a replica that forgets an acknowledged write breaks its quorum. With eviction, an
+   * expired or the least recently used value is replaced by a stub.
    */
   apply(record: CacheRecord): boolean;
-  /** The same for many, in one change, leaving out what is past its grace. True when there was room for all. */
+  /** Like `apply` for many records in one state change. Skips records past their grace period. Returns true if all fitted. */
   applyAll(records: readonly CacheRecord[]): boolean;
   /**
-   * Makes one change of the state of all that `work` applies. Meanwhile only the store has these records, so whoever reads the state
-   * must `commit` first.
+   * Batches all `apply` calls of `work` into one state change. Until then the node's state lacks these records, so code that
+   * reads the state directly must call `commit` first.
    */
   together(work: () => void): void;
   commit(): void;
   /** Whether `apply` would change anything. */
   wants(record: CacheRecord): boolean;
-  /** The records that `applyAll` would keep, or would if there were room. */
+  /** Returns the records that `applyAll` would store, ignoring capacity. */
   wanted(records: readonly CacheRecord[]): readonly CacheRecord[];
-  /** Drops what is past its grace, where time alone decides. Returns how many that were. */
+  /** Drops the records whose grace period has passed, if the store has a fixed grace period. Returns their number. */
   dropForgotten(countMax?: number): number;
-  /** Frees expired values, whose versions stay. Returns whether there are more. Each write does this for a few as well. */
+  /** Frees expired values but keeps their versions. Returns whether more remain. Each write also frees a few. */
   freeExpired(countMax: number): boolean;
-  /** Drops the records that are of just these versions. Returns how many that were. */
+  /** Drops the records that have exactly these versions, and returns their number. */
   drop(held: readonly HeldVersion[]): number;
-  /** Another part of the node is about to remove these records from the state. */
+  /** Updates the LRU order before other code removes these records directly from the state. */
   noteDropped(records: readonly CacheRecord[]): void;
-  /** Drops everything but what belongs to the keys that are kept. */
+  /** Drops all records except those whose keys satisfy `isKept`. */
   clear(isKept?: (key: string) => boolean): void;
-  /** The same in O(keys), for a node without peers. Nobody is notified of single records. */
+  /** Like `clear`, but in O(keys kept), for a node without peers. Listeners are not notified of individual records. */
   dropAllBut(keys: readonly string[]): void;
   /**
-   * A flush is about to hide records, so later writes must get higher versions than any of them.
-   * @param keys all that stay, if they are few: then the others are freed at once
+   * Call this before a flush hides records, so that later writes get higher versions than any of them.
+   * @param keys the keys that survive the flush, if they are few. All other records are then freed at once
    */
   noteFlush(keys: readonly string[] | null): void;
-  /** Frees the values of these keys, which nobody will read again. Their versions stay. */
+  /** Frees the values of keys that will never be read again, but keeps their versions. */
   freeValues(keys: readonly string[]): void;
-  /** The highest counter of a version that was dropped, here or at whom this node caught up with; 0 for none. */
+  /** The highest version counter that this node, or a peer that it caught up from, has dropped. 0 if none. */
   forgotten(): number;
   /**
-   * At least as high as `forgotten` ever was, in an earlier incarnation too. A journal does not record at once what was dropped, and has
-   * those records instead.
+   * An upper bound on `forgotten` in this and all earlier incarnations. The write-ahead log records drops late, but until then it
+   * still contains the dropped records, so their counters are included.
    */
   forgottenEver(): number;
   /**
-   * The highest counter that this node may have promised or voted for without remembering it; 0 for none. Where replicas have
-   * dropped a record together, nothing of that kind is lost.
+   * The highest counter that this node may have promised or voted for and then forgotten, or 0. Records that all replicas dropped
+   * together do not count, because no vote is lost then.
    */
   promisedUpTo(): number;
-  /** Those with whom this node catches up have dropped or promised so much, and it may have done so with them. */
+  /** These two raise the counters to those of the peers that this node catches up from, since it may have shared their history. */
   noteForgotten(counter: number): void;
   notePromised(counter: number): void;
 }
@@ -139,7 +142,7 @@ export function createStore(
     () => writer.evictor?.differencesFrom(recordsOf(state).observed()) ?? 0,
   );
 
-  /** The records, after expired values have made way if a write would be refused otherwise. */
+  /** Returns the records, after freeing some expired values if a lack of heap would otherwise reject a write. */
   function withRoom(): RecordMap {
     const records = writer.latest();
     if (!room.isHeapShort(records) || !room.isFull(records)) return records;
@@ -155,7 +158,7 @@ export function createStore(
   }
 
   function peek(key: string): CacheRecord | undefined {
-    // The node notices a step back of its clock only when it looks. It must do so before it stores a new key, or that ends early.
+    // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key would expire early.
     const nowMs = ttl.nowMs();
     const record = (writer.pending ?? state.deref()).records.get(key);
     return record === undefined || writer.isPastGrace(record, nowMs) ? undefined : ttl.asSetNow(record);
@@ -213,7 +216,7 @@ export function createStore(
     roomForEntry(growth, entry) {
       const records = withRoom();
       const found = room.forEntry(records, growth, entry);
-      // The reserve frees up again, so a lack of it is no reason to split a transaction.
+      // An exhausted reserve is temporary, so report `full` instead of splitting the transaction.
       return found === "enough" && !room.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
@@ -287,7 +290,7 @@ export function createStore(
         writer.remove(draft, key);
         forgotten = Math.max(forgotten, version.counter);
       }
-      // Others may still hold what they have replaced, and that must not count as this node's vote.
+      // Peers may still hold older versions of the dropped records, and their absence here must not count as a vote for those.
       writer.commit(draft, raised(state.deref(), forgotten, forgotten));
     },
     dropAllBut(keys) {

@@ -1,42 +1,41 @@
 /**
- * What the text of a record says. Mostly it is the value as JSON. A value that was loaded may have more to it: for
- * how long before its end it is stale, or that there is no value, which is worth remembering too. That stands before
- * the JSON as `@milliseconds:`, and no JSON begins so.
+ * The format of a record's text. Usually it is just the value's JSON. A loaded value may also have a stale period, or be a
+ * negative entry (a cached "no value"). Such a text starts with `@staleMs:`, which no JSON does.
  *
- * The time is relative to the end of the record, so that a touch moves both.
+ * The stale period is measured back from the record's expiry, so a touch moves both.
  *
- * Tags stand between the two, with the generation of each in which the value was written. To nodes of earlier releases,
- * which know of no tags, it looks like the text of a serializer that they do not have, so they refuse to read it.
+ * Tags and their generations go between that prefix and the JSON. Nodes of releases without tags take this for the text of an
+ * unknown serializer, and so reject it.
  */
 import type { CacheRecord } from "../../base/record.ts";
 
 export interface StoredValue {
-  /** Null: the loader said that there is none. */
+  /** The encoded value, or null if the loader reported that there is none. */
   readonly json: string | null;
-  /** For how long before the record expires it is to be loaded anew. */
+  /** How long before the record's expiry the value becomes stale and should be reloaded. */
   readonly staleMs: number;
   readonly tags?: Tags | undefined;
 }
 
-/** By tag, its generation when the value was written: see `generations.ts`. */
+/** Maps each tag to its generation at the time of the write: see `generations.ts`. */
 export type Tags = Readonly<Record<string, string>>;
 
 const MARK = 64; // "@"
 const TAGS = "=\u0000tags";
-/** JSON has no such character. */
+/** Ends the list of tags. JSON never contains this character unescaped. */
 const TAGS_END = "\u0000";
 
-/** True for plain JSON. */
+/** Whether the text is just an encoded value, without a stale period, tags or a negative entry. */
 export function isPlain(text: string): boolean {
   return text.charCodeAt(0) !== MARK;
 }
 
-/** Whether a record's text is a value, and neither a tombstone nor the word that there is none. */
+/** Whether a record's text holds a value, as opposed to a tombstone or a negative entry. */
 export function isValue(text: string | null): text is string {
   return text !== null && (isPlain(text) || decodeStored(text).json !== null);
 }
 
-/** Whether a get finds nothing, and a load refreshes it. @param remainingMs as the node's `TtlClock` gives it */
+/** Whether the value is in its stale period, when `get` misses and a load refreshes it. @param remainingMs from the `TtlClock` */
 export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
   return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }

@@ -1,18 +1,18 @@
 /**
- * JSON of a value that comes back as it was. `JSON.stringify` drops what it has no form for, or makes something else of
- * it, without a word: a `Map` becomes `{}`, `NaN` becomes null. Here that is refused, with the place where it is.
+ * Serializes a value as JSON only if it survives a round trip. `JSON.stringify` silently drops or alters unsupported data: a
+ * `Map` becomes `{}`, and `NaN` becomes null. This module rejects such values, and reports the path of the offending part.
  *
- * A property that is undefined counts as none, since whoever reads it finds the same.
+ * A property whose value is undefined is allowed and omitted, since reading it gives the same result.
  */
 import { InvalidArgumentError, messageOf } from "../../base/errors.ts";
 
 /**
- * Lists of up to so many items are looked through for named properties, as the result of `match` has them. In longer
- * ones that would take several times as long as to write them.
+ * Arrays up to this length are checked for named properties, such as those on the result of `String.match`. For longer arrays,
+ * the check would take several times as long as serializing them.
  */
 const NAMED_LIST_LENGTH_MAX = 1000;
 
-/** @throws InvalidArgumentError that names what would be lost, and where it is */
+/** @throws InvalidArgumentError with the path and the kind of any data that JSON would lose */
 export function jsonOf(
   value: unknown,
   advice = "keep plain data in its place, or use the option serializer",
@@ -29,23 +29,23 @@ export function jsonOf(
   throw refusal(`${walk.place()} cannot be kept as JSON: ${loss}; ${advice}`);
 }
 
-/** An object on the way to the part that is looked at. */
+/** One object or array on the path from the root to the part being checked. */
 interface Level {
   readonly object: Readonly<Record<string | number, unknown>>;
-  /** Null for a list. */
+  /** The object's property names, or null for an array. */
   readonly names: readonly string[] | null;
   readonly size: number;
   readonly outer: Level | null;
   next: number;
 }
 
-/** Looks at each part of a value. Without recursion, since `JSON.stringify` gets deeper than that would. */
+/** Checks every part of a value. It uses no recursion, which would overflow the stack earlier than `JSON.stringify` does. */
 class Walk {
   hasNegativeZero = false;
   private level: Level | null = null;
   private readonly around = new Set<object>();
 
-  /** What would be lost, in words, or null. Where it is, `place` tells then. */
+  /** Describes the first part that JSON would lose, or returns null. Afterwards, `place` returns the path to that part. */
   lossIn(value: unknown): string | null {
     let loss = this.lossOf(value);
     while (loss === null && this.level !== null) {
@@ -102,7 +102,7 @@ class Walk {
     if (symbol !== undefined) return `it has the property ${String(symbol)}`;
     const names = isList && object.length > NAMED_LIST_LENGTH_MAX ? [] : Object.keys(object);
     const size = isList ? object.length : names.length;
-    // The items of a list come first.
+    // `Object.keys` lists an array's indices first, so any further key is a named property.
     if (names.length > size) return `it is a list that has the property "${names[size]}"`;
     this.around.add(object);
     this.level = {
@@ -128,19 +128,19 @@ function refusal(problem: string): InvalidArgumentError {
   return new InvalidArgumentError("invalid-value", problem);
 }
 
-/** Made by `{}` or without a prototype, here or in another realm, such as that of a test runner. */
+/** Whether the object is a literal or has no prototype. It may come from another realm, such as a test runner's. */
 function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === null || prototype === Object.prototype) return true;
   return Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype as object, "isPrototypeOf");
 }
 
-/** The prototype of lists is a list itself, in every realm; that of a class made from them is not. */
+/** Detects subclasses of `Array` in any realm: `Array.prototype` is an array itself, but a subclass's prototype is not. */
 function isPlainList(value: readonly unknown[]): boolean {
   return Array.isArray(Object.getPrototypeOf(value));
 }
 
-/** What to do about those that are met most. */
+/** Hints in the error message for the most common unsupported classes. */
 const ADVICE: Readonly<Record<string, string>> = {
   Promise: " (is an await missing?)",
   Date: " (its getTime() or toISOString() can be kept)",
@@ -151,7 +151,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 function nameOf(value: object): string {
   const { constructor } = value as { readonly constructor?: unknown };
   const name = typeof constructor === "function" ? constructor.name : "";
-  // Rows of a database, say.
+  // Instances of user-defined classes, such as database rows, can be stored by copying their fields.
   const isOwnClass = Object.prototype.toString.call(value) === "[object Object]";
   const advice = ADVICE[name] ?? (isOwnClass ? " (its fields can, as { ...it })" : "");
   return `an object of ${name === "" ? "a class" : `the class ${name}`}${advice}`;
@@ -164,7 +164,7 @@ function step(place: string | number): string {
   return `[${JSON.stringify(place)}]`;
 }
 
-/** The same text, but "-0" for what `JSON.stringify` writes as "0". Slower. */
+/** A slower `JSON.stringify` that preserves -0. */
 function written(value: unknown): string {
   if (Object.is(value, -0)) return "-0";
   if (Array.isArray(value)) return `[${value.map(written).join()}]`;

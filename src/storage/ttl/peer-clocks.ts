@@ -1,26 +1,25 @@
 /**
- * How this node's monotonic clock relates to those of its peers, as far as messages tell.
+ * Estimates the offset between this node's monotonic clock and each peer's, from the timestamps of messages.
  *
- * A peer p stamps each message with its own time b, and this node handles it at its own time c. However long the
- * message was under way, p's clock shows b or more from then on. So if a value ends when this node's clock shows e,
- * then p's clock, which may run slower by the factor k, shows at that moment
+ * A peer p stamps each message with its own time b, and this node handles it at its own time c. Whatever the message delay, p's
+ * clock shows at least b from then on. So if a value expires at time e on this node's clock, then p's clock, which may run slower
+ * by the factor k, shows at that moment at least
  *
- *     b + k (e - c)  =  k e + (b - k c)    or more.
+ *     b + k (e - c)  =  k e + (b - k c).
  *
- * Stated so to p, the value ends too early there, never too late. It is early by the time that the message was under
- * way, and by what k leaves for drift. Of all messages that which gives the largest b - k c is the best: one that was
- * fast, and not too long ago. That one number is all that is kept of a peer.
+ * With this expiry time, the value expires early on p, and never late. The error is the message delay plus the allowance for
+ * drift. The best message is the one with the largest b - k c, which was fast and recent. Only that number is kept for each peer.
  *
- * Nothing is asked of wall clocks. (One direction of the interval in which K. Marzullo and S. Owicki, "Maintaining the
- * time in a distributed system", PODC 1983, keep the difference of two clocks.)
+ * Wall clocks are not used. (This is one bound of the interval that K. Marzullo and S. Owicki keep for the difference of two
+ * clocks, in "Maintaining the time in a distributed system", PODC 1983.)
  */
 import { slowestRate, TICK_MS } from "./ttl-clock.ts";
 import type { PeerClock } from "../../wire/stamp.ts";
 
 export interface PeerClocks {
-  /** Null while nothing was heard of the peer. */
+  /** Returns the peer's clock offset, or null if no message from it has arrived yet. */
   of(peer: string): PeerClock | null;
-  /** A message from that incarnation of the peer is handled now. */
+  /** Updates the peer's clock offset from a message that was sent at `sentMs` on its clock, and is being handled now. */
   note(peer: string, incarnation: number, sentMs: number): void;
 }
 
@@ -31,10 +30,10 @@ export function createPeerClocks(nowMs: () => number, clockDriftPpm: number): Pe
   return {
     of: (peer) => clocks.get(peer) ?? null,
     note(peer, incarnation, sentMs) {
-      // What this node's clock shows may be rounded down.
+      // Add one tick, because this node's clock reading may be rounded down.
       const aheadMs = sentMs - slowest * (nowMs() + TICK_MS);
       const known = clocks.get(peer);
-      // Another incarnation may count from another beginning.
+      // A newer incarnation always replaces the offset, because a restart may reset the monotonic clock.
       if (
         known !== undefined &&
         (incarnation < known.incarnation || (incarnation === known.incarnation && aheadMs <= known.aheadMs))

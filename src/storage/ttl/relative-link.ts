@@ -1,11 +1,10 @@
 /**
- * Between a node and its peers where times to live are relative: what goes out is stamped, and what comes in has its
- * deadlines restated in this node's monotonic time. Nothing else of the node knows that others have other clocks.
+ * Wraps the transport and codec for the `relative` TTL mode. Outgoing frames get a timestamp, and expiry times in incoming
+ * messages are converted to this node's monotonic clock. The rest of the node is unaware that peers have different clocks.
  *
- * A message with a deadline whose sender has never heard of this incarnation cannot be restated. It is refused, as a network
- * may lose it, and answered with a ping, whose stamp tells the sender what it was missing; what must not be lost is
- * sent again anyway. A node that starts pings everybody, so that hardly ever happens; and never to a reply, since the
- * question was stamped.
+ * An expiry time cannot be converted if its sender has no reading of this incarnation's clock. Such a message is dropped like a
+ * lost one, which the sender retries, and a ping is sent back to provide the reading. This is rare, because a starting node pings
+ * all peers. It never happens to a response, since the request had a timestamp.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../wire/transport/transport.ts";
@@ -21,7 +20,7 @@ export interface RelativeLinkOptions {
   readonly transport: Transport;
   readonly codec: Codec;
   readonly clock: Pick<Clock, "now">;
-  /** The incarnation in which this node is now. */
+  /** Returns this node's current incarnation. */
   readonly incarnation: () => number;
   readonly clockDriftPpm: number;
 }
@@ -31,7 +30,7 @@ export interface RelativeLink {
   readonly codec: Codec;
 }
 
-/** Transport and codec belong together: a frame must be decoded before the next one is received. */
+/** The returned transport and codec share state, so each frame must be decoded before the next one is received. */
 export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
   const { transport, codec, clock, incarnation, clockDriftPpm } = options;
   const nowMs = (): number => clock.now().monoMs;
@@ -69,10 +68,10 @@ interface Times {
   readonly slowest: number;
 }
 
-/** A class for the reason that the codec is one: a property that changes. */
+/** Like the underlying codec, this is a class because it has mutable properties. */
 class RelativeCodec implements Codec {
   epoch = 1;
-  /** Whose frame is decoded next. */
+  /** The sender of the frame that is decoded next. */
   sender = "";
   private readonly codec: Codec;
   private readonly times: Times;
@@ -93,7 +92,7 @@ class RelativeCodec implements Codec {
   decode(bytes: Uint8Array): Message {
     const { codec, sender, times } = this;
     const frame = withoutStamp(bytes);
-    // Only a whole frame shows that the peer sends no stamps. Otherwise the mark was damaged, and this throws.
+    // The frame has no timestamp marker. Decode it first, so that a corrupted marker is reported as corruption.
     if (frame === bytes) codec.decode(frame);
     const stamp = readStamp(bytes);
     const message = codec.decode(frame);
@@ -114,8 +113,8 @@ function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: Times):
           `cannot convert an expiry time from ${sender}, which has no reading of this node's clock since this node last started`,
         );
       }
-      // The message itself has taken no time at the least. So much follows from the other, but for incarnations that share a
-      // number although they must not: then the value ends late by no more than the message was under way.
+      // Cap the result as if the message had taken no time. This matters only if two incarnations wrongly share a number, and
+      // then limits the late expiry to the message delay.
       const atMostMs = nowMs() + slowest * (deadlineMs - sentMs);
       return Math.min(slowest * deadlineMs + receiver.aheadMs, atMostMs);
     },

@@ -1,15 +1,15 @@
 import type { CacheRecord } from "../../base/record.ts";
 import type { Message } from "../../base/messages.ts";
 
-/** How times of the sender become times of the receiver. */
+/** Converts times on a sender's clock to times on the receiver's clock. */
 export interface Restating {
-  /** When the receiver's clock shows what the sender's calls `deadlineMs`, or earlier. */
+  /** Converts an expiry time to the receiver's clock. The result may be early, but never late. */
   readonly deadline: (deadlineMs: number) => number;
-  /** How long the receiver may wait while the sender's clock counts so much. */
+  /** Converts a duration on the sender's clock to one that is no longer on the receiver's. */
   readonly span: (spanMs: number) => number;
 }
 
-/** The message with every deadline in it restated. One that has none stays what it is. */
+/** Converts every expiry time in the message to the receiver's clock. A message without any is returned unchanged. */
 export function restate(message: Message, times: Restating): Message {
   switch (message.type) {
     case "store":

@@ -3,48 +3,48 @@ import { type CacheRecord, isLive } from "../../base/record.ts";
 import { WallSteps } from "./wall-steps.ts";
 
 /**
- * In whose time records say when they expire.
+ * The clock that the expiry times of records refer to.
  *
- * - `absolute`: in wall time, which all nodes mean to share. Wall clocks may be wrong by `clockSkewMs`.
- * - `relative`: in the monotonic time of the node that holds the record; a record that moves is restated in the time
- *   of whoever gets it (see `peer-clocks.ts`). Wall clocks do not matter; rates may be wrong by `clockDriftPpm`.
+ * - `absolute`: wall time, which all nodes share. Wall clocks may be wrong by up to `clockSkewMs`.
+ * - `relative`: the monotonic clock of the node that holds the record. Expiry times are converted when a record is sent (see
+ *   `peer-clocks.ts`). Wall clocks do not matter, and clock rates may be wrong by up to `clockDriftPpm`.
  */
 export type TtlMode = "absolute" | "relative";
 
-/** What a time to live is measured with, on one node. All times are milliseconds. */
+/** The clock with which a node measures times to live. All times are in milliseconds. */
 export interface TtlClock {
-  /** Whether a record that moves says on each node when it ends by that node's clock, which may be too early but not too late. */
+  /** Whether expiry times are converted to the receiver's clock when records are sent. They may then be early, but never late. */
   readonly isRestated: boolean;
-  /** Of two tracks, that in which this node's records say when they expire. */
+  /** Picks the wall or the monotonic time of the instant, whichever this node's expiry times use. */
   at(instant: Instant): number;
   nowMs(): number;
-  /** When a value ends that may be served for so long from the start of the operation. */
+  /** Returns the expiry time of a value whose TTL counts from the start of the operation. */
   endMs(operation: { readonly startedMs: number }, ttlMs: number): number;
-  /** A record that this node holds, ending by this clock as it is set now: it may have been set back since. */
+  /** Returns a stored record with its expiry time corrected for any backward clock steps since it was stored. */
   asSetNow(record: CacheRecord): CacheRecord;
   /**
-   * By how much this clock has been set back so far. A record that waits before this node holds it ends earlier by what is added
-   * to that meanwhile.
+   * The total of all backward steps of this clock. If it grows while a record waits to be stored, that record must expire earlier
+   * by the same amount.
    */
   setBackMs(): number;
-  /** Whether the record's value may be served at that time of this clock. */
+  /** Whether the record's value may be served when this clock shows `nowMs`. */
   isServable(record: CacheRecord, nowMs: number): boolean;
-  /** For how long from now on the record's value may be served; 0 or less when its time is over. */
+  /** How much longer the record's value may be served. The result is 0 or less once it has expired. */
   remainingMs(record: Pick<CacheRecord, "expireAtMs">): number;
 }
 
-/** What a clock may round what it shows by; more than any that counts microseconds. */
+/** An upper bound on the rounding error of a clock reading. It covers any clock with microsecond resolution. */
 export const TICK_MS = 0.01;
 
-/** More than a bad quartz and a time service that corrects it come to. */
+/** The default bound on clock drift. It exceeds the error of a poor quartz oscillator plus a time service's corrections. */
 export const DEFAULT_CLOCK_DRIFT_PPM = 1000;
 
 const MILLION = 1_000_000;
 
 /**
- * By wall time, early by the skew: on no other node's clock may the value have expired longer ago.
+ * A TTL clock based on wall time. Values expire early by the skew, so that they are never served late by another node's clock.
  *
- * @param held the records of this node, which do not live longer when its wall clock is set back
+ * @param held returns this node's records, whose lifetime must not grow when the wall clock is set back
  */
 export function createAbsoluteTtlClock(
   clock: Pick<Clock, "now"> = createSystemClock(),
@@ -61,7 +61,7 @@ export function createAbsoluteTtlClock(
     isRestated: false,
     at,
     nowMs,
-    // The wall may have been set back since the operation began, as while a value was loaded.
+    // The wall clock may have been set back since the operation began, for example during a load.
     endMs: ({ startedMs }, ttlMs) => Math.min(startedMs, nowMs()) + ttlMs,
     asSetNow: (record) => steps.correct(record),
     setBackMs() {
@@ -73,7 +73,10 @@ export function createAbsoluteTtlClock(
   };
 }
 
-/** By the monotonic clock: one that runs slow shows less than the time to live when that is over. */
+/**
+ * A TTL clock based on monotonic time. It shortens each TTL by the drift bound, so that values expire on time even on a slow
+ * clock.
+ */
 export function createRelativeTtlClock(
   clock: Pick<Clock, "now"> = createSystemClock(),
   clockDriftPpm = DEFAULT_CLOCK_DRIFT_PPM,
@@ -92,7 +95,7 @@ export function createRelativeTtlClock(
   };
 }
 
-/** How much a clock advances at least while another one advances by 1, if the rate of each may be wrong by so much. */
+/** The lowest possible ratio between the rates of two clocks that each drift by up to `clockDriftPpm`. */
 export function slowestRate(clockDriftPpm = DEFAULT_CLOCK_DRIFT_PPM): number {
   return (MILLION - clockDriftPpm) / (MILLION + clockDriftPpm);
 }

@@ -1,45 +1,45 @@
 /**
- * What a wall clock that is set back does to records that say in wall time when they end: each would live longer by the
- * step. So this remembers which versions were there before it, and their replicas report to readers when they really end.
+ * Corrects expiry times after the wall clock is set back, which would otherwise extend the lifetime of every stored record. It
+ * remembers which versions existed before the step, so that replicas report their true expiry to readers.
  *
- * A step forward needs nothing. Values end early then, as they must if the machine has slept.
+ * A forward step needs no correction. Values then expire early, as they must if the machine has slept.
  */
 import type { Clock, Instant } from "@phyxius/clock";
 import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import { WallWatch } from "./wall-watch.ts";
 
-/** By how much a version of a key, and those before it, end earlier than they say. */
+/** A correction for one key: `version` and all older versions expire `byMs` earlier than their records state. */
 interface Correction {
   readonly version: Version;
   readonly byMs: number;
-  /** When the version says that it ends. */
+  /** The uncorrected expiry time, after which the correction can be dropped. */
   readonly untilMs: number;
 }
 
-/** Smaller steps are not worth the memory. */
+/** Smaller clock steps are ignored, because their corrections are not worth the memory. */
 const STEP_MS_MIN = 10;
 
 export class WallSteps {
   private readonly watch: WallWatch;
   private readonly held: () => Iterable<CacheRecord>;
-  /** By key, the oldest version first. */
+  /** The corrections for each key, oldest version first. */
   private corrections: ReadonlyMap<string, readonly Correction[]> = new Map();
-  /** When none of them is needed any more. */
+  /** The wall time after which all corrections can be dropped. */
   private untilMs = Number.NEGATIVE_INFINITY;
-  /** By how much the wall has been set back in all. */
+  /** The total of all backward steps of the wall clock. */
   backMs = 0;
 
   /**
-   * @param clockSkewMs within which the wall may be corrected at any time, and which is allowed for elsewhere
-   * @param held the records of this node, and then those that it is about to hold
+   * @param clockSkewMs steps up to this size are ignored, because expiry checks already allow for them
+   * @param held returns this node's stored records, followed by those that are waiting to be stored
    */
   constructor(clock: Pick<Clock, "now">, clockSkewMs: number, held: () => Iterable<CacheRecord>) {
     this.watch = new WallWatch(clock, clockSkewMs + STEP_MS_MIN);
     this.held = held;
   }
 
-  /** To be called whenever the time is looked at. O(records) when the wall was set back. */
+  /** Checks for a clock step. Call this with every clock reading. It takes O(records) if the wall clock was set back. */
   look(now: Instant): void {
     const movedMs = this.watch.step(now);
     if (this.corrections.size > 0 && this.untilMs <= now.wallMs) this.corrections = new Map();
@@ -49,7 +49,7 @@ export class WallSteps {
     }
   }
 
-  /** The record with the end that it has by the wall as it is set now. */
+  /** Returns the record with its expiry time adjusted to the current setting of the wall clock. */
   correct(record: CacheRecord): CacheRecord {
     if (this.corrections.size === 0) return record;
     let excessMs = 0;
@@ -59,7 +59,7 @@ export class WallSteps {
     return excessMs === 0 ? record : { ...record, expireAtMs: record.expireAtMs - excessMs };
   }
 
-  /** However often that happens, a version is remembered once. */
+  /** Records a backward step for all unexpired values. Repeated steps add up in one correction per version. */
   private remember(byMs: number, nowMs: number): void {
     const next = new Map<string, readonly Correction[]>();
     for (const [key, corrections] of this.corrections) {
@@ -70,7 +70,7 @@ export class WallSteps {
     const present = new Map<string, Correction>();
     for (const { key, version, value, expireAtMs } of this.held()) {
       if (value === null || expireAtMs <= nowMs) continue;
-      // Another one may be on its way to the disk, and comes later.
+      // A key occurs twice if a newer record is waiting for the disk. The newer one comes later, and replaces this entry.
       present.set(key, { version, byMs, untilMs: Math.max(expireAtMs, present.get(key)?.untilMs ?? 0) });
     }
     for (const [key, now] of present) {

@@ -1,29 +1,29 @@
 import type { Clock, Instant } from "@phyxius/clock";
 
-/** A process may be held up between its looks at the two clocks; hardly ever so often in a row. */
+/** How often to re-read the clocks to confirm a step. A process pause between the two readings can fake one, but rarely repeatedly. */
 const LOOKS_AGAIN = 4;
 
 /**
- * Notices that the wall clock was set, or that the machine slept: then the wall has moved against the monotonic clock,
- * which stands still while a machine sleeps, and so may both while a virtual machine is paused, until its wall is put
- * right. From within nobody can tell a sleep from a wall clock that was set forward by hand.
+ * Detects that the wall clock has jumped relative to the monotonic clock. That happens when it is set, after the machine has
+ * slept (which stops the monotonic clock), and when a paused virtual machine corrects its time. A process cannot tell a sleep
+ * from a wall clock that was set forward.
  */
 export class WallWatch {
   private readonly clock: Pick<Clock, "now">;
   private readonly toleranceMs: number;
-  /** What the wall showed more than the monotonic clock when it was looked at last; NaN before. */
+  /** Wall time minus monotonic time at the last reading, or NaN before the first. */
   private aheadMs = Number.NaN;
 
-  /** @param toleranceMs smaller steps are none: clocks round, and are corrected all the time */
+  /** @param toleranceMs smaller steps are ignored, because clocks round and are continually adjusted */
   constructor(clock: Pick<Clock, "now">, toleranceMs: number) {
     this.clock = clock;
     this.toleranceMs = toleranceMs;
   }
 
   /**
-   * By how much the wall has been moved since the last look; negative if it was set back, and 0 mostly.
+   * Returns how far the wall clock has jumped since the last call: usually 0, and negative if it was set back.
    *
-   * @param now what the clock shows
+   * @param now the current clock reading
    */
   step(now: Instant): number {
     const aheadMs = aheadOf(now);
@@ -48,10 +48,10 @@ function aheadOf({ wallMs, monoMs }: Instant): number {
   return wallMs - monoMs;
 }
 
-/** What the wall would show if it had not been set back by more than that since now. */
+/** Returns a function that reads wall time, compensated for later backward steps that exceed `toleranceMs`. */
 export function wallNotSetBack(clock: Pick<Clock, "now">, toleranceMs: number): () => number {
   const watch = new WallWatch(clock, toleranceMs);
-  // The first call may come after a step.
+  // Take a baseline reading now, because the clock may step before the first call.
   watch.step(clock.now());
   let backMs = 0;
   return () => {
