@@ -53,68 +53,97 @@ interface OperationsState {
   readonly states: Map<ServingState, MachineState>;
 }
 
-export interface Transitions {
-  /** The number of known transitions. */
-  readonly size: number;
-  /** The state of each machine before the first step. */
-  readonly first: readonly MachineState[];
-  readonly fingerprint: () => StateFingerprint;
-  call(to: number, id: string, content: string): MachineInput;
-  crash(to: number): MachineInput;
-  /** Looks up a transition. Returns undefined if no run has shown it yet. */
-  find(state: MachineState, input: MachineInput): Transition | undefined;
-  /** Records what a step did. Returns null if the machine has behaved differently in the same state before. */
-  learn(state: MachineState, input: MachineInput, step: OrderStep): Transition | null;
-}
-
 const NO_ANSWERS: ReadonlyMap<string, string> = new Map();
 
 export function createTransitions(machines: readonly string[]): Transitions {
-  const fingerprint = createFingerprints();
-  const inputs = new Map<string, MachineInput>();
-  const kepts = new Map<string, ServingState>();
-  const owns = new Map<string, OperationsState>();
-  let size = 0;
+  return new Transitions(machines);
+}
 
-  function inputOf(
+export class Transitions {
+  /** The number of known transitions. */
+  size = 0;
+  readonly fingerprint = createFingerprints();
+  /** The state of each machine before the first step. */
+  readonly first: readonly MachineState[];
+  /** The state of each machine after a crash that loses all of its memory. */
+  private readonly emptied: readonly MachineState[];
+  private readonly machines: readonly string[];
+  private readonly inputs = new Map<string, MachineInput>();
+  private readonly servingStates = new Map<string, ServingState>();
+  private readonly operationsStates = new Map<string, OperationsState>();
+
+  constructor(machines: readonly string[]) {
+    this.machines = machines;
+    this.first = machines.map((_, machine) => this.blank(machine, false));
+    this.emptied = machines.map((_, machine) => this.blank(machine, true));
+  }
+
+  call(to: number, id: string, content: string): MachineInput {
+    return this.inputOf("call", to, content, { call: id });
+  }
+
+  crash(to: number): MachineInput {
+    return this.inputOf("crash", to, "");
+  }
+
+  /** Looks up a transition. Returns undefined if no run has shown it yet. */
+  find(state: MachineState, input: MachineInput): Transition | undefined {
+    return state.next.get(input) ?? this.servedBefore(state, input);
+  }
+
+  /** Records what a step did. Returns null if the machine has behaved differently in the same state before. */
+  learn(before: MachineState, input: MachineInput, step: OrderStep): Transition | null {
+    const state = this.stateAfter(before, input, step);
+    const sent = step.sent.map((each, at) => this.arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
+    const shown = { state, sent, answers: step.answers };
+    const known = this.find(before, input);
+    if (known !== undefined) return areSame(known, shown) ? known : null;
+    if (input.isRequest && before.parts !== null && state.parts !== null) {
+      const { served } = before.parts.kept;
+      const isApart = state.parts.own === before.parts.own;
+      if (!served.has(input)) served.set(input, isApart ? { kept: state.parts.kept, sent } : null);
+    }
+    return this.keep(before, input, shown);
+  }
+
+  private inputOf(
     kind: MachineInput["kind"],
     to: number,
     key: string,
     fields: Partial<MachineInput> = {},
   ): MachineInput {
-    return memoized(inputs, `${kind} ${to} ${key}`, () => {
+    return memoized(this.inputs, `${kind} ${to} ${key}`, () => {
       const { call = null, purpose = null, isRequest = false } = fields;
-      const { high, low } = fingerprint();
+      const { high, low } = this.fingerprint();
       return { high, low, kind, to, call, purpose, isRequest };
     });
   }
 
   /** @param origin identifies the input if its content is unknown */
-  function arrivalOf(
+  private arrivalOf(
     from: number,
     { kind, to: name, content, exchange }: StepOutput,
     origin: string,
   ): MachineInput {
-    const to = machines.indexOf(name);
+    const to = this.machines.indexOf(name);
     const isRequest = exchange !== null && exchange.role !== "answer";
-    return inputOf(kind, to, `${from} ${content ?? origin}`, {
+    return this.inputOf(kind, to, `${from} ${content ?? origin}`, {
       purpose: purposeOf(exchange, from, to),
       isRequest,
     });
   }
 
-  function createState(fields: Omit<MachineState, keyof StateFingerprint | "next">): MachineState {
+  private createState(fields: Omit<MachineState, keyof StateFingerprint | "next">): MachineState {
     const { machine, isDown, awaited, calls, parts } = fields;
-    const { high, low } = fingerprint();
+    const { high, low } = this.fingerprint();
     return { high, low, machine, isDown, awaited, calls, parts, next: new Map() };
   }
 
-  const blank = (machine: number, isDown: boolean): MachineState =>
-    createState({ machine, isDown, awaited: [], calls: [], parts: null });
-  const first = machines.map((_, machine) => blank(machine, false));
-  const emptied = machines.map((_, machine) => blank(machine, true));
+  private blank(machine: number, isDown: boolean): MachineState {
+    return this.createState({ machine, isDown, awaited: [], calls: [], parts: null });
+  }
 
-  function stateAfter(
+  private stateAfter(
     before: MachineState,
     input: MachineInput,
     { memory, answers }: OrderStep,
@@ -122,64 +151,38 @@ export function createTransitions(machines: readonly string[]): Transitions {
     const { machine } = before;
     if (before.isDown) return before;
     const isCrash = input.kind === "crash";
-    if (isCrash && before.parts !== null) return emptied[machine] as MachineState;
-    if (isCrash || memory === null) return before.next.get(input)?.state ?? blank(machine, isCrash);
+    if (isCrash && before.parts !== null) return this.emptied[machine] as MachineState;
+    if (isCrash || memory === null) return before.next.get(input)?.state ?? this.blank(machine, isCrash);
     const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map((each) =>
       answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each,
     );
     const callsText = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
-    const kept = memoized(kepts, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
-    const own = memoized(owns, `${machine} ${callsText} ${memory.own}`, () => ({ states: new Map() }));
+    const kept = memoized(this.servingStates, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
+    const own = memoized(this.operationsStates, `${machine} ${callsText} ${memory.own}`, () => ({
+      states: new Map(),
+    }));
     const fields = { machine, isDown: false, awaited: memory.awaited, calls, parts: { kept, own } };
-    return memoized(own.states, kept, () => createState(fields));
+    return memoized(own.states, kept, () => this.createState(fields));
   }
 
   /**
    * Derives a transition for a request that was already served in the same `kept` state. The machine's own operations do not
    * affect it.
    */
-  function servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
+  private servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
     const served = state.parts?.kept.served.get(input);
     if (state.parts === null || served === undefined || served === null) return undefined;
     const { own } = state.parts;
     const { kept, sent } = served;
-    const after = memoized(own.states, kept, () => createState({ ...state, parts: { kept, own } }));
-    return keep(state, input, { state: after, sent, answers: NO_ANSWERS });
+    const after = memoized(own.states, kept, () => this.createState({ ...state, parts: { kept, own } }));
+    return this.keep(state, input, { state: after, sent, answers: NO_ANSWERS });
   }
 
-  function keep(state: MachineState, input: MachineInput, transition: Transition): Transition {
-    size++;
+  private keep(state: MachineState, input: MachineInput, transition: Transition): Transition {
+    this.size++;
     state.next.set(input, transition);
     return transition;
   }
-
-  const find: Transitions["find"] = (state, input) => state.next.get(input) ?? servedBefore(state, input);
-
-  function learn(before: MachineState, input: MachineInput, step: OrderStep): Transition | null {
-    const state = stateAfter(before, input, step);
-    const sent = step.sent.map((each, at) => arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
-    const shown = { state, sent, answers: step.answers };
-    const known = find(before, input);
-    if (known !== undefined) return areSame(known, shown) ? known : null;
-    if (input.isRequest && before.parts !== null && state.parts !== null) {
-      const { served } = before.parts.kept;
-      const isApart = state.parts.own === before.parts.own;
-      if (!served.has(input)) served.set(input, isApart ? { kept: state.parts.kept, sent } : null);
-    }
-    return keep(before, input, shown);
-  }
-
-  return {
-    get size() {
-      return size;
-    },
-    first,
-    fingerprint,
-    call: (to, id, content) => inputOf("call", to, content, { call: id }),
-    crash: (to) => inputOf("crash", to, ""),
-    find,
-    learn,
-  };
 }
 
 function nameOf({ high, low }: StateFingerprint): string {
