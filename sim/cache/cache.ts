@@ -1,4 +1,4 @@
-/** Binds the cache to the harness. `adapter/` has the parts of the binding. */
+/** Defines the cache as a `System` that the simulator can run, from the parts in `adapter/`. */
 import {
   CRASHPOINTS,
   createCache,
@@ -59,9 +59,9 @@ const PROTOCOLS = {
 export const cacheSystem: System = createCacheSystem(policies);
 
 /**
- * Returns the cache with these policies.
+ * Creates the cache system with these policies.
  *
- * @param others how to start nodes of other releases, by name
+ * @param others the node start functions of other releases, by release name
  */
 export function createCacheSystem(
   choice: readonly Policy[],
@@ -75,7 +75,7 @@ export function createCacheSystem(
     hooks: { detours: DETOURS, probes: PROBES, crashpoints: CRASHPOINTS, needs: REACH_NEEDS },
     workload: {
       ...cacheWorkload,
-      // A full node may refuse a value for good.
+      // A full node may reject a new value forever, so prove progress with a delete instead.
       progress: (plan, id) => [
         refuses(plan) ? { f: "delete" } : { f: "set", input: { value: id } },
         { f: "get" },
@@ -132,13 +132,13 @@ export function createCacheSystem(
     protocols: PROTOCOLS,
     tell: describeCacheEvent,
     owners(key, plan, names) {
-      // Clearing moves the keys of a namespace to others.
+      // Clearing a namespace moves its keys to other replicas, so they have no fixed owners.
       if (plan.protocol === "groups") return [];
       if (!policyOf(plan, choice).hasFixedOwners) return null;
       return placementOf(plan, names).ownersOf(storedKeyOf(plan, key)).map(machineNamed);
     },
     primaries(key, plan) {
-      // A deletion moves the key, and nobody knows in advance where to.
+      // A deletion clears the key's namespace, which moves the key to unpredictable replicas.
       if (plan.protocol === "groups" && refuses(plan)) return membersAtLast(plan);
       if (hasFault(plan, "new-name")) return membersAtLast(plan);
       const placement = placementOf(plan);
@@ -159,7 +159,7 @@ export function createCacheSystem(
 
 function rulesOf({ thresholds, monitors }: Plan): Plan["rules"] {
   const rules: Plan["rules"] = [];
-  // Only a write-ahead log in a folder has names that a crash could undo.
+  // Only a write-ahead log stored in a folder has directory entries that a crash could undo.
   if (thresholds?.["journalBytesPerPart"] !== undefined) rules.push("strict-syncs");
   if (monitors === "basic") rules.push("no-accounting");
   return rules.length === 0 ? undefined : rules;

@@ -3,5 +3,5 @@ import { cacheSystem } from "./cache.ts";
 
 export { invariants, knownInvariants } from "./invariants/index.ts";
 
-/** The systems that come with the harness. */
+/** The built-in systems under test. */
 export const systems: readonly System[] = [cacheSystem];

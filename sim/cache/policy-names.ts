@@ -1,4 +1,7 @@
-/** The names of the shipped policies, for commands that must not wait for the cache to load. A test compares them with the policies. */
+/**
+ * The built-in policy names, for commands that should not have to load the cache. A test keeps this list in sync with the
+ * policies.
+ */
 export const POLICY_NAMES: readonly string[] = [
   "naive",
   "abd",

@@ -1,17 +1,17 @@
-/** The steps of one attempt of a request, for each way to use a cache. */
+/** The steps of one request attempt under each caching pattern: cache-aside, `getOrLoad`, or no cache. */
 import type { ApplicationSettings } from "../../engine/contract/application.ts";
 
-/** What a cache call returned. A read has `hit` if the cache had a value, and `loaded` if the value came from a loader. */
+/** The result of a cache call. A read sets `hit` if the cache had the value, or `loaded` if a loader supplied it. */
 export interface CacheResponse {
   readonly error: string | null;
   readonly hit?: string | undefined;
   readonly loaded?: string | undefined;
 }
 
-/** After the attempt has timed out, no `then` is called. */
+/** One attempt of a request. Once it has timed out, its `then` callbacks are no longer called. */
 export interface Attempt {
   callCache(f: "get" | "set" | "delete" | "getOrLoad", then?: (response: CacheResponse) => void): void;
-  /** A query that fails ends the attempt. */
+  /** Queries the origin. A failed query ends the attempt without calling `then`. */
   queryOrigin(kind: "read" | "write", then: () => void): void;
   readonly end: (response: CacheResponse) => void;
 }
@@ -20,7 +20,7 @@ type Steps = (attempt: Attempt) => void;
 
 const DONE: CacheResponse = { error: null };
 
-/** A cache that cannot be read counts as a miss. The response does not wait until the value is stored. */
+/** A cache-aside read. A cache error counts as a miss, and the response does not wait for the value to be stored. */
 const readAside: Steps = (attempt) =>
   attempt.callCache("get", (response) => {
     if (response.hit !== undefined) return attempt.end(response);
@@ -42,7 +42,7 @@ const ACCESS_PATTERNS: Readonly<Record<ApplicationSettings["reads"], { read: Ste
   },
 };
 
-/** @param reads null without an origin, where a request is a single cache call */
+/** @param reads the caching pattern, or null if there is no origin, in which case a request is a single cache call */
 export function stepsOf(reads: ApplicationSettings["reads"] | null, f: string): Steps {
   const isRead = f === "get" || f === "getOrLoad";
   if (reads !== null) return ACCESS_PATTERNS[reads][isRead ? "read" : "write"];

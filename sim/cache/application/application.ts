@@ -1,6 +1,6 @@
 /**
- * The application between the clients, the cache and the origin. It turns each operation of the workload into attempts with a timeout.
- * Its cache calls go into the history, where the checkers judge them. Its requests are recorded apart, for the measures.
+ * Simulates the application between the clients, the cache and the origin. It turns each workload operation into attempts with a
+ * timeout. Its cache calls go into the history for the checkers, while its requests are recorded separately for the measures.
  */
 import { type ApplicationRequest, requestMsMax } from "../../engine/contract/application.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
@@ -120,7 +120,10 @@ export function createApplication(
     };
   }
 
-  /** In a sampled run, a client sends too few requests for a budget of its own, so all clients share one. */
+  /**
+   * Returns the client's retry policy. In a sampled run, each client sends too few requests for its own retry budget, so all
+   * share one.
+   */
   function retryPolicyOf(client: string): RetryPolicy | undefined {
     if (retries === undefined) return undefined;
     if (sampling === undefined)
@@ -164,7 +167,7 @@ export function createApplication(
     if (returned !== undefined) request.staleUs = data.staleUs(request.key, returned, request.callUs);
   }
 
-  /** A backlog of loads may last for minutes. Once no request waits for it, it is dropped, so that the final checks see a cache at rest. */
+  /** Drops the origin's queued loads, which could otherwise take minutes, so that the final checks see an idle cache. */
   function dropBacklog(): void {
     origin?.impose(plan, "down");
   }

@@ -6,9 +6,12 @@ import { keyShares } from "../../engine/plan/draw/draw-plan-operations.ts";
 import { applicationOf, type DrawWarm } from "../../engine/plan/draw/plan-application.ts";
 import { drawSteadyState, type KeyRates, type Retention } from "./steady-state.ts";
 
-/** The lowest assumed request rate. A rate that starts at zero is raised to it, so that values without a TTL are still pre-warmed. */
+/**
+ * The lowest assumed request rate. A rate that starts at zero is raised to this, so that values without a TTL are still
+ * pre-warmed.
+ */
 const PER_MS_MIN = 1e-9;
-/** Estimates for the size of a stored value: its typical length without padding, and the quotes around it. */
+/** Estimated sizes of a stored value: its typical length without padding, and its JSON quotes. */
 const VALUE_BYTES = { unpadded: 9, quotes: 2 };
 
 export const drawWarm: DrawWarm = (scenario, keys, operations, draw, shares) => {
@@ -24,7 +27,7 @@ export const drawWarm: DrawWarm = (scenario, keys, operations, draw, shares) => 
     keys.length <= retention.capacity &&
     rates.every(({ writesPerMs }) => writesPerMs === 0);
   if (keepsAll) return { warm: { keys: keys.slice(0, count), untilMs } };
-  // Without an origin reads load nothing, so the most popular keys that fit are preloaded.
+  // Without an origin, reads never fill the cache, so preload the most popular keys that fit.
   if (scenario.origin === undefined)
     return { warm: { keys: keys.slice(0, Math.min(count, retention.capacity)).reverse(), untilMs } };
   const values = drawSteadyState(rates, retention, draw);
@@ -77,7 +80,7 @@ function keyRatesOf(
   }));
 }
 
-/** Estimates the initial request rate. In a closed loop it depends on the latency, which is assumed to be one millisecond. */
+/** Estimates the initial request rate. For a closed loop, this assumes a latency of one millisecond. */
 function requestsPerMs(
   { rate, think, clients, beginsMs = 0 }: Scenario["workload"],
   operations: readonly PlanOperation[],

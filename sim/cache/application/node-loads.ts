@@ -1,4 +1,4 @@
-/** Queries that loaders send from cache nodes. A load outlives the request that began it, and ends with its node. */
+/** Origin queries made by loaders on cache nodes. Such a query outlives the request that started it, but ends if its node crashes. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Origin, Query } from "../../engine/world/origin/origin.ts";
 import type { World } from "../../engine/world/world.ts";
@@ -9,7 +9,7 @@ export interface NodeLoads {
 }
 
 export function createNodeLoads(world: World, origin: Origin): NodeLoads {
-  /** By machine: the functions that abandon its open queries. */
+  /** For each machine, the functions that abandon its open queries. */
   const open = new Map<string, Set<() => void>>();
   return {
     load: (machine, query) =>

@@ -1,20 +1,20 @@
 /**
- * The data in the origin. Only versions matter: a key begins at version 0, and each write adds one. The cache's checkers need unique
- * values, so each read of the origin yields a value of its own, and this module remembers which version that value stands for.
+ * Models the origin's data as versions: each key starts at version 0, and each write adds one. The checkers need unique values,
+ * so each origin read yields a new value, and this module maps each value to its version.
  */
 import { pushTo } from "../../engine/kernel/collections.ts";
 
 export interface OriginData {
   commit(key: string, atUs: number): void;
-  /** Lets `value` stand for the present version of a key. */
+  /** Records that `value` represents the key's current version. */
   read(key: string, value: string): void;
-  /** For how long a value had been replaced at a time. 0 if it was still current. */
+  /** Returns how long `value` had been outdated at `atUs`, or 0 if it was still current. */
   staleUs(key: string, value: string, atUs: number): number;
 }
 
 export function createOriginData(): OriginData {
   const commitsUs = new Map<string, number[]>();
-  /** Values of version 0 have no entry. */
+  /** The version that each value represents. Values of version 0 are omitted. */
   const versions = new Map<string, number>();
   return {
     commit: (key, atUs) => pushTo(commitsUs, key, atUs),

@@ -1,7 +1,7 @@
 /**
- * How many real queries a read of the origin stands for in a sampled run. Usually that is the sampling factor. But a hot key stands
- * for only a few real keys, and when it expires or is lost, only those are loaded. Further misses before the next hit, and misses
- * after a write, grow with the traffic, so they keep the full weight.
+ * Computes how many real queries one origin read represents in a sampled run. Usually this is the sampling factor. A hot key
+ * represents only a few real keys, so its expiry or loss causes only that many loads. Further misses before the next hit, and
+ * misses after a write, scale with traffic and keep the full weight.
  */
 import type { Sampling } from "../../engine/contract/sampling.ts";
 

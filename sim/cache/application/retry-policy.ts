@@ -1,7 +1,7 @@
 import { backoffMsBefore, type Retries } from "../../engine/contract/application.ts";
 import type { Draw } from "../../engine/kernel/draw.ts";
 
-/** The budget is a token bucket of this size, which is full at first. */
+/** The size of the retry budget's token bucket, which starts full. */
 const BURST = 10;
 /** Tokens are counted in millionths, so that ten times 10% is exactly one retry. */
 const TOKEN = 1_000_000;
@@ -9,7 +9,7 @@ const TOKEN = 1_000_000;
 /** Decides whether and when one client repeats a failed request. */
 export interface RetryPolicy {
   noteRequest(): void;
-  /** The pause before the next attempt, or null if the request has failed for good. */
+  /** Returns the delay before the next attempt, or null if the request must not be retried. */
   pauseUs(request: string, attempts: number): number | null;
 }
 

@@ -18,7 +18,7 @@ export interface Retention {
   readonly staleMs: number;
   /** How many values the store can hold. May be Infinity. */
   readonly capacity: number;
-  /** Whether a full store evicts the least recently used value. Otherwise it rejects new ones. */
+  /** Whether a full store evicts its least recently used value. If false, it rejects new values. */
   readonly evicts: boolean;
 }
 
@@ -32,14 +32,14 @@ export interface StoredValue {
 /** The mean number of recent requests that are simulated for each key. */
 const RECENT_REQUESTS = 16;
 
-/** Returns the stored values, the least recently used first. */
+/** Returns the stored values, ordered from least to most recently used. */
 export function drawSteadyState(keys: readonly KeyRates[], retention: Retention, draw: Draw): StoredValue[] {
   const byRecency = (idleMsMax: number): StoredValue[] =>
     keys
       .flatMap((rates) => drawValue(rates, retention, idleMsMax, draw.at(rates.key)) ?? [])
       .sort((a, b) => a.idleMs - b.idleMs);
   const unlimited = byRecency(Infinity);
-  // A value that was evicted and loaded again has a new TTL, so a second pass uses the idle limit that the first one found.
+  // Reloading an evicted value resets its TTL, so run a second pass with the idle limit that the first pass found.
   const firstEvicted = retention.evicts ? unlimited[retention.capacity] : undefined;
   const values = firstEvicted === undefined ? unlimited : byRecency(firstEvicted.idleMs);
   return values.slice(0, retention.capacity).reverse();

@@ -8,9 +8,12 @@ import { durationText } from "../../engine/world/quantities/quantity-text.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import type { MeasuredCall } from "../../engine/contract/workload.ts";
 
-/** The writes are spread over this part of the time before the first request. Machines boot before it, and catch up after it. */
+/**
+ * When the warm-up writes run, as fractions of the time before the first request. This leaves time for booting and for catching
+ * up.
+ */
 const PERIOD = { from: 0.25, length: 0.5 };
-/** A lossy network may delay a few writes. With fewer than this share, the run would not measure a warm cache. */
+/** The fraction of warm-up writes that must succeed for the cache to count as warm. A lossy network may delay a few. */
 const STORED_SHARE_MIN = 0.9;
 
 export function warmCache(
@@ -25,7 +28,7 @@ export function warmCache(
   const draw = createDraw(plan.seed).at("warm");
   // Only a load can store a value with a stale period.
   const f = staleMs === undefined ? "set" : "getOrLoad";
-  // The node's jitter shortens these TTLs too, on average to this share. `remainingMs` already allows for jitter.
+  // `remainingMs` already includes jitter, but the node applies it again. Compensate by dividing by its average factor.
   const keptShare = remainingMs === undefined ? 1 : 1 - (plan.nodeOptions?.ttlJitter ?? 0) / 2;
   let storedCount = 0;
 

@@ -1,6 +1,7 @@
 /**
- * After a write, a key is absent until the origin has returned its value, and under cache-aside every read in that time is a query. A
- * hot key of a sampled run gets only a part of its writes, so it would be absent too rarely. This turns the difference into misses.
+ * Under cache-aside, a written key is absent until it is reloaded, and every read in that time queries the origin. In a sampled
+ * run, a hot key gets only some of its writes, so it would be absent too rarely. This module converts hits to misses to
+ * compensate.
  */
 import type { ApplicationRequest } from "../../engine/contract/application.ts";
 import type { Sampling } from "../../engine/contract/sampling.ts";
@@ -9,11 +10,11 @@ import { originCapacity, type OriginSettings } from "../../engine/world/origin/o
 
 export interface WriteMisses {
   noteLoad(durationUs: number): void;
-  /** Whether a hit would have been a miss under the real rate of writes. */
+  /** Whether this hit would have been a miss at the real, unsampled write rate. */
   isMiss(key: string, attempt: string): boolean;
 }
 
-/** The current rate is measured over this many requests. */
+/** The number of recent requests over which the current request rate is measured. */
 const RECENT_REQUESTS = 8;
 
 export function createWriteMisses(
@@ -22,7 +23,7 @@ export function createWriteMisses(
   requests: readonly ApplicationRequest[],
   draw: Draw,
 ): WriteMisses {
-  // The mean service time, until a query has been observed. In a warm run that may take long.
+  // Assume the mean service time until a real load has been observed, which can take long in a warm run.
   let loadUs = (1e6 * origin.concurrency) / originCapacity(origin);
   return {
     noteLoad: (durationUs) => void (loadUs = durationUs),
@@ -36,7 +37,10 @@ export function createWriteMisses(
   };
 }
 
-/** A key is absent for the time of one load. The loads of that time then keep storing it for as long again, and the next write removes it. */
+/**
+ * Returns the fraction of time that a key is cached. After a write, it is absent for one load time. The loads started in that
+ * time then keep storing it for as long again, after which the next write removes it.
+ */
 function presentShare(writesPerLoad: number): number {
   return (1 + writesPerLoad) / (1 + 2 * writesPerLoad);
 }

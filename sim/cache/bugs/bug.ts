@@ -1,34 +1,34 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { System } from "../../engine/contract/system.ts";
 
-/** A defect that the simulator must find. It is planted in a system that is correct without it. */
+/** A planted bug that the simulator must find. The system is correct without it. */
 export interface Bug {
   readonly id: number;
-  /** In kebab case. */
+  /** The bug's name, in kebab case. */
   readonly name: string;
   /** One sentence that says what is wrong. */
   readonly defect: string;
-  /** What must happen for the defect to show. */
+  /** Describes the events that must happen to expose the bug. */
   readonly schedule: string;
-  /** The policy that has the defect. Without it, the policy keeps its promises. */
+  /** The policy in which the bug is planted. Without the bug, this policy meets its guarantees. */
   readonly base: string;
   /** The scenario that exposes the defect: a file in `scenarios/`, without `.yaml`. */
   readonly scenario: string;
-  /** The invariants that may break first. */
+  /** The invariants that are expected to detect the bug. */
   readonly expected: readonly string[];
   readonly planted: System;
   /** The same system without the defect. */
   readonly sound: System;
 }
 
-/** The exports of a module with a bug bank. */
+/** The exports of a bug bank, which is a module of planted bugs. */
 export interface BugBank {
   readonly bugs: readonly Bug[];
-  /** The invariants of cache-sim, and further ones that a defect needs. */
+  /** The built-in invariants, plus any extra ones that the bank's bugs need. */
   readonly invariants: readonly Invariant[];
 }
 
-/** Stands in place of an invariant if the run ends because the code used the real world. */
+/** Reported in place of an invariant name when a run aborts because the code used real time, randomness or I/O. */
 export const DETERMINISM = "determinism";
 
 /**

@@ -8,13 +8,13 @@ import type { BugReport } from "./hunt-all.ts";
 import { scoreStrategies } from "./strategy-scores.ts";
 import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
 
-/** The table of a hunt. It is created row by row, because each row is printed when it is complete. */
+/** The bug hunt's result table. It is rendered row by row, so that each row can be printed as soon as it is complete. */
 export interface BugsTable {
   header(): string[];
   row(report: BugReport): string[];
 }
 
-/** @param strategies if there are several, each defect has a row for each */
+/** @param strategies the search strategies. With more than one, each bug gets a row per strategy. */
 export function createBugsTable(
   bugs: readonly Bug[],
   strategies: readonly string[],
@@ -64,7 +64,7 @@ function numberText(value: number, write: (value: number) => string): string {
   return Number.isFinite(value) ? write(value) : "-";
 }
 
-/** The invariant that found the defect most often. */
+/** Names the invariant that detected the bug most often, and counts the others. */
 function brokenText({ brokenBy }: BugTally): string {
   const [first, ...others] = brokenBy;
   if (first === undefined) return "-";
@@ -90,12 +90,11 @@ const LEGEND =
   "and p90 over the ranges. operations, faults: size of the failing plan. Every seed " +
   "was run without the bug as well, which must break nothing.";
 
-/** The summary of all hunts. */
 export function renderBugsSummary(reports: readonly BugReport[], isComplete: boolean, page: Page): string[] {
   const { style, width } = page;
   const tallies = reports.filter(({ hunts }) => hunts.length > 0).map(tallyHunts);
   const bugs = [...new Set(reports.map(({ bug }) => bug))];
-  /** For how many defects it holds under every strategy. */
+  /** Counts the bugs for which the condition holds under every strategy. */
   const countBugs = (holds: (tally: BugTally) => boolean): number =>
     bugs.filter((bug) => reports.every((report) => report.bug !== bug || holds(tallyHunts(report)))).length;
   const found = countBugs(isFound);
@@ -115,7 +114,7 @@ const STRATEGY_LEGEND =
   "seeds, time: of all hunts together. ratio: the time of a hunt divided by that of the first strategy, as a geometric " +
   "mean. A strategy is faster only if its whole interval is below 1.";
 
-/** Nothing unless there are several strategies. */
+/** Renders the table that compares strategies, or nothing if there are fewer than two. */
 function strategyLines(reports: readonly BugReport[], { style, width }: Page): string[] {
   const scores = scoreStrategies(reports);
   if (scores.length < 2) return [];
@@ -136,5 +135,5 @@ function strategyLines(reports: readonly BugReport[], { style, width }: Page): s
   return [style.faint(titles), ...lines, "", ...wrap(STRATEGY_LEGEND, width).map(style.faint), ""];
 }
 
-/** Three quarters of the defects should be found within this many seeds. */
+/** The target: three quarters of the bugs should be found within this many seeds. */
 const QUICK_SEEDS = 100;

@@ -7,7 +7,7 @@ import type { Hunters } from "./hunter-pool.ts";
 /** The distance between the first seeds of two ranges, so that ranges never overlap. */
 export const RANGE_SEEDS_MAX = 1_000_000;
 
-/** The seeds of a range, by its number from 0. */
+/** Returns the seed range with this zero-based index. */
 export function rangeOf(index: number, seedsMax: number): SeedRange {
   const first = index * RANGE_SEEDS_MAX + 1;
   return { first, last: first + seedsMax - 1 };
@@ -16,33 +16,33 @@ export function rangeOf(index: number, seedsMax: number): SeedRange {
 /** The results of all hunts for one defect with one strategy. */
 export interface BugReport {
   readonly bug: Bug;
-  /** Undefined for that of the scenario. */
+  /** The search strategy, or undefined for the scenario's own. */
   readonly strategy?: string | undefined;
-  /** In the order of the ranges. There are fewer if the hunt was stopped. */
+  /** One hunt per seed range, in order. Some are missing if the search was interrupted. */
   readonly hunts: readonly Hunt[];
 }
 
 export interface HuntAllOptions {
   readonly bugs: readonly Bug[];
   readonly scenarioOf: (bug: Bug) => Scenario;
-  /** Each of them hunts in every range. Default: that of the scenario. */
+  /** The search strategies, each of which runs on every seed range. Defaults to the scenario's own strategy. */
   readonly strategies?: readonly string[] | undefined;
   readonly ranges: number;
   /** The most seeds to run in each range. */
   readonly seedsMax: number;
   readonly hunters: Hunters;
   readonly signal?: AbortSignal | undefined;
-  /** Called with each report once it and all before it are complete. */
+  /** Called with each report, in order, as soon as it and all earlier reports are complete. */
   readonly onBug?: ((report: BugReport) => void) | undefined;
   readonly onHunt?: ((done: number, total: number) => void) | undefined;
 }
 
-/** Hunts every defect in every range. If it is stopped, it returns the complete results. */
+/** Searches for every bug in every seed range. If aborted, returns only the hunts that had finished. */
 export async function huntAll(options: HuntAllOptions): Promise<readonly BugReport[]> {
   const { bugs, scenarioOf, ranges, seedsMax, hunters, signal } = options;
   const strategies: readonly (string | undefined)[] = options.strategies ?? [undefined];
   const rows = bugs.flatMap((bug) => strategies.map((strategy): Row => ({ bug, strategy, hunts: [] })));
-  // Strategies take turns, each first in another range, so that a busy machine or cold code slows all of them alike.
+  // Rotate the order of the strategies between ranges, so that machine load and JIT warm-up affect them all equally.
   const tasks = bugs.flatMap((bug) => {
     const own = rows.filter((row) => row.bug === bug);
     return Array.from({ length: ranges }, (_, range) =>
@@ -78,7 +78,7 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
   return rows.map(reportOf);
 }
 
-/** A report while its hunts run: those that have ended are at the places of their ranges. */
+/** A report under construction. `hunts` is sparse, and indexed by seed range. */
 interface Row extends Omit<BugReport, "hunts"> {
   readonly hunts: Hunt[];
 }

@@ -13,25 +13,24 @@ import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type Bug, DETERMINISM } from "./bug.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
-/** The first seed of a range that shows a defect, and how. */
+/** A seed that violates invariants, with the size of its plan. */
 export interface Detection {
   readonly seed: number;
-  /** The broken invariants, among those that the correct system promises. */
+  /** The violated invariants, counting only those that the correct system guarantees. */
   readonly broken: readonly string[];
   readonly operations: number;
   readonly faults: number;
 }
 
-/** The result of hunting a defect in the seeds of one range. */
+/** The result of searching one seed range for one bug. */
 export interface Hunt {
   readonly seeds: SeedRange;
-  /** The number of seeds that ran. */
   readonly seedsRun: number;
-  /** The time of the runs with the defect, in milliseconds. */
+  /** The total duration of the runs with the bug planted, in milliseconds. */
   readonly elapsedMs: number;
   /** Null if no seed showed the defect. */
   readonly detection: Detection | null;
-  /** What the system without the defect broke in the same plans. Any entry is a defect of the simulator. */
+  /** Violations by the correct system on the same plans. Any entry indicates a bug in the simulator. */
   readonly falseAlarms: readonly Detection[];
   /** False if the hunt was stopped. */
   readonly isComplete: boolean;
@@ -45,7 +44,7 @@ export interface HuntOptions {
   readonly isStopped?: () => boolean;
 }
 
-/** The plan that a seed draws from the scenario of a defect. Some defects show only in internal checks, so it has all of them. */
+/** Builds the plan for one seed of a bug's scenario. All monitors are on by default, since only they detect some bugs. */
 export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seeds">, seed: number): Plan {
   return preparePlan(
     { monitors: "all", ...scenario },
@@ -59,8 +58,8 @@ export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seed
 }
 
 /**
- * Runs one seed after the other, with and without the defect, until one shows it. Only promises of the
- * correct system and unconditional invariants count.
+ * Runs successive seeds with and without the bug until one exposes it. Only the correct system's guarantees and unconditional
+ * invariants count.
  */
 export async function hunt(options: HuntOptions): Promise<Hunt> {
   const { bug, seeds, isStopped = () => false } = options;
@@ -77,7 +76,7 @@ export async function hunt(options: HuntOptions): Promise<Hunt> {
     elapsedMs += performance.now() - startedMs;
     const { broken: alarms } = await judge(plan, bug.sound, options);
     if (alarms.length > 0) falseAlarms.push(detectionOf(plan, alarms));
-    // What breaks without the defect too does not show it.
+    // A violation that also occurs without the bug does not count as a detection.
     const broken = withDefect.filter((invariant) => !alarms.includes(invariant));
     if (broken.length === 0) continue;
     const detection = detectionOf(plan, broken);
@@ -88,13 +87,16 @@ export async function hunt(options: HuntOptions): Promise<Hunt> {
 }
 
 interface Judged {
-  /** The promises of the correct system that the plan breaks, each once. */
+  /** The guarantees of the correct system that the run violated, without duplicates. */
   readonly broken: readonly string[];
-  /** Null if the run did not end. */
+  /** The run's observed behaviour, or null if it aborted because of nondeterminism. */
   readonly behaviour: Behaviour | null;
 }
 
-/** Includes the conditional guarantees. A run marks their violations with `endedBy` once the condition has ended. */
+/**
+ * Returns the base policy's guarantees, including conditional ones. Violations after the condition has ended are marked with
+ * `endedBy`.
+ */
 export function promisesOf({ sound, base }: Bug): readonly string[] {
   const policy = sound.policies.find(({ name }) => name === base);
   return policy === undefined ? [] : [...policy.promises, ...promisedUntil(policy)];

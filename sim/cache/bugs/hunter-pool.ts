@@ -5,7 +5,7 @@ import { builtModule } from "../../engine/files/package-files.ts";
 import { startThreads } from "../../engine/threads/worker-threads.ts";
 import type { Hunt } from "./hunt.ts";
 
-/** The seeds of one range in which to hunt one defect. */
+/** A request to search one seed range for one bug. */
 export interface HuntTask {
   /** The name of the defect in the bank. */
   readonly bug: string;
@@ -13,13 +13,13 @@ export interface HuntTask {
   readonly seeds: SeedRange;
 }
 
-/** Where hunts run. */
+/** A pool of workers that run bug hunts. */
 export interface Hunters {
   readonly workerCount: number;
   hunt(task: HuntTask): Promise<Hunt>;
-  /** Ends every hunt after its present seed. */
+  /** Stops every hunt after its current seed. */
   stop(): void;
-  /** Ends the threads together with their hunts. */
+  /** Terminates the worker threads, abandoning their hunts. */
   close(): Promise<void>;
 }
 

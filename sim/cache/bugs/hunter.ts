@@ -4,11 +4,12 @@ import { hunt, type Hunt } from "./hunt.ts";
 import type { HunterSetup, HuntTask } from "./hunter-pool.ts";
 import { loadBank } from "./bug.ts";
 
-// The first element belongs to the thread pool.
+// The first element of `workerData` is reserved for the thread pool.
 const [, setup] = workerData as [unknown, HunterSetup];
 const control = openControl(setup.control);
 
-// This loads the bank before the worker is ready, as in `worker.ts`. The first task reports a failure.
+// Load the bug bank before the worker reports that it is ready, as `worker.ts` does. If that fails, the first task throws the
+// error.
 const loaded = await loadBank(setup.bankModule).catch((error: unknown) => ({ error }));
 
 /** Hunts one defect in one range of seeds, in a worker thread. */

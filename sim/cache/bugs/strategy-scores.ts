@@ -5,13 +5,13 @@ import type { Hunt } from "./hunt.ts";
 
 export interface StrategyScore {
   readonly strategy: string;
-  /** The hunts that all strategies have completed: one for each defect and range. */
+  /** The number of hunts (one per bug and seed range) that every strategy completed. */
   readonly hunts: number;
   readonly found: number;
   readonly seeds: number;
-  /** Milliseconds of running and checking, in all of these hunts. */
+  /** The total time spent running and checking in those hunts, in milliseconds. */
   readonly ms: number;
-  /** Its time divided by that of the first strategy: the geometric mean over the hunts. Null if there are none. */
+  /** The geometric mean, over the hunts, of this strategy's time divided by the first strategy's. Null if there are no hunts. */
   readonly ratio: Ratio | null;
 }
 
@@ -21,10 +21,13 @@ export interface Ratio {
   readonly interval: readonly [low: number, high: number] | null;
 }
 
-/** With fewer, two standard errors would claim too much. */
+/** With fewer hunts, two standard errors would understate the uncertainty. */
 const INTERVAL_HUNTS_MIN = 10;
 
-/** A hunt that finds nothing counts with the time that it took, so a strategy that misses defects looks better than it is. */
+/**
+ * Scores each strategy. A hunt that finds nothing counts only with the time that it took, which flatters a strategy that misses
+ * bugs.
+ */
 export function scoreStrategies(reports: readonly BugReport[]): StrategyScore[] {
   const strategies = [...new Set(reports.flatMap(({ strategy }) => strategy ?? []))];
   const byStrategy = strategies.map((strategy) =>

@@ -2,7 +2,7 @@ import { countEach } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
-/** The median and the 90th percentile of a few numbers. Infinite if too few hunts found the defect. */
+/** The median and 90th percentile over the seed ranges. Either is infinite if too few hunts found the bug. */
 export interface Spread {
   readonly median: number;
   readonly p90: number;
@@ -10,21 +10,21 @@ export interface Spread {
 
 /** The totals of all hunts for one defect. */
 export interface BugTally {
-  /** The number of ranges. */
+  /** The number of seed ranges searched. */
   readonly ranges: number;
   /** The number of ranges in which the defect was found. */
   readonly found: number;
   readonly seeds: Spread;
-  /** Milliseconds of running and checking until it was found. */
+  /** The time spent running and checking until the bug was found, in milliseconds. */
   readonly ms: Spread;
-  /** The sizes of the plans that showed it. */
+  /** The number of operations in the plans that exposed the bug. */
   readonly operations: Spread;
   readonly faults: Spread;
-  /** How often each invariant found it, the most frequent first. */
+  /** How often each invariant detected the bug, most frequent first. */
   readonly brokenBy: readonly (readonly [invariant: string, times: number])[];
-  /** How often an unexpected invariant found it. */
+  /** How often the bug was detected only by invariants outside its `expected` list. */
   readonly unexpected: number;
-  /** What the correct system broke in the same plans. */
+  /** Violations by the correct system on the same plans. */
   readonly falseAlarms: readonly Detection[];
   /** The number of runs of the correct system. */
   readonly soundRuns: number;
@@ -49,14 +49,14 @@ export function tallyHunts({ bug, hunts }: BugReport): BugTally {
   };
 }
 
-/** By the nearest rank. */
+/** Computes the percentiles with the nearest-rank method. */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b);
   const at = (share: number): number => sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
   return { median: at(0.5), p90: at(0.9) };
 }
 
-/** True if every range found the defect, and the correct system broke nothing. */
+/** Whether the bug was found in every seed range, without any false alarm. */
 export function isFound({ ranges, found, falseAlarms }: BugTally): boolean {
   return ranges > 0 && found === ranges && falseAlarms.length === 0;
 }

@@ -7,7 +7,7 @@ import { conditionText } from "./check-costs.ts";
 const whole = (rate: number): string => Math.round(rate).toLocaleString("en-US");
 const percent = (share: number): string => `${Math.round(100 * share)}%`;
 
-/** Predicted and real throughput in each condition, and then the error. */
+/** Renders the predicted and real throughput in each condition, followed by the prediction error. */
 export function accuracyLines({ comparisons, accuracy }: Calibrated): string[] {
   const { mean, p90, worst, meanOfValues, p90OfValues, distinct, misordered } = accuracy;
   const tables = [...groupBy(comparisons, ({ condition }) => conditionText(condition))].flatMap(

@@ -1,4 +1,4 @@
-/** Measures the CPU costs of policies on this computer, and then how well the simulator predicts with them. */
+/** Measures the CPU costs of policies on this computer, then checks how well the simulator predicts throughput with them. */
 import { availableParallelism, cpus } from "node:os";
 import process from "node:process";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -28,13 +28,13 @@ export interface Calibrated {
 }
 
 export interface CalibrateOptions extends Surroundings {
-  /** Shortens all measurements, for tests. Default: 1. */
+  /** A factor applied to all measurement durations, so that tests can shorten them. Default: 1. */
   readonly pace?: number;
   readonly conditions?: readonly Condition[];
 }
 
 /**
- * @param system the cache, with these policies
+ * @param system the cache system, which must include the named policies
  * @throws CalibrationError
  */
 export async function calibrateCpu(
@@ -43,7 +43,7 @@ export async function calibrateCpu(
   options: CalibrateOptions,
 ): Promise<Calibrated> {
   const { pace = 1, conditions = CONDITIONS, signal, onProgress } = options;
-  // The error is one of ratios, so it takes two.
+  // The error is measured on throughput ratios, which requires at least two policies.
   const policies =
     named.length > 1 ? named : [...named, named.includes(REFERENCE_POLICY) ? "abd" : REFERENCE_POLICY];
   const keepsJournal = (policy: string): boolean =>
@@ -71,7 +71,7 @@ export async function calibrateCpu(
       values: { mean: rounded(accuracy.meanOfValues), p90: rounded(accuracy.p90OfValues) },
     },
     system: costs.system,
-    // The error says nothing of a policy that was not checked.
+    // Omit policies whose predictions were not checked, since the reported error does not apply to them.
     policies: Object.fromEntries(
       Object.entries(costs.policies).filter(([name]) => policies.map(calibratedName).includes(name)),
     ),

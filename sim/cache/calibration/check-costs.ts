@@ -1,11 +1,11 @@
-/** Compares predicted throughput with that of real servers, in conditions that the costs were not measured in. */
+/** Compares predicted throughput with that of real servers, under conditions other than those used to measure the costs. */
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { type ClusterShape, type Surroundings, withClusters } from "./real-cluster.ts";
 import { type Load, RealLoad, warmUp } from "./real-load.ts";
 
 export type Condition = ClusterShape & Load;
 
-/** None has the clients, the value size or the mix of a load of `measure-costs.ts`. */
+/** The test conditions. Their client counts, value sizes and read shares all differ from the loads in `measure-costs.ts`. */
 export const CONDITIONS: readonly Condition[] = [
   { nodes: 3, hasJournal: false, clients: 6, readShare: 0.3, valueBytes: 200 },
   { nodes: 3, hasJournal: false, clients: 30, readShare: 0.9, valueBytes: 20 },
@@ -15,7 +15,7 @@ export const CONDITIONS: readonly Condition[] = [
   { nodes: 3, hasJournal: true, clients: 24, readShare: 0.2, valueBytes: 200 },
 ];
 
-/** Operations per second: the median of the rounds, and their quartiles. */
+/** Measured operations per second. `real` is the median of the rounds, and `low` and `high` are the quartiles. */
 export interface RealRate {
   readonly condition: Condition;
   readonly policy: string;
@@ -31,7 +31,7 @@ export interface Comparison extends RealRate {
 const ROUNDS = 11;
 const ROUND_MS = 250;
 
-/** @param keepsJournal whether a policy can have one */
+/** @param keepsJournal returns whether a policy supports a write-ahead log */
 export async function measureRates(
   policies: readonly string[],
   conditions: readonly Condition[],
@@ -59,7 +59,7 @@ export async function measureRates(
           all: [] as number[],
         }));
         for (const { load } of series) await load.fill();
-        // The first round only finds the pace. The policies take turns, since the speed of a shared computer drifts.
+        // Round 0 only determines the round size. Interleave the policies, because the speed of a shared computer drifts.
         for (let round = 0; round <= ROUNDS; round++) {
           for (const { load, all } of series) {
             signal?.throwIfAborted();
@@ -86,17 +86,20 @@ export function conditionText({ nodes, hasJournal, clients, readShare, valueByte
 }
 
 export interface Accuracy {
-  /** Of the ratio of two policies' throughput in one condition. The larger ratio over the smaller one, less 1. */
+  /**
+   * The mean error in the throughput ratio of two policies. An error is the larger of predicted and real divided by the smaller,
+   * minus 1.
+   */
   readonly mean: number;
   readonly p90: number;
   readonly worst: number;
-  /** Of the throughput itself. */
+  /** The mean error in absolute throughput. */
   readonly meanOfValues: number;
   readonly p90OfValues: number;
   readonly pairs: number;
-  /** Pairs whose quartiles do not overlap. */
+  /** The number of policy pairs whose interquartile ranges do not overlap. */
   readonly distinct: number;
-  /** Those of them that are predicted in the wrong order, the really faster one first. */
+  /** The non-overlapping pairs that were predicted in the wrong order. The policy that is really faster comes first. */
   readonly misordered: readonly (readonly [Comparison, Comparison])[];
 }
 
@@ -126,7 +129,7 @@ export function accuracyOf(comparisons: readonly Comparison[]): Accuracy {
   };
 }
 
-/** By nearest rank. */
+/** Computes a quantile with the nearest-rank method. */
 function quantile(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number;
 }

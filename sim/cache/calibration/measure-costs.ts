@@ -1,4 +1,4 @@
-/** Measures what the code of policies costs, on three server processes for each. */
+/** Measures the CPU costs of each policy on a cluster of three real server processes. */
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { calibratedName } from "../../engine/plan/scenario/calibration.ts";
 import type { HandlerCosts, SystemCosts } from "../../engine/world/machines/cpu-costs.ts";
@@ -11,17 +11,17 @@ import { MESSAGE, RECORD } from "./work-names.ts";
 export interface Costs {
   readonly system: SystemCosts;
   readonly policies: Readonly<Record<string, HandlerCosts>>;
-  /** The wait for a sync, while three nodes use one disk. */
+  /** The mean duration of a sync while three nodes share one disk. */
   readonly syncMs: number;
   /** The throughput of the reference policy with one client for each node. */
   readonly light: readonly { readonly load: Load; readonly rate: number }[];
 }
 
-/** It is measured with a journal and without, which gives the journal's costs for all policies. */
+/** This policy is measured both with and without a write-ahead log, which gives the log's costs for all policies. */
 export const REFERENCE_POLICY = "quorum";
 
 const FEW_CLIENTS = 3;
-/** They mix the kinds of work in different proportions, so that their costs can be told apart. */
+/** The loads mix the kinds of work in different proportions, so that regression can separate their costs. */
 const LOADS: readonly Load[] = [
   { clients: 48, readShare: 0, valueBytes: 100 },
   { clients: 48, readShare: 1, valueBytes: 100 },
@@ -32,10 +32,10 @@ const LOADS: readonly Load[] = [
 ];
 const ROUNDS = 7;
 const ROUND_MS = 150;
-/** A kind of message that came less often has no cost of its own: one pause of the collector would decide it. */
+/** A message type needs this many samples to get its own cost. With fewer, one garbage collection pause would dominate. */
 const MESSAGES_MIN = 300;
 
-/** @param pace shortens all measurements, for tests */
+/** @param pace a factor applied to all measurement durations, so that tests can shorten them */
 export function measureCosts(
   policies: readonly string[],
   surroundings: Surroundings,
@@ -59,7 +59,7 @@ export function measureCosts(
       }
     }
     const measured: Measured[] = [];
-    // The policies take turns, since the speed of a shared computer drifts.
+    // Interleave the policies, because the speed of a shared computer drifts.
     series.sort((a, b) => LOADS.indexOf(a.load) - LOADS.indexOf(b.load));
     for (let round = 1; round <= ROUNDS; round++) {
       onProgress?.(`measuring costs, round ${round} of ${ROUNDS}`);
@@ -86,7 +86,7 @@ function isOfHandlers(name: string): boolean {
   return name === "get" || name === "set" || name.startsWith(MESSAGE) || name.startsWith(RECORD);
 }
 
-/** One regression over all policies, in which they share the costs of the system. */
+/** Fits one regression over all policies, with shared system costs and separate handler costs for each policy. */
 function fitCosts(measured: readonly Measured[]): Costs {
   const policies = [...new Set(measured.map(({ policy }) => policy))];
   const sums = policies.map((policy) =>
@@ -147,7 +147,7 @@ function handlersIn({ names, totals }: Sums, us: (name: string) => number): Hand
   };
 }
 
-/** Two decimals are more than a measurement is worth. */
+/** Rounds to two decimals, which already exceeds the precision of the measurements. */
 export function rounded(value: number): number {
   return Number(value.toFixed(2));
 }

@@ -1,4 +1,4 @@
-/** One server of a calibration. It ends when its parent does. */
+/** The entry point of one server process in a calibration. It exits when its parent does. */
 import process from "node:process";
 import { createSystemClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
@@ -21,18 +21,18 @@ import { type Metered, TurnMeter } from "./turn-meter.ts";
 
 export interface NodeSettings {
   readonly policy: string;
-  /** Of all nodes, for each other. */
+  /** The cluster port of every node. */
   readonly ports: readonly number[];
-  /** This node's place among them. */
+  /** This node's index in `ports`. */
   readonly place: number;
   readonly clientPort: number;
-  /** Of its journal. */
+  /** The folder of the node's write-ahead log, or null if it has none. */
   readonly folder: string | null;
   readonly isMetered: boolean;
   readonly secret: string;
 }
 
-/** A node answers each request, and says "ready" once. */
+/** Requests from the parent process. The node replies to each, and sends "ready" once at startup. */
 export type ToNode = "reset" | "result";
 export type FromNode = "ready" | "reset" | Metered;
 
@@ -48,7 +48,7 @@ async function policyNamed(name: string): Promise<Policy> {
   return (module.policy ?? module.default) as Policy;
 }
 
-/** The links of a cluster whose members never change. Unlike `joinCluster`, that suits every policy. */
+/** Creates a transport for a cluster with fixed members. Unlike `joinCluster`, this works with every policy. */
 async function fixedTransport({ ports, place, secret }: NodeSettings): Promise<Transport> {
   const names = ports.map((_, index) => `n${index + 1}`);
   const [self, port] = [names[place] as string, ports[place] as number];
@@ -91,7 +91,7 @@ async function fixedTransport({ ports, place, secret }: NodeSettings): Promise<T
   };
 }
 
-/** Without a meter, this is the node of `phyxius-cache` if the policy can run there. */
+/** Starts the node. Without a meter, it starts exactly as in the `phyxius-cache` server, if the server supports the policy. */
 async function startCache(settings: NodeSettings, meter: TurnMeter | null): Promise<Cache> {
   const { ports, place, folder, secret } = settings;
   const policy = await policyNamed(subjectBaseName(settings.policy));

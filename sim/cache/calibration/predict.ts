@@ -1,4 +1,4 @@
-/** The load of `real-load.ts`, in the simulator. */
+/** Simulates the load that `real-load.ts` generates, to predict its throughput. */
 import { throughput } from "../../engine/check/measures/cost.ts";
 import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -16,7 +16,7 @@ import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 /** The computer on which all servers and clients run. */
 export interface Computer extends Costs {
   readonly cores: number;
-  /** Of a message on loopback, apart from CPU time. */
+  /** The one-way latency of a loopback message, excluding CPU time. */
   readonly oneWayUs: number;
 }
 
@@ -24,7 +24,7 @@ const OPERATIONS = 2400;
 const FILL_MS = 1000;
 const MEASURE_MS = 4000;
 
-/** Operations per second. */
+/** Returns the predicted throughput in operations per second. */
 export async function predict(
   system: System,
   policy: string,
@@ -38,8 +38,8 @@ export async function predict(
 const TRIED_US = [10, 100] as const;
 
 /**
- * The latency with which the simulator gives few clients the throughput that they really had. Most of it is the time that the
- * operating system takes to wake a process, which a ping between two processes on one core does not show.
+ * Finds the latency at which the simulator reproduces the measured throughput of a light load. Most of it is the time that the
+ * operating system takes to wake a process, which a ping between two processes on one core would not show.
  */
 export async function fitOneWayUs(system: System, computer: Omit<Computer, "oneWayUs">): Promise<number> {
   const secondsAt = async (oneWayUs: number): Promise<number> => {

@@ -1,4 +1,4 @@
-/** Server processes on loopback, one cluster for each policy. */
+/** Starts clusters of real server processes on loopback, one for each policy. */
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -7,13 +7,13 @@ import { builtModule, packageFile } from "../../engine/files/package-files.ts";
 import { freePort } from "../../experiments/real/ports.ts";
 import type { FromNode, NodeSettings, ToNode } from "./node-process.ts";
 
-/** What keeps a calibration from its result. */
+/** Thrown when a calibration cannot be completed. */
 export class CalibrationError extends Error {
   override readonly name = "CalibrationError";
 }
 
 export interface ClusterShape {
-  /** Each holds every key. */
+  /** The number of nodes. Every node holds every key. */
   readonly nodes: number;
   readonly hasJournal: boolean;
 }
@@ -25,12 +25,12 @@ export interface ClusterOptions extends ClusterShape {
 
 export interface RealCluster extends ClusterOptions {
   readonly clientPorts: readonly number[];
-  /** Resolves with the reply of each node. */
+  /** Sends the request to every node, and resolves with their replies. */
   ask(request: ToNode): Promise<FromNode[]>;
 }
 
 export interface Surroundings {
-  /** Journals are in a temporary folder inside this one. */
+  /** The folder in which a temporary folder for the write-ahead logs is created. */
   readonly folder: string;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -38,7 +38,7 @@ export interface Surroundings {
 
 const START_MS = 60_000;
 
-/** Ends all processes and removes their journals afterwards. */
+/** Starts the clusters and runs `work`, then kills all processes and removes their logs. */
 export async function withClusters<Result>(
   wanted: readonly ClusterOptions[],
   { folder, signal }: Surroundings,
@@ -77,7 +77,7 @@ export async function withClusters<Result>(
 
 class NodeProcess {
   readonly ready: Promise<FromNode>;
-  /** Why it has ended by itself. */
+  /** Describes why the process exited, or null while it is running. */
   failure: CalibrationError | null = null;
   private readonly child: ChildProcess;
   private readonly ended: Promise<void>;

@@ -1,4 +1,4 @@
-/** Clients of Redis that send their next command as soon as they have a reply. */
+/** Closed-loop Redis clients, each of which sends its next command as soon as it has a reply. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
@@ -8,24 +8,24 @@ import { CalibrationError, type RealCluster } from "./real-cluster.ts";
 export const KEYS = 500;
 
 export interface Load {
-  /** They are spread evenly over the nodes. */
+  /** The number of clients, which are spread evenly over the nodes. */
   readonly clients: number;
   readonly readShare: number;
   readonly valueBytes: number;
-  /** All clients call the first node. */
+  /** If true, all clients connect to the first node. */
   readonly isOnOneNode?: boolean;
 }
 
 export interface Round {
-  /** Operations per second, until the slowest client has done its share. */
+  /** Operations per second, measured until the slowest client has finished. */
   readonly rate: number;
-  /** The CPU time of this process, for each operation. */
+  /** The CPU time that this client process spent per operation. */
   readonly clientUs: number;
 }
 
-/** A busy machine may miss a few deadlines. */
+/** The fraction of commands that may fail, since a busy machine can miss a few deadlines. */
 const FAILED_SHARE_MAX = 0.02;
-/** The first commands may come before the nodes have met. */
+/** The fraction of commands that may fail while filling, since the first ones may arrive before the nodes have connected. */
 const STARTING_SHARE_MAX = 0.1;
 const SILENT_MS = 30_000;
 const GROWTH_MAX = 4;
@@ -47,7 +47,7 @@ export class RealLoad {
     this.sets = keys.map((key) => commandOf("SET", key, "v".repeat(load.valueBytes)));
   }
 
-  /** Writes each key. */
+  /** Writes every key once, and takes a first estimate of the rate. */
   async fill(): Promise<void> {
     let next = 0;
     const clients = 10;
@@ -60,7 +60,7 @@ export class RealLoad {
     this.rate = rate;
   }
 
-  /** Runs for about this long, judging by the round before. */
+  /** Runs one round, sized from the previous round's rate to last about `durationMs`. */
   async round(durationMs: number): Promise<Round> {
     const { clients, readShare } = this.load;
     const operations = Math.max(OPERATIONS_MIN, Math.round((this.rate * durationMs) / 1000 / clients));
@@ -110,9 +110,9 @@ class Client {
   readonly socket: Socket;
   private left: number;
   private readonly next: () => Buffer;
-  /** Counts a failure. */
+  /** Counts one failure, and returns whether the failure limit is exceeded. */
   private readonly isTooMany: () => boolean;
-  /** Bytes of a reply that has begun. */
+  /** The number of bytes still missing from the current reply. */
   private missing = 0;
   private done: () => void = () => {};
 

@@ -1,6 +1,6 @@
 /**
- * Counts what a server does in each turn of its event loop, and takes the turn's CPU time. A timer around a handler would miss the
- * promises that it starts, the kernel's part of a system call, and garbage collection.
+ * Counts a server's work in each event loop turn, and measures the turn's CPU time. Timing each handler instead would miss the
+ * promises that it starts, kernel time in system calls, and garbage collection.
  */
 import { Socket } from "node:net";
 import { performance } from "node:perf_hooks";
@@ -16,15 +16,15 @@ import { MESSAGE, RECORD } from "./work-names.ts";
 
 export interface Metered {
   readonly sums: Sums;
-  /** From each write to the journal until its sync had ended. */
+  /** The time from each write-ahead log write until its sync completed. */
   readonly syncsMs: readonly number[];
 }
 
-/** In the log, in place of a kind of work: the turn ends, and took this CPU time. */
+/** A marker in the meter's log that ends a turn. Its amount is the turn's CPU time. */
 const TURN = -1;
-/** Pairs of a kind of work and its amount. That is enough for several seconds. */
+/** The size of the meter's log, which holds (kind of work, amount) pairs. This is enough for several seconds. */
 const LOG_LENGTH = 4_000_000;
-/** The first letter of the command in `*2\r\n$3\r\nGET`. */
+/** The offset of the command's first letter in `*2\r\n$3\r\nGET`. */
 const COMMAND_AT = 8;
 
 export class TurnMeter {
@@ -37,7 +37,7 @@ export class TurnMeter {
   private cpuUs = 0;
   private idleMs = 0;
 
-  /** Begins a measurement. */
+  /** Discards the samples so far, and starts a new measurement. */
   reset(): void {
     this.endTurn();
     this.length = 0;
@@ -48,7 +48,7 @@ export class TurnMeter {
     return { sums: sumsOf([...this.places.keys()], this.samples()), syncsMs: this.syncsMs };
   }
 
-  /** Counts the system calls of all sockets of this process, and the commands that come to this port. */
+  /** Patches `Socket` to count the reads and writes of all sockets in this process, and the commands that arrive on `clientPort`. */
   watchSockets(clientPort: number): void {
     const [read, write, kilobyte] = [this.placeOf("read"), this.placeOf("write"), this.placeOf("kilobyte")];
     const [get, set, reply] = [this.placeOf("get"), this.placeOf("set"), this.placeOf("reply")];
@@ -72,7 +72,7 @@ export class TurnMeter {
       this.beginTurn();
       this.note(kilobyte, chunk.length / 1000);
       if (socket.localPort !== clientPort) this.note(read, 1);
-      // A client waits for each reply, so a read has one command.
+      // Clients wait for each reply, so each read contains exactly one command.
       else this.note(chunk[COMMAND_AT] === "G".charCodeAt(0) ? get : set, 1);
     });
     before<Uint8Array>("_write", (chunk, socket) => wrote(chunk.length, socket));
@@ -84,7 +84,7 @@ export class TurnMeter {
     );
   }
 
-  /** Formats that count each message that they read. */
+  /** Returns wire formats that count every message that they decode. */
   wireFormats(): WireFormat[] {
     return WIRE_FORMATS.map((format) => ({
       ...format,
@@ -101,7 +101,7 @@ export class TurnMeter {
     }));
   }
 
-  /** A journal that counts its entries and syncs. */
+  /** Creates a disk for the write-ahead log that counts appends and syncs. */
   disk(folder: string): Disk {
     const [append, kilobyte, sync] = [
       this.placeOf("append"),
@@ -145,7 +145,7 @@ export class TurnMeter {
     this.log[this.length++] = amount;
   }
 
-  /** The turn before ends only now, so that it has its writes and the wait for input. */
+  /** Starts a turn. The previous turn ends only now, so that it includes its writes and the wait for input. */
   private beginTurn(): void {
     if (this.isInTurn) return;
     this.isInTurn = true;

@@ -1,3 +1,3 @@
-/** How the work of a policy's handlers is named in samples: one of these, and then the kind of the message. */
+/** In samples, a policy handler's work is named by one of these prefixes followed by the message type. */
 export const MESSAGE = "message ";
 export const RECORD = "record ";

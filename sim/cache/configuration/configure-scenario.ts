@@ -1,4 +1,4 @@
-/** Turns a deployed configuration into the fields of a scenario, so that its plans need no other file. */
+/** Converts a deployed configuration into scenario fields, so that the scenario's plans are self-contained. */
 import { realKeyCountOf } from "../../engine/plan/sampling-factor.ts";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/index.ts";
 import { resolveOptions } from "../../../src/node/resolve-options.ts";
@@ -51,16 +51,16 @@ function policyOf({ policy, policyOptions }: DeployedOptions): string | undefine
 }
 
 /**
- * The checks excuse misses and rejected writes if a plan's `thresholds` limit the capacity. So a limit goes there only if the workload
- * can reach it. Otherwise it goes to `nodeOptions`: the nodes get it all the same, and it excuses nothing.
+ * The checkers excuse misses and rejected writes if a plan's `thresholds` limit the capacity. A limit therefore goes there only
+ * if the workload can reach it. Otherwise it goes to `nodeOptions`, where the nodes still apply it but it excuses nothing.
  */
 function withNodeOptions(
   scenario: Scenario,
   node: NodeOptions,
 ): ReturnType<ReturnType<Configurator>["complete"]> {
-  // The monitors need the audit log.
+  // Ignore the configured audit log size, because the monitors depend on that log.
   const { journalEntriesMax: _audit, ...configured } = node.limits ?? {};
-  // Clients store a lasting value with the longest default TTL. API operations assert exact expiry times and default sizes.
+  // Some limits keep their defaults: clients rely on the default maximum TTL, and API operations on exact TTLs and default sizes.
   const isPlain = hasOnlySingleKeyOperations(scenario);
   const fixed: (keyof Limits)[] = isPlain ? ["ttlMsMax"] : ["ttlMsMax", "keyBytesMax", "valueBytesMax"];
   const capacity = reachableCapacity(scenario, node);
@@ -96,7 +96,7 @@ function withNodeOptions(
 
 const CAPACITY: ReadonlySet<string> = new Set(["recordsMax", "bytesMax", "stubsMax"]);
 
-/** The thresholds that describe a node which may become full. Empty if the workload cannot fill it. */
+/** Returns the capacity thresholds of a node that the workload can fill, or an empty object if it cannot. */
 function reachableCapacity(scenario: Scenario, { limits, eviction }: NodeOptions): Record<string, number> {
   const own = scenario.thresholds ?? {};
   const { recordsMax, bytesMax, stubsMax } = { ...DEFAULT_LIMITS, ...limits, ...own };
@@ -126,15 +126,15 @@ function hasOnlySingleKeyOperations({ workload }: Pick<Scenario, "workload">): b
   return Object.entries(workload.mix).every(([name, weight = 0]) => weight === 0 || SINGLE_KEY.has(name));
 }
 
-/** An allowance for the keys that other operations, protocols, small worlds and recorded traces add. */
+/** An allowance for the extra keys that other operations, protocols, small worlds and recorded traces create. */
 const FURTHER = { records: 50_000, bytes: 50_000_000 };
-/** Covers the unique part of a value, and its quotes. */
+/** An upper bound on the size of an unpadded value, including its quotes. */
 const VALUE_BYTES_MIN = 64;
 
-/** A generous estimate of what one node stores. If it were too low, an eviction would be reported as a lost write, not overlooked. */
+/** A generous estimate of one node's data. An underestimate is safe: an eviction would be reported as a lost write, not overlooked. */
 function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
   const { keys, valueLength, protocol = "redis", trace } = workload;
-  // A load also stores a lease, and each machine has a client that writes a key of its own to show progress.
+  // A load also stores a lease, and each machine's progress check writes a key of its own.
   const records =
     2 * (realKeyCountOf({ workload }) + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
   const keyBytes = 3 * keys.reduce((longest, key) => Math.max(longest, key.length), 0);

@@ -10,7 +10,10 @@ export type DeployedOptions = Omit<CacheSetup, "members"> &
     readonly members?: CacheSetup["members"] | ClusterOptions["members"];
   };
 
-/** An option shapes the simulated `cluster`, goes to each `node`, or is `ignored` because the simulator provides its own. */
+/**
+ * The role of each option: it shapes the simulated `cluster`, is passed to each `node`, or is `ignored` because the simulator
+ * replaces it.
+ */
 const ROLES = {
   policy: "cluster",
   policyOptions: "cluster",
@@ -99,7 +102,7 @@ export function nodeOptionsIn(options: DeployedOptions): NodeOptions {
   return Object.fromEntries(Object.entries(options).filter(([name]) => roleOf(name) === "node"));
 }
 
-/** Later options win. Limits, intervals and thresholds are merged one by one. */
+/** Merges option layers, with later ones taking precedence. `limits`, `timing` and `health` are merged field by field. */
 export function mergeOptions(...layers: readonly DeployedOptions[]): DeployedOptions {
   const merged: Record<string, unknown> = {};
   for (const layer of layers) {
@@ -114,7 +117,7 @@ export function mergeOptions(...layers: readonly DeployedOptions[]): DeployedOpt
   return merged;
 }
 
-/** JSON writes the default limit `Infinity` as null. */
+/** Returns the entries that are set. Null counts as unset, because JSON writes the default limit `Infinity` as null. */
 function givenEntries(options: object): [string, unknown][] {
   return Object.entries(options).filter(([, value]) => value !== undefined && value !== null);
 }

@@ -1,4 +1,4 @@
-/** Reads the fields `config` and `cache`, which scripts, scenarios and studies share. */
+/** Reads the `config` and `cache` fields, which scripts, scenarios and studies all support. */
 import { messageOf } from "../../../src/base/errors.ts";
 import { DEFAULT_REPLICATION } from "../../../src/replication/membership/placement.ts";
 import { DEFAULT_CLOCK_DRIFT_PPM } from "../../../src/storage/ttl/ttl-clock.ts";
@@ -10,7 +10,7 @@ import { type DeployedOptions, mergeOptions, readCacheOptions } from "./deployed
 import { readServerConfig } from "./server-config.ts";
 
 export interface Deployment {
-  /** Without the options that have no meaning in a simulation. */
+  /** The cache options, without those that have no meaning in a simulation. */
   readonly options: DeployedOptions;
   /** The fields of a scenario's `cluster` that the options decide. */
   readonly cluster: Pick<DeployedOptions, "replication" | "durability" | "ttlMode"> & {
@@ -22,7 +22,7 @@ export interface Deployment {
 }
 
 /**
- * @param folder where relative paths begin
+ * @param folder the base for relative paths
  * @throws ConfigurationError
  */
 export function readDeployment({ cache, config }: ConfigurationFields, folder: string): Deployment {
@@ -46,7 +46,7 @@ export function readDeployment({ cache, config }: ConfigurationFields, folder: s
   };
 }
 
-/** Reports whatever `read` throws as a mistake in this field. */
+/** Runs `read`, and rethrows any error as a `ConfigurationError` for this field. */
 export function inField<Result>(field: keyof ConfigurationFields, read: () => Result): Result {
   try {
     return read();
@@ -55,7 +55,10 @@ export function inField<Result>(field: keyof ConfigurationFields, read: () => Re
   }
 }
 
-/** A single address may be a DNS name for any number of nodes, so it says nothing about the size of the cluster. */
+/**
+ * Derives the cluster size from `joinCluster` options. A single address implies no size, since it may be a DNS name for many
+ * nodes.
+ */
 function joinedMachines({ members = [], expect, replication = 0 }: DeployedOptions): Deployment["cluster"] {
   const listed = typeof members === "string" ? members.split(",").length : [members].flat().length;
   if (expect === undefined && listed < 2)
@@ -67,7 +70,7 @@ function joinedMachines({ members = [], expect, replication = 0 }: DeployedOptio
   };
 }
 
-/** The members keep their names, which decide the placement of keys, if a simulated machine can have them. */
+/** Derives machines from named members. Names determine key placement, so they are kept if they are valid machine names. */
 function namedMachines({ members }: DeployedOptions): Deployment["cluster"] {
   const listed = typeof members === "object" && "members" in members ? members.members : members;
   if (!Array.isArray(listed) || listed.some((each) => typeof (each?.id ?? each) !== "string"))
@@ -83,7 +86,7 @@ function namedMachines({ members }: DeployedOptions): Deployment["cluster"] {
   return { machines, ...(zones.length > 0 && { zones: Object.fromEntries(zones) }) };
 }
 
-/** A policy with its options, as `--policy` takes it. */
+/** Formats a policy and its options in the syntax of `--policy`. */
 export function policyText(name: string, options: DeployedOptions["policyOptions"] = {}): string {
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   return given.length === 0 ? name : `${name}(${given.map((each) => each.join("=")).join()})`;

@@ -19,7 +19,7 @@ const SIMULATED: readonly string[] = [
 
 /**
  * @param config the path of a YAML or env file, the settings themselves, or a list of these in which later entries win
- * @param folder where relative paths begin
+ * @param folder the base for relative paths
  */
 export function readServerConfig(config: unknown, folder: string): ReadOptions {
   const settings: Settings = Object.assign({}, ...[config].flat().map((each) => settingsIn(each, folder)));
@@ -41,7 +41,7 @@ export function readServerConfig(config: unknown, folder: string): ReadOptions {
 
 function settingsIn(source: unknown, folder: string): Settings {
   if (isMapping(source)) return inlineSettings(source);
-  // A text with a line break or an assignment is the content of a file, which may hold a password.
+  // A string with a line break or an assignment is probably a file's contents. It may hold a password, so do not echo it.
   if (typeof source !== "string" || /^$|\n|: |^PHYXIUS_\w+=/.test(source))
     throw new RangeError(
       "expected the path of the server's --config file or env file, or a mapping of its settings",
@@ -55,7 +55,10 @@ function settingsIn(source: unknown, folder: string): Settings {
 
 const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/^phyxius_|[-_]/g, "");
 
-/** Settings by their names in the file, or by their variables. The values of those that are not simulated are never read. */
+/**
+ * Parses settings given by config file name or environment variable name. Values of settings that are not simulated are never
+ * read.
+ */
 function inlineSettings(given: Readonly<Record<string, unknown>>): Settings {
   const names = Object.keys(SETTINGS);
   const variables: Record<string, string> = {};
@@ -66,7 +69,7 @@ function inlineSettings(given: Readonly<Record<string, unknown>>): Settings {
       throw new RangeError(
         `${written} is a path on the server: list a copy of that file before these settings instead`,
       );
-    // In YAML, `{ password:abc }` is one name without a value, so the message must not repeat it.
+    // YAML parses `{ password:abc }` as a name without a value, so the error message must not repeat the name.
     if (name === undefined && value === null && !/^[A-Z\d_]+$/.test(written))
       throw new RangeError(
         'a setting has no value: write "name: value", with quotes around a value that has punctuation',

@@ -13,7 +13,7 @@ import { isRead, searchOrder } from "./search-order.ts";
 const EFFORT = { base: 1_000_000, perStep: 200 };
 const SHOWN_MAX = 12;
 
-/** The evidence of a search that has given up. */
+/** The evidence reported when the search runs out of effort without a verdict. */
 export const UNDECIDED = {
   isUndecided: true,
   blindSpot:
@@ -59,7 +59,7 @@ function explain(key: string, steps: readonly Step[], isIllegal: IsIllegal): Cou
   };
 }
 
-/** Bisects for the first response after which no order exists. Writes that are open at that time become optional. */
+/** Bisects for the earliest response after which no legal order exists. Writes still pending at that time become optional. */
 function shortestPrefix(steps: readonly Step[], isIllegal: IsIllegal): { wrong: Step; prefix: Step[] } {
   const byEnd = steps.filter(({ untilUs }) => untilUs < Infinity).sort((a, b) => a.untilUs - b.untilUs);
   function upTo(index: number): Step[] {
@@ -77,7 +77,10 @@ function shortestPrefix(steps: readonly Step[], isIllegal: IsIllegal): { wrong: 
   return { wrong: byEnd[low] as Step, prefix: upTo(low) };
 }
 
-/** What had ended before a set or a delete cannot explain a later result, if no other acknowledged step overlaps that write. */
+/**
+ * Drops the steps that ended before the last set or delete that overlaps no other acknowledged step. They cannot affect later
+ * results.
+ */
 function sinceLastOverwrite(steps: readonly Step[], wrong: Step): Step[] {
   const isApart = (a: Step, b: Step): boolean => a.untilUs < b.fromUs || b.untilUs < a.fromUs;
   const overwrite = steps.findLast(
@@ -101,7 +104,7 @@ function withoutNeedlessReads(steps: Step[], wrong: Step, isIllegal: IsIllegal):
 
 function resultOf({ command }: Step): string {
   const found = foundBy(command);
-  // The values of scripts are JSON texts.
+  // Script values are JSON texts, so strip their quotes.
   const content =
     found === undefined ? "a value" : found === null ? "nothing" : quoted(found.replace(/^"(.*)"$/, "$1"));
   if (command.type === "increment") return `counted to ${command.sum}`;

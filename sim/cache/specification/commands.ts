@@ -1,14 +1,17 @@
-/** The commands of an operation, and the values that a command can read and write. */
+/** Derives the key commands of an operation, and the values that each command can read and write. */
 import { type Operation, readsInsteadOfComparing } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { KeyCommand, Ttl } from "../../engine/contract/key-command.ts";
 
 type Loader = Extract<KeyCommand, { type: "load" }>["loader"];
 
-/** A loader whose times are not known may have run at the last moment. */
+/** Used when a loader's times are unknown. It assumes that the loader ran as late as possible. */
 const UNKNOWN_LOADER: Loader = { fromUs: Infinity, untilUs: Infinity };
 
-/** A script records its commands. Those of a plan follow from the fields of its operations, which costs nothing while it runs. */
+/**
+ * Returns a function that gives an operation's commands. Scripts record them. For plans they are derived afterwards, which keeps
+ * runs fast.
+ */
 export function createCommandReader({
   plan,
   loads,
@@ -16,7 +19,7 @@ export function createCommandReader({
 }: RunRecord): (operation: Operation) => readonly KeyCommand[] {
   const loaders = new Map(loads.map((load) => [load.operation, load]));
   const { ttlJitter = 0 } = plan.nodeOptions ?? {};
-  // The loaders of real processes run outside the simulator.
+  // In runs against real processes, the simulator cannot observe the loaders.
   const loaderOf = ({ id, startedBy, effect }: Operation): Loader | undefined =>
     keyEvents === undefined
       ? UNKNOWN_LOADER
@@ -24,7 +27,7 @@ export function createCommandReader({
   return (operation) => operation.commands ?? plannedCommands(operation, loaderOf(operation), ttlJitter);
 }
 
-/** The values of a plan are unique, so a value also serves as its version. `no-expired-hit` checks their latest expiry times. */
+/** A plan's values are unique, so each value doubles as its version. Maximum TTLs are left to the `no-expired-hit` invariant. */
 function plannedCommands(
   operation: Operation,
   loader: Loader | undefined,
@@ -45,13 +48,13 @@ function plannedCommands(
 }
 
 export interface PossibleWrite {
-  /** Null for a removal, and undefined for a number that is not known. */
+  /** The written value: null for a removal, or undefined for an increment whose sum is unknown. */
   readonly value: string | null | undefined;
   readonly ttl?: Ttl;
   readonly tags?: readonly string[];
 }
 
-/** What a command may leave in its key. At most one of these takes effect. */
+/** Returns the writes that a command may make to its key. At most one of them takes effect. */
 export function possibleWrites(command: KeyCommand): readonly PossibleWrite[] {
   switch (command.type) {
     case "set":
@@ -75,7 +78,7 @@ export function possibleWrites(command: KeyCommand): readonly PossibleWrite[] {
   }
 }
 
-/** The value that a successful command has found: null for none, and undefined if its result does not tell. */
+/** Returns the value that a successful command observed: null for no value, or undefined if its result does not reveal it. */
 export function foundBy(command: KeyCommand): string | null | undefined {
   if (command.type === "read") return command.found;
   if (command.type === "touch") return command.isTouched === false ? null : undefined;
@@ -83,7 +86,7 @@ export function foundBy(command: KeyCommand): string | null | undefined {
     return command.isSet !== false && command.expected === null ? null : command.found;
   if (command.type === "increment") {
     const { sum = NaN, by } = command;
-    // A sum that starts from 0 may have found no value, and fractions cannot be subtracted exactly.
+    // The old value is unknown if the sum equals `by` (the key may have been empty), or if fractions make subtraction inexact.
     return sum !== by && Number.isInteger(sum) && Number.isInteger(by) ? String(sum - by) : undefined;
   }
   if (command.type !== "update") return undefined;

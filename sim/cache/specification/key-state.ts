@@ -5,61 +5,61 @@
 import type { Operation } from "../../engine/contract/history.ts";
 import type { KeyCommand, Ttl, UpdateAttempt } from "../../engine/contract/key-command.ts";
 
-/** A command that takes effect at one moment of its interval. */
+/** A command that takes effect atomically at some moment between `fromUs` and `untilUs`. */
 export interface Step<Command = KeyCommand> {
   readonly operation: Operation;
   readonly command: Command;
   readonly fromUs: number;
   /** `Infinity` for a step that may take effect at any later time, or never. */
   readonly untilUs: number;
-  /** The latest moment from which the cache can have counted the command's TTL. */
+  /** The latest time at which the cache can have started counting the command's TTL. */
   readonly startedByUs: number;
 }
 
-/** What the rest of the run says about a key. */
+/** Facts about a key that come from the rest of the run. */
 export interface KeyContext {
-  /** How much too early a value may expire because clocks differ. */
+  /** How early a value may expire because of clock skew. */
   readonly allowanceUs: number;
-  /** Whether a value stays away once a client has missed it. With clock skew or touches, an expired value can be found again. */
+  /** Whether an expired value must stay missing once a client has missed it. With clock skew or touches, it can reappear. */
   readonly isExpiryFinal: boolean;
   readonly isEvictionFinal: boolean;
-  /** False for a policy without `fill`, which cannot order a load before the writes of other nodes. */
+  /** Whether loads are ordered against other nodes' writes. False for a policy that does not implement `fill`. */
   readonly ordersLoads: boolean;
   /** The value of each version, and when a client first received it. Empty if no compareAndSet needs versions. */
   readonly versions: ReadonlyMap<string, { readonly value: string; readonly seenUs: number }>;
-  /** True if each value also names its version, until it is touched. */
+  /** Whether each value also serves as its own version until it is touched. */
   readonly areValuesVersions: boolean;
-  /** When a node first evicted the key at or after a time, or `Infinity`. */
+  /** Returns the time of the key's first eviction at or after `us`, or `Infinity`. */
   evictionAfter(us: number): number;
   /** Whether the deletion of one of these tags overlaps the step. */
   overlapsTagDeletion(step: Step, tags: readonly string[]): boolean;
-  /** The earliest expiry time that this touch, or one that overlaps it, asks for. */
+  /** Returns the earliest expiry time requested by this touch or by any touch that overlaps it. */
   touchedUntilUs(touch: Step): number;
 }
 
 interface Entry {
   readonly value: string;
-  /** Null until a client has seen it. */
+  /** The value's version, or null until a client has seen it. */
   readonly version: string | null;
   readonly tags: readonly string[];
-  /** The start of the step that wrote it. */
+  /** The start time of the step that wrote the value. */
   readonly writtenUs: number;
-  /** The bounds of its expiry time. */
+  /** The earliest time at which the value may expire. `expiresByUs` is the latest. */
   readonly expiresFromUs: number;
   readonly expiresByUs: number;
   readonly staleUs: number;
   readonly isLoaded: boolean;
-  /** A client has missed it, so nobody may find it again. */
+  /** Whether a client has missed the value, after which no client may find it again. */
   readonly isGone: boolean;
-  /** One of its tags was deleted. Only `touch`, a listing and a `compareAndSet` with its version still find it. */
+  /** Whether one of the value's tags was deleted. Only `touch`, listings and a `compareAndSet` with its version can still find it. */
   readonly isInvalidated: boolean;
 }
 
 export interface KeyState {
   readonly entry: Entry | null;
-  /** The latest start of a write or delete that has taken effect. A loader that began earlier has an outdated value. */
+  /** The latest start time of any applied write or delete. A loader that started before this time has an outdated value. */
   readonly changedUs: number;
-  /** The same for the deletions of each tag. */
+  /** For each deleted tag, the latest start time of its deletions. */
   readonly deletedTags: readonly (readonly [tag: string, us: number])[];
 }
 
@@ -71,7 +71,7 @@ const ROUNDING_US = 1000;
 type Command<Type> = Extract<KeyCommand, { type: Type }>;
 type States = readonly KeyState[];
 
-/** The states that can follow a step. There are none if its result is impossible in this state. */
+/** Returns the states that can follow a step. The list is empty if the step's result is impossible in this state. */
 export function nextStates(state: KeyState, step: Step, context: KeyContext): States {
   const { command } = step;
   const { entry } = state;
@@ -101,7 +101,7 @@ export function nextStates(state: KeyState, step: Step, context: KeyContext): St
     case "load":
       return load(state, step, context, command);
     case "lock":
-      // A lock has no effect on the value of the same name: see `lock-rules.ts`.
+      // A lock does not affect the value with the same name. Locks are checked in `lock-rules.ts`.
       return [state];
   }
 }
@@ -123,7 +123,7 @@ function hasLeft(entry: Entry, { fromUs, untilUs }: Step, remainingMs: number | 
   );
 }
 
-/** Expiry and eviction are the only reasons to miss a stored value. Neither uncovers an older one. */
+/** Returns the states after a miss. Only expiry or eviction can explain missing a stored value, and neither reveals an older value. */
 function miss(state: KeyState, { untilUs }: Step, context: KeyContext): States {
   const { entry } = state;
   if (entry === null || entry.isInvalidated) return [state];
@@ -181,7 +181,7 @@ function write(
   });
 }
 
-/** A write that overlaps the deletion of its tag may store a value that is invalid already. */
+/** Tags the new value. If the write overlaps a deletion of one of its tags, the value may already be invalid. */
 function withTags(state: KeyState, step: Step, context: KeyContext, tags: readonly string[] = []): States {
   if (tags.length === 0) return [state];
   const tagged = amended(state, { tags });
@@ -200,7 +200,7 @@ function touch(state: KeyState, step: Step, context: KeyContext, { ttlMs }: Comm
   const { entry } = state;
   if (!isStored(entry, step)) return [];
   const { expiresFromUs, expiresByUs, staleUs } = entry;
-  // A value that may have expired during the touch can be missed, and then replaced by a load.
+  // If the value may have expired during the touch, the extension is not guaranteed: it can be missed and replaced by a load.
   const sureUs =
     step.untilUs <= expiresFromUs ? context.touchedUntilUs(step) - context.allowanceUs : -Infinity;
   return [
@@ -236,7 +236,7 @@ function compareAndSet(
   return [version === null ? written : amended(written, { version })];
 }
 
-/** A version names one write, so a later write of the same value does not have it. */
+/** Whether the entry can have this version. A version identifies one write, so a later write of the same value has a different one. */
 function mayHaveVersion(entry: Entry, version: string, { versions }: KeyContext): boolean {
   if (entry.version !== null && entry.version !== version) return false;
   const known = versions.get(version);
@@ -270,7 +270,7 @@ function increment(
   });
 }
 
-/** Stores what a loader has returned. That may replace the value of another load, but never undoes a write or a delete. */
+/** Stores a loader's result. It may replace another load's value, but must never undo a write or delete. */
 function load(state: KeyState, step: Step, context: KeyContext, command: Command<"load">): States {
   const { loader, tags = [] } = command;
   const { entry, changedUs, deletedTags } = state;

@@ -1,4 +1,4 @@
-/** Prepares the operations on one key for the specification. */
+/** Converts the operations on one key into steps and a context for the specification. */
 import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -17,7 +17,7 @@ export function stepsOf(operation: Operation, commands: readonly KeyCommand[]): 
     if (command.type === "load") {
       const { loader } = command;
       const isStored = result === "ok" && command.isStored === true;
-      // A loader also runs if the cache cannot be read, but then its value is not stored.
+      // A stored load implies an earlier miss. An unstored one does not, since a loader also runs when the cache cannot be read.
       if (isStored && loader.fromUs < Infinity) add({ type: "read", found: null }, loader.fromUs);
       add(command, isStored ? returnUs : Infinity, loader.untilUs);
     } else if (result === "ok") add(command, returnUs);
@@ -29,7 +29,7 @@ export function stepsOf(operation: Operation, commands: readonly KeyCommand[]): 
   return steps;
 }
 
-/** When a history is cut short, the commands of its open operations still have the results that came later. */
+/** Removes a command's result. In a truncated history, pending operations still carry the results that they got later. */
 function withoutResult(command: KeyCommand): KeyCommand {
   const { type } = command;
   if (type === "touch") return { type, ttlMs: command.ttlMs };
@@ -45,7 +45,8 @@ const overlap = (a: Step, b: Step): boolean => a.fromUs <= b.untilUs && b.fromUs
 export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): KeyContext {
   const { evictionAfter, ordersLoads } = storeEventsOf(run);
   const { plan } = run;
-  // The allowance of a run includes the jitter of its longest TTL, whereas each command has its own.
+  // The run's expiry allowance includes the jitter of its longest TTL. Leave that out, since each command accounts for its own
+  // jitter.
   const isForJitter =
     plan.nodeOptions?.ttlJitter !== undefined &&
     plan.application?.staleMs === undefined &&

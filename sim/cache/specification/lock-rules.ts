@@ -1,6 +1,6 @@
 /**
- * The specification of a lock: it has one holder at a time, each holder gets a higher token, and a free lock is granted.
- * The tokens give the order of the holders, so these rules need no search.
+ * The lock specification: there is one holder at a time, each holder gets a higher fencing token, and a free lock is granted. The
+ * tokens determine the order of the holders, so these rules need no search.
  */
 import { inTimeOrder } from "../../engine/check/certificate.ts";
 import type { Counterexample } from "../../engine/check/counterexample.ts";
@@ -10,7 +10,7 @@ import type { Operation } from "../../engine/contract/history.ts";
 import type { LockCommand } from "../../engine/contract/key-command.ts";
 import { time } from "../../engine/text/time-text.ts";
 
-/** A client relied on the lock for at least this interval. */
+/** An interval during which a client relied on holding the lock. */
 export interface Holding {
   readonly operation: Operation;
   readonly token: number;
@@ -36,9 +36,12 @@ export function findSecondHolder(holdings: readonly Holding[]): Counterexample |
 
 export type LockCall = LockCommand & { readonly operation: Operation };
 
-/** A lock counts as taken until its release is acknowledged, since only a caller that has waited for its TTL may take it over. */
+/**
+ * Finds a call that was denied a free lock. A lock counts as held until its release is acknowledged, since only a caller that has
+ * waited out its TTL may take it over.
+ */
 export function findNeedlessDenial(calls: readonly LockCall[]): Counterexample | null {
-  // A slow call may have got the lock, and lost it again before it returned.
+  // A slow call may have acquired the lock and lost it again before returning.
   const mayHaveTaken = ({ token, ttlMs, operation: { result, callUs, returnUs } }: LockCall): boolean =>
     token !== undefined || result === "indeterminate" || returnUs - callUs > (ttlMs * 1000) / 2;
   const freedUs = ({ releasedUs = Infinity }: LockCall): number => releasedUs;

@@ -16,12 +16,12 @@ type Verdict = "legal" | "illegal" | "undecided";
 
 interface Position {
   readonly state: KeyState;
-  /** All required steps before this index are taken, except for those in `skipped`. */
+  /** All required steps before this index have been applied, except those in `skipped`. */
   readonly next: number;
   readonly skipped: readonly number[];
-  /** One bit for each optional step that is taken. */
+  /** A bit set of the optional steps that have been applied. */
   readonly used: bigint;
-  /** How many of the last steps were optional. A set or a delete would make them pointless. */
+  /** How many consecutive optional steps were applied last. A set or delete right after them would make them pointless. */
   readonly optionalInRow: number;
 }
 
@@ -29,15 +29,15 @@ interface OptionalStep {
   readonly step: Step;
   readonly fromUs: number;
   readonly bit: bigint;
-  /** The bit of the step that must be taken before it, or 0. */
+  /** The bit of the optional step that must be applied before this one, or 0. */
   readonly previous: bigint;
 }
 
-/** A position costs time and memory for each step that overlaps it. */
+/** The effort charged to a new position for each step that is ready there, since its time and memory grow with that number. */
 const EFFORT_PER_READY_STEP = 1 / 16;
 
 interface Breadth {
-  /** Tries the steps of each machine only in the order in which that machine ended them. */
+  /** If true, each machine's steps are tried only in the order in which that machine completed them. */
   readonly isQueued: boolean;
   readonly optionalInRowMax: number;
 }
@@ -45,8 +45,8 @@ interface Breadth {
 const COMPLETE: Breadth = { isQueued: false, optionalInRowMax: Infinity };
 
 /**
- * A node usually performs the calls on a key in turn, and few of those without a response take effect. So a narrow search often
- * finds an order where the complete one gets lost. It cannot show that there is none.
+ * Restricted searches, tried when a short complete search is undecided. Nodes usually execute a key's calls in order, and few
+ * calls without a response take effect, so these often find a legal order quickly. They cannot prove that none exists.
  */
 const NARROW: readonly Breadth[] = [
   { isQueued: true, optionalInRowMax: 2 },
@@ -55,7 +55,7 @@ const NARROW: readonly Breadth[] = [
   { isQueued: false, optionalInRowMax: 2 },
 ];
 
-/** @param effortMax about how many steps to try before giving up */
+/** @param effortMax roughly how many steps to try before giving up */
 export function searchOrder(steps: readonly Step[], context: KeyContext, effortMax: number): Verdict {
   const quick = search(steps, context, COMPLETE, effortMax / 20);
   if (quick !== "undecided") return quick;
@@ -99,7 +99,7 @@ function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, e
       }
     }
     if (optionalInRow >= breadth.optionalInRowMax) return undefined;
-    // All of these are noted before any is explored, so that rule 2 discards longer ways to the same states.
+    // Mark all these successors as visited before exploring any, so that rule 2 discards longer paths to the same states.
     yield* optional
       .filter(({ fromUs, bit, previous }) => fromUs <= limitUs && (used & (bit | previous)) === previous)
       .flatMap(({ step, bit }) =>
@@ -130,7 +130,7 @@ export function isRead({ command }: Step): boolean {
   return command.type === "touch" ? command.isTouched === false : possibleWrites(command).length === 0;
 }
 
-/** The required steps that begin before any remaining one ends, the most urgent first. */
+/** Returns the required steps that start before any remaining step ends, sorted by end time. */
 function readySteps(required: readonly Step[], position: Position) {
   const endOf = (index: number): number => (required[index] as Step).untilUs;
   const ready = [...position.skipped];
@@ -149,7 +149,10 @@ function firstOfEachMachine(required: readonly Step[], ready: readonly number[])
   return Array.from(queues.values(), ([first]) => first);
 }
 
-/** Forms chains whose steps can only be taken in turn: identical steps, or in a narrow search the calls that one crash has ended. */
+/**
+ * Groups the optional steps into chains that must be applied in order: identical steps or, in a queued search, calls ended by one
+ * crash.
+ */
 function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalStep[] {
   const chains = groupBy(
     steps.filter(({ untilUs }) => untilUs === Infinity),
@@ -167,8 +170,8 @@ function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalS
 }
 
 /**
- * Identical steps become interchangeable if each counts its TTL from any time between the first call and the last response. That can
- * only excuse more, and only for a write that was repeated with an unknown outcome each time.
+ * Makes identical steps interchangeable by letting each count its TTL from any time between the first call and the last response.
+ * This can only accept more histories, and only for a write that was repeated with an unknown outcome each time.
  */
 function representativeOf(identical: readonly Step[]): Step {
   return {
@@ -177,11 +180,11 @@ function representativeOf(identical: readonly Step[]): Step {
   };
 }
 
-/** Returns a function that notes a position, and says whether it can lead anywhere new. */
+/** Returns a function that records a position, and returns false if an equivalent or better one was already visited. */
 function createMemory(): (position: Position) => boolean {
   const visited = new Map<string | undefined, Map<string, bigint[]>>();
   return ({ state: { entry, changedUs, deletedTags }, next, skipped, used }) => {
-    // A value can be long, so it is no part of the name.
+    // Values can be long, so they go in an outer map instead of the string key.
     const { value, ...fields } = entry ?? {};
     const name = JSON.stringify([next, skipped, changedUs, deletedTags, Object.values(fields)]);
     const ofValue = memoized(visited, value, () => new Map<string, bigint[]>());
@@ -191,7 +194,7 @@ function createMemory(): (position: Position) => boolean {
   };
 }
 
-/** Rule 4. Without it, a read after n concurrent writes could take 2^n steps. */
+/** Implements rule 4 of this file's header. Without it, a read after n concurrent writes could take 2^n steps. */
 function createLookahead(
   required: readonly Step[],
   optional: readonly OptionalStep[],
@@ -201,7 +204,7 @@ function createLookahead(
   const readers = new Map<Value, number[]>();
   const writers = new Map<Value, number[]>();
   const optionalWriters = new Map<Value, OptionalStep[]>();
-  /** From this time on, a value may be missed although no step has removed it. */
+  /** The earliest time at which a value can be missed without a removal, because of expiry, eviction or a tag deletion. */
   let lossUs = context.evictionAfter(0);
   function valuesOf({ command, fromUs }: Step): Value[] {
     return possibleWrites(command).map(({ value, ttl, tags = [] }) => {

@@ -1,4 +1,4 @@
-/** What the nodes of a run have reported about their stores. Only these events weaken a check, and a setting alone never does. */
+/** Summarizes the evictions and capacity events that a run's nodes reported. Only such events relax a check, never a setting alone. */
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import { countBelow } from "../../engine/check/register/sorted-search.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -7,14 +7,14 @@ import { evicts, refuses } from "../adapter/cache-settings.ts";
 
 interface StoreEvents {
   readonly hasEvicted: boolean;
-  /** Whether a node came near a limit of its store, so that it may have rejected a value. */
+  /** Whether any node came close to a store limit, and so may have rejected a value. */
   readonly wasNearLimit: boolean;
   readonly ordersLoads: boolean;
-  /** When a node first evicted a key of the history at or after a time, or `Infinity`. */
+  /** Returns the time of the key's first eviction at or after `us`, or `Infinity`. */
   readonly evictionAfter: (key: string, us: number) => number;
 }
 
-/** How the history of a script names a key. */
+/** Returns the name under which a script's history records a key. */
 export function historyKeyOf(namespace: string | null, key: string): string {
   return namespace === null ? key : `${namespace} › ${key}`;
 }
@@ -22,7 +22,7 @@ export function historyKeyOf(namespace: string | null, key: string): string {
 const summaries = new WeakMap<object, StoreEvents>();
 
 export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "keyEvents">): StoreEvents {
-  // Real processes and other releases report nothing, so whatever the settings allow may have happened at any time.
+  // Real processes and other releases report no events, so assume that anything the settings allow may have happened at any time.
   if (keyEvents === undefined || plan.releases !== undefined) {
     return {
       hasEvicted: evicts(plan),

@@ -1,24 +1,24 @@
 import { normalQuantile } from "../../engine/world/network/normal.ts";
 
-/** Two-sided. With a hundred correct comparisons, about one table in ten has a number that seems wrong. */
+/** The two-sided confidence level. With a hundred correct comparisons, about one table in ten shows a spurious difference. */
 export const CONFIDENCE = 0.999;
 
-/** The same as a number of standard deviations. */
+/** Converts a two-sided confidence level to a number of standard deviations. */
 export function deviations(confidence: number): number {
   return normalQuantile((1 + confidence) / 2);
 }
 
-/** Includes both ends. Without an upper end it is `Infinity`, which becomes null in JSON. */
+/** A closed interval. If it has no upper bound, `high` is `Infinity`, which becomes null in JSON. */
 export interface Interval {
   readonly low: number;
   readonly high: number;
 }
 
 /**
- * The interval of a sample's quantile. Its ranks have a binomial distribution. With the size of another
- * sample, the interval in which the quantile of that sample should be.
+ * Returns a confidence interval for a sample's quantile, based on the binomial distribution of ranks. Given `otherSize`, it
+ * returns the interval in which the quantile of another sample of that size should lie.
  *
- * Nothing is known above the largest value. So a small sample has no upper end, which is `Infinity`.
+ * Nothing is known above the largest value, so for a small sample the upper bound is `Infinity`.
  *
  * @param sorted in ascending order
  */
@@ -35,7 +35,7 @@ export function quantileInterval(
   return { low: sorted[lowest] ?? Number.NaN, high: sorted[highest] ?? Infinity };
 }
 
-/** Wilson's score interval of a share, which also works at 0 and 1. */
+/** Returns the Wilson score interval of a proportion, which is also valid at 0 and 1. */
 export function shareInterval(count: number, size: number, confidence = CONFIDENCE): Interval {
   const z = deviations(confidence);
   const share = count / size;
@@ -49,10 +49,7 @@ function isWithin({ low, high }: Interval, value: number, slack = 0): boolean {
   return value >= low - slack && value <= high + slack;
 }
 
-/**
- * The probability that at most `most` of `size` trials succeed, if each does so with the probability `share`.
- * Computed as a Poisson sum.
- */
+/** Returns the probability of at most `most` successes in `size` trials with success probability `share`, by Poisson approximation. */
 export function atMost(most: number, size: number, share: number): number {
   const mean = size * share;
   let term = Math.exp(-mean);
@@ -64,21 +61,18 @@ export function atMost(most: number, size: number, share: number): number {
   return Math.min(1, sum);
 }
 
-/** A published number beside the simulated one. */
+/** A published number and its simulated counterpart. */
 export interface Comparison {
   readonly table: string;
-  /** The cell of the table, in words. */
+  /** A description of the table cell. */
   readonly what: string;
   readonly published: number;
   readonly ours: number;
-  /**
-   * The interval in which the published number must lie if both are right. A single point if chance plays no
-   * part.
-   */
+  /** The interval in which the published number must lie if both are right. It is a single point for a deterministic result. */
   readonly interval: Interval;
   /** The source of the simulated number: the cache itself or its placement, or a separate simulation. */
   readonly by: "cache" | "simulation";
-  /** `shown` if the numbers need not agree. The remark says why. */
+  /** The verdict is `shown` if the numbers are not expected to agree. `remark` then says why. */
   readonly verdict: "agrees" | "differs" | "shown";
   readonly remark?: string;
 }
@@ -89,7 +83,7 @@ export function judged(finding: Omit<Comparison, "verdict">, slack = 0): Compari
   return { ...finding, verdict: isWithin(interval, published, slack) ? "agrees" : "differs" };
 }
 
-/** What the cache has shown in `count` of `size` trials. */
+/** Returns the comparison fields for an outcome that the cache showed in `count` of `size` trials. */
 export function measuredShare(count: number, size: number): Pick<Comparison, "ours" | "interval" | "by"> {
   return { ours: count / size, interval: shareInterval(count, size), by: "cache" };
 }

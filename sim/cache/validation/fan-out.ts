@@ -11,14 +11,14 @@ interface FanOut {
   readonly published: number;
 }
 
-/** J. Dean, L. Barroso, "The tail at scale" (Communications of the ACM 56(2), 2013). */
+/** The examples in J. Dean, L. Barroso, "The tail at scale" (Communications of the ACM 56(2), 2013). */
 const FAN_OUTS: readonly FanOut[] = [
   { width: 100, slowShare: 0.01, requests: 1000, published: 0.634 },
   { width: 2000, slowShare: 0.0001, requests: 60, published: 0.181 },
 ];
 const SLOW_MS = 1000;
 
-/** A request reads this many keys at once. Each is on one machine, which is sometimes slow. */
+/** Measures how often a request that reads `width` keys in parallel is slow. Each key is on one machine, which is sometimes slow. */
 export async function validateFanOut(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];
   for (const fanOut of FAN_OUTS) {

@@ -15,13 +15,13 @@ import { validateQueueing } from "./queueing.ts";
 /** A part of the validation, as data that can be sent to a worker thread. */
 export interface ValidationPart {
   readonly table: ValidationTable;
-  /** For the table `pbs`: the cell. */
+  /** The cell to compute. Only the `pbs` table is split into cells. */
   readonly cell?: { readonly model: string; readonly read: number; readonly write: number };
 }
 
 const models = [...pbsModels, ymmrAsPrinted];
 
-/** The parts of these tables. The longest come first, so that no worker is left with one at the end. */
+/** Splits the tables into parts. The slowest parts come first, so that no worker is left running one at the end. */
 export function validationParts(tables: readonly ValidationTable[]): ValidationPart[] {
   return tables.flatMap((table): ValidationPart[] => {
     if (table !== "pbs") return [{ table }];
@@ -32,7 +32,7 @@ export function validationParts(tables: readonly ValidationTable[]): ValidationP
   });
 }
 
-/** @param trialCount for each cell of the table `pbs` */
+/** @param trialCount the number of trials for each cell of the `pbs` table */
 export async function validate(
   part: ValidationPart,
   system: System,

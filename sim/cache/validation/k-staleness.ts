@@ -8,7 +8,7 @@ import { foreignKeys, quietPlan } from "./quiet-plan.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];
-/** Longer than a round, so that a write reaches no further replica before the read. */
+/** The delay to far replicas. It is longer than a round, so that a write reaches no further replica before the read. */
 const AWAY_MS = 10_000;
 
 /**
@@ -27,7 +27,7 @@ export async function validateStaleness(system: System): Promise<Comparison[]> {
   return findings;
 }
 
-/** How many reads find one of the last k writes. Each round has keys of its own. */
+/** Counts the reads that find one of the last k writes. Each round uses its own key. */
 async function countFresh(system: System, k: number): Promise<number> {
   const machines = namesFrom(4, "n");
   const replicas = machines.slice(1);

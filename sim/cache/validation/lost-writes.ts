@@ -7,13 +7,13 @@ import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, shareInterval } from "./comparison.ts";
 
 /**
- * Reproduces acknowledged writes that Jepsen's analyses found lost. Clients add elements to a set one after
- * the other, and the set is read at the end. The mechanism and the order must agree, and not the decimals.
+ * Reproduces the losses of acknowledged writes that Jepsen's analyses found. Clients add elements to a set one after the other,
+ * and the set is read at the end. Only the mechanisms and their ranking must agree, not the exact figures.
  *
- * For two thirds of the time, a partition separates the first replica of the set's key and another machine from
- * the other three. There is a client at each machine. If the set is one key, a client may only replace the
- * value that it has read. It uses compareAndSet, which an asynchronous primary decides alone, even if another
- * primary has taken over. Or it uses a get and a set, so that the last write wins.
+ * For two thirds of the time, a partition separates the first replica of the set's key and one other machine from the other
+ * three. Each machine has a client. If the set is stored in one key, a client replaces the value that it has read. It uses either
+ * compareAndSet, which an asynchronous primary decides alone even after another has taken over, or a get and a set, so that the
+ * last write wins.
  */
 interface Mechanism {
   readonly what: string;
@@ -23,7 +23,7 @@ interface Mechanism {
   readonly isPartitioned: boolean;
 }
 
-/** In the order of how much is lost, from least to most. */
+/** The mechanisms, ordered from fewest to most lost writes. */
 const MECHANISMS: readonly Mechanism[] = [
   {
     what: "a majority acknowledges (abd), each element apart",
@@ -162,25 +162,23 @@ function operationsOf(adding: Mechanism["adding"]): PlanOperation[] {
   return operations;
 }
 
-/**
- * How many elements clients added to a set with a confirmation, and how many of them are missing in the end.
- */
+/** The number of acknowledged additions to a set, and how many of those elements are missing at the end. */
 export interface AddedElements {
   readonly acknowledged: number;
   readonly lost: number;
 }
 
 /**
- * Evaluates a set that clients keep in one key. To add an element, a client reads the set and writes it back
- * with the new element, by a get and a set or by compareAndSet. So a written value stands for its own element
- * and everything that its client had read. The elements in the set at the end are those found by following
- * these reads backwards from the last value. A client whose read fails continues with what it knows.
+ * Evaluates a set that clients keep in one key. To add an element, a client reads the set and writes it back with the new
+ * element, using a get and a set or compareAndSet. A written value therefore represents its own element plus everything that its
+ * client had read. The final elements are found by following these reads backwards from the last value. A client whose read fails
+ * continues with the last value that it knows.
  *
  * @param settleUs reads from this time on show the final value; the last one that found a value counts
  */
 export function addedToOneKey(history: History, settleUs: number): AddedElements {
   const ordered = history.toSorted((a, b) => a.returnUs - b.returnUs);
-  /** By written value: the value that its writer had read. */
+  /** Maps each written value to the value that its writer had read. */
   const bases = new Map<string, string | null>();
   const known = new Map<string, string>();
   const acknowledged: string[] = [];

@@ -15,7 +15,7 @@ import { originPlan } from "./origin-plan.ts";
 
 const table = "metastable";
 const HIT_RATIO = 0.9;
-/** The example gives no number of keys. A few hundred would be cached again before the first timeout. */
+/** The paper gives no key count. With only a few hundred keys, the cache would refill before the first timeout. */
 const HOT_KEYS = 10_000;
 const BEGINS_MS = 1000;
 

@@ -14,7 +14,7 @@ interface Reads {
 /** Longer than any timeout of these plans. */
 const SETTLE_MS = 20_000;
 
-/** A plan in which reads arrive in a Poisson process at one cache node in front of an origin. */
+/** Builds a plan in which reads arrive as a Poisson process at one cache node in front of an origin. */
 export function originPlan(
   system: System,
   { perSecond, fromMs, untilMs, keyOf }: Reads,

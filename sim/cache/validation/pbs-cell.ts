@@ -68,8 +68,8 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
 }
 
 /**
- * Compares t-visibility twice: with the authors' estimator, which is too low on average, and with the true
- * quantile.
+ * Compares t-visibility (the wait until a write is readable) twice: with the authors' estimator, which is biased low, and with
+ * the true quantile.
  */
 function visible(
   name: string,
@@ -80,7 +80,7 @@ function visible(
 ): Comparison[] {
   const gridMs = GRID_MS[column] ?? 1;
   const { trialCount } = visibility;
-  // The relative error of the share of stale reads, which only a few trials have shown.
+  // The relative error of the share of stale reads, which is estimated from only a few trials.
   const doubt = Math.min(0.9, deviations(CONFIDENCE) / Math.sqrt(SHARE * trialCount));
   const interval: Interval = {
     low: firstPassage(visibility, gridMs, (1 - CONFIDENCE) / 2, 1 - doubt),
@@ -115,18 +115,15 @@ function visible(
   ];
 }
 
-/**
- * The waits of all trials in ascending order. Those that are not known exactly count as the shortest
- * possible.
- */
+/** Returns every trial's required wait in ascending order. Waits below `fromMs` were not measured, and count as `fromMs`. */
 function paddedRising({ longestMs, trialCount, fromMs }: Visibility): number[] {
   const others = Array.from({ length: trialCount - longestMs.length }, () => fromMs);
   return [...others, ...longestMs.toReversed()];
 }
 
 /**
- * The wait at which the authors' search ends with a given probability. It tries increasing waits, each with
- * new trials, and takes the first at which 99.9% of them are consistent.
+ * Returns the wait by which the authors' search has ended with the given probability. That search tries increasing waits, each
+ * with new trials, and stops at the first at which 99.9% are consistent.
  */
 function firstPassage(visibility: Visibility, gridMs: number, probability: number, factor: number): number {
   const staleMost = Math.floor(SHARE * PUBLISHED_TRIALS + 1e-9);

@@ -2,19 +2,18 @@ import type { LatencyModel } from "../../engine/world/network/latency.ts";
 import type { NetworkOptions } from "../../engine/world/network/network-settings.ts";
 
 /**
- * Latencies of production stores, as fitted by P. Bailis, S. Venkataraman, M. Franklin, J. Hellerstein and I.
- * Stoica, "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). They are one-way
- * and in milliseconds: W for a write to a replica, A for its acknowledgement, R for a read request, S for its
- * answer.
+ * Latencies of production stores, as fitted by P. Bailis, S. Venkataraman, M. Franklin, J. Hellerstein and I. Stoica,
+ * "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). They are one-way and in milliseconds: W for a
+ * write to a replica, A for its acknowledgement, R for a read request, and S for its response.
  */
 export interface PbsModel {
   readonly name: string;
-  /** Explains the figures if they need it. Otherwise empty. */
+  /** A footnote for this model's figures, or an empty string. */
   readonly remark: string;
   readonly write: LatencyModel;
-  /** The latency of A, R and S. */
+  /** The latency of write acknowledgements, read requests and read responses (A, R and S in the paper). */
   readonly other: LatencyModel;
-  /** Added in each direction to all replicas except one, which is chosen for each operation. */
+  /** Extra one-way latency to all replicas except a local one, which is chosen anew for each operation. */
   readonly awayMs: number;
 }
 
@@ -49,7 +48,7 @@ export const pbsModels: readonly PbsModel[] = [
   { name: "WAN", remark: "", write: disk, other: ssd, awayMs: 75 },
 ];
 
-/** With the exponent that the paper prints. The authors' code uses another one. */
+/** The YMMR model with the exponent that the paper prints. The authors' code uses a different one. */
 export const ymmrAsPrinted: PbsModel = {
   name: "YMMR, as printed",
   remark: "α 3.35 for W",
@@ -58,20 +57,20 @@ export const ymmrAsPrinted: PbsModel = {
   awayMs: 0,
 };
 
-/** The network of a plan with these latencies. Background messages have latencies of their own. */
+/** Returns a plan's network options for this latency model. Background messages have their own latencies. */
 export function pbsNetwork(model: PbsModel, replicas: readonly string[]): Omit<NetworkOptions, "zones"> {
   return {
     latency: model.other,
     loss: 0,
     duplicate: 0,
-    // Each message travels independently, because the model has no connections that keep an order.
+    // Messages are delivered independently, because the paper's model has no ordered connections.
     reorder: 1,
     messages: { store: { latency: model.write } },
     ...(model.awayMs > 0 && { near: { machines: [...replicas], awayMs: model.awayMs } }),
   };
 }
 
-/** A row of table 4 in the paper that `pbs-models.ts` names. In milliseconds. */
+/** A row of table 4 in the PBS paper, in milliseconds. */
 export interface PublishedCell {
   readonly read: number;
   readonly write: number;
@@ -114,7 +113,7 @@ export const publishedAtOnce: Readonly<Record<string, number>> = {
 /** The number of trials behind each published number. */
 export const PUBLISHED_TRIALS = 50_000;
 
-/** The step between two waits of the authors' search, as far as their digits show it. */
+/** The step size of the authors' search over waits, as inferred from the published digits. */
 export const GRID_MS: Readonly<Record<string, number>> = {
   "LNKD-SSD": 0.01,
   "LNKD-DISK": 0.1,

@@ -6,13 +6,11 @@ import { quietPlan } from "./quiet-plan.ts";
 import { type PbsModel, pbsNetwork } from "./pbs-models.ts";
 
 /**
- * Trials of writing and then reading a key with the cache itself. A client at a machine that stores no copy
- * sets a key of its own, and reads it some time after the set was acknowledged. The read is consistent if it
- * finds the value.
+ * Runs write-then-read trials against the real cache code. A client on a non-replica machine sets a new key, and reads it some
+ * time after the acknowledgement. The read is consistent if it finds the value.
  *
- * The delays of a trial depend only on its seed and its operations. So the same trial can run again with
- * another wait, and nothing else differs. Whether it is consistent is a step function of the wait, and a
- * binary search finds the step.
+ * A trial's delays depend only on its seed and operations, so it can be repeated with a different wait and nothing else changed.
+ * Consistency is then a step function of the wait, and a binary search finds the step.
  */
 export interface PbsSetting {
   readonly model: PbsModel;
@@ -30,16 +28,13 @@ export interface PbsTrials {
 const COORDINATOR = "n1";
 const REPLICAS = ["n2", "n3", "n4"] as const;
 const TRIALS_PER_RUN = 1000;
-/**
- * Much more than a write and a read take in 999 of 1000 trials. An operation that has not ended by then is an
- * error.
- */
+/** The time allowed per trial, which far exceeds the 99.9th percentile of a write plus a read. An unfinished operation is an error. */
 const TRIAL_MS = 1000;
 const FEW = 30;
-/** The cluster has started by then: its nodes know each other, and vote. */
+/** When the first operation starts. By then, the nodes have connected and can vote. */
 const FIRST_MS = 1000;
 
-/** Each trial has a number, and a wait in milliseconds between the end of its set and its get. */
+/** Runs the trials with these numbers. `waitMs` gives each trial's wait between the end of its set and its get. */
 export async function runTrials(
   system: System,
   setting: PbsSetting,
@@ -49,7 +44,7 @@ export async function runTrials(
   const results = { readMs: [] as number[], writeMs: [] as number[], consistent: [] as boolean[] };
   let next = 0;
   while (next < trials.length) {
-    // All trials of a run have its seed, whichever of them run.
+    // Trials are grouped by number, so that a trial keeps its group's seed whichever other trials run.
     const group = Math.floor((trials[next] as number) / TRIALS_PER_RUN);
     const first = next;
     while (next < trials.length && Math.floor((trials[next] as number) / TRIALS_PER_RUN) === group) next++;
@@ -72,7 +67,7 @@ function planOf(
   trials: readonly number[],
   waitMs: (trial: number) => number,
 ): Plan {
-  // An idle machine still does some work, so the run must end.
+  // Bound the run's length, because even idle machines keep doing some work.
   const endMs = Math.ceil(
     TRIAL_MS * (trials.length + FEW) + trials.reduce((sum, trial) => sum + waitMs(trial), 0),
   );
@@ -96,7 +91,7 @@ function operationsOf(system: System, plan: Plan, trial: number, waitMs: number)
   ];
 }
 
-/** A key that the coordinator does not own. */
+/** Returns a key for this trial that the coordinator does not own. */
 function keyOf(system: System, plan: Plan, trial: number): string {
   for (let attempt = 0; ; attempt++) {
     const key = `k${trial}.${attempt}`;

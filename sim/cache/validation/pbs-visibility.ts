@@ -1,17 +1,17 @@
 import type { System } from "../../engine/contract/system.ts";
 import { type PbsSetting, type PbsTrials, runTrials } from "./pbs-trials.ts";
 
-/** How long a read must wait after its write to find it, for the slowest trials. */
+/** The waits that the slowest trials need between a write and a read that finds it. */
 export interface Visibility {
   readonly trialCount: number;
-  /** Milliseconds in descending order, for every trial that must wait longer than `fromMs`. */
+  /** The required wait of every trial that needs more than `fromMs`, in descending order. */
   readonly longestMs: readonly number[];
   readonly fromMs: number;
   /** The share of trials that found the value without waiting. */
   readonly consistentAtOnce: number;
 }
 
-/** How many times the requested share is searched exactly, to compute the interval. */
+/** Exact waits are found for this multiple of the requested share of trials, which is needed to compute the interval. */
 const TAIL_FACTOR = 3;
 const STEP_FACTOR = 4;
 const FIRST_STEP_MS = 0.25;
@@ -21,7 +21,7 @@ const HALVINGS_MAX = 40;
 /**
  * Finds how long the slowest trials must wait, by running them again with other waits.
  *
- * @param atOnce the result of the same trials, from 0 on, without a wait
+ * @param atOnce the results of the same trials, numbered from 0, without any wait
  * @param share the share of trials that may be stale
  */
 export async function findVisibility(
@@ -52,7 +52,7 @@ export async function findVisibility(
   return { trialCount, longestMs: longestMs.sort((a, b) => b - a), fromMs, consistentAtOnce };
 }
 
-/** Finds the step of each trial from stale to consistent. All binary searches run side by side. */
+/** Finds the wait at which each trial changes from stale to consistent. All the binary searches share the same runs. */
 async function edges(
   trials: readonly number[],
   fromMs: number,
@@ -79,7 +79,7 @@ async function edges(
   return trials.map(middle);
 }
 
-/** The share of trials that are stale after a wait, which must be at least `fromMs`. */
+/** Returns the share of trials that are still stale after `waitMs`, which must be at least `fromMs`. */
 export function staleAfter({ longestMs, trialCount }: Visibility, waitMs: number): number {
   const count = longestMs.findIndex((edge) => edge <= waitMs);
   return (count < 0 ? longestMs.length : count) / trialCount;

@@ -22,9 +22,12 @@ const QUEUES: readonly Queue[] = [
   { servers: 3, load: 1.5, queueMax: 6 },
 ];
 const SERVICE_MS = 10;
-/** Waits within a run are correlated, so intervals come from independent runs. `t` is Student's, for 99.9% and 19 degrees of freedom. */
+/**
+ * Waits within a run are correlated, so intervals come from independent runs. `t` is Student's t for 99.9% and 19 degrees of
+ * freedom.
+ */
 const RUNS = { count: 20, t: 3.883, warmUpRequests: 200, requests: 2000 };
-/** At these loads, a longer queue has a probability below 1e-90. */
+/** The queue length that approximates an unbounded queue. At these loads, a longer queue has a probability below 1e-90. */
 const UNLIMITED = 1000;
 
 /** Solves the birth-death chain of the number of queries in the origin. Little's law then gives the mean response time. */

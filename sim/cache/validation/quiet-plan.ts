@@ -2,7 +2,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
 
 const NEVER_MS = 2_000_000_000;
-/** The default length: hours, in which almost nothing happens. */
+/** The default run length. It spans hours, but almost nothing happens in them. */
 const QUIET_MS = 20_000_000;
 
 /** A plan in which only its operations happen, without background work, retries or losses. */
@@ -32,7 +32,7 @@ export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "p
   };
 }
 
-/** The n-th key that a machine does not own, so that operations on it need messages. */
+/** Returns `count` keys that the machine does not own, so that its operations on them must use the network. */
 export function foreignKeys(system: System, plan: Plan, machine: string, count: number): string[] {
   const keys: string[] = [];
   for (let attempt = 0; keys.length < count; attempt++) {

@@ -5,7 +5,7 @@ import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { quietPlan } from "./quiet-plan.ts";
 
-/** How often there is no majority, if each node fails with a probability of 1%. */
+/** By cluster size, the probability that no majority is available if each node fails with probability 1%. */
 const PUBLISHED: readonly (readonly [nodes: number, unavailable: number])[] = [
   [3, 2.98e-4],
   [4, 5.92e-4],
@@ -13,12 +13,12 @@ const PUBLISHED: readonly (readonly [nodes: number, unavailable: number])[] = [
 ];
 const FAILURE = 0.01;
 const DEADLINE_MS = 1000;
-/** The cluster has started by then. */
+/** When the nodes fail. By then, the cluster has started. */
 const FAILS_MS = 100;
 
 /**
- * Tries every set of failed nodes and weights it by its probability, so that the result is exact. A failed
- * node cannot be reached. A client at another node then writes.
+ * Computes unavailability exactly, by trying every set of failed nodes and weighting it by its probability. The failed nodes are
+ * partitioned, and a client on another node then attempts a write.
  */
 export async function validateAvailability(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];
@@ -28,7 +28,7 @@ export async function validateAvailability(system: System): Promise<Comparison[]
       const isAvailable = await canWrite(system, nodes, failed);
       if (!isAvailable) ours += probability(nodes, failed);
     }
-    // The published figures have three digits.
+    // The published figures have three significant digits.
     const interval = { low: ours * 0.995, high: ours * 1.005 };
     const what = `no majority of ${nodes}, nodes failing with p = .01`;
     findings.push(judged({ table: "quorums", what, published, ours, interval, by: "cache" }));

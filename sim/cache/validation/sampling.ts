@@ -1,4 +1,4 @@
-/** Compares sampled runs with complete ones, on the most keys that a complete run can have. */
+/** Compares sampled runs with complete ones, using the largest key count that a complete run supports. */
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { estimate, type Measure } from "../../engine/check/measures/measure.ts";
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
@@ -20,7 +20,7 @@ const TOLERANCE = 0.1;
 
 type Setup = Partial<ScenarioInput>;
 
-/** A tenth of the cache in studies/production.yaml, which loses one of its three nodes for ten seconds. */
+/** The cache of studies/production.yaml at one tenth of its size. It loses one of its three nodes for ten seconds. */
 const NODE_LOSS: Setup = {
   cluster: { machines: 3, replication: 1 },
   thresholds: { recordsMax: 6667, stubsMax: 1_000_000 },
@@ -97,7 +97,7 @@ async function compareCollapses(system: System): Promise<Comparison[]> {
       by: "cache",
       remark,
     });
-    // Agreement shows nothing unless the rate really is the critical one.
+    // Agreement is meaningful only if the complete run collapses above the critical rate and not below it.
     comparisons.push(
       published === Number(side === "above") ? comparison : { ...comparison, verdict: "differs" },
     );
@@ -105,7 +105,7 @@ async function compareCollapses(system: System): Promise<Comparison[]> {
   return comparisons;
 }
 
-/** Found by bisection, with complete runs. */
+/** Finds the request rate at which the system starts to collapse, by bisection with complete runs. */
 async function criticalRate(system: System): Promise<number> {
   let { low, high } = SEARCH;
   const middle = (): number => Math.round(Math.sqrt(low * high));
@@ -116,7 +116,7 @@ async function criticalRate(system: System): Promise<number> {
   return middle();
 }
 
-/** Whether over 5% of the last tenth of the requests failed. */
+/** Whether more than 5% of the last tenth of the requests failed. */
 function hasCollapsed({ record }: Outcome): boolean {
   const requests = workloadOperations(record);
   const last = requests.slice(Math.floor(0.9 * requests.length));

@@ -15,5 +15,5 @@ export const validationTables = [
 ] as const;
 export type ValidationTable = (typeof validationTables)[number];
 
-/** Earlier versions had these tables too. They simulated parts that the cache does not have. */
+/** Table names that earlier versions accepted. They simulated components that the cache does not have. */
 export const formerTables: readonly string[] = ["queues", "detector"];

@@ -44,12 +44,12 @@ export function validationSummary(findings: readonly Comparison[]): string {
   );
 }
 
-/** Without an upper end if no larger value was observed. */
+/** Formats an interval, omitting the upper bound if it is infinite. */
 function intervalText({ low, high }: Comparison["interval"]): string {
   return high === Infinity ? `from ${figure(low)}` : `${figure(low)} .. ${figure(high)}`;
 }
 
-/** Three or four significant digits. */
+/** Formats a number with three or four significant digits. */
 function figure(value: number): string {
   if (!Number.isFinite(value)) return "none";
   if (value === 0 || Math.abs(value) < 1e-12) return "0";
