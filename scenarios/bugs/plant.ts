@@ -26,6 +26,8 @@ export interface Planted {
   readonly base: string;
   readonly planted: System;
   readonly sound: System;
+  /** The planted system with the policy's assertions on, as in production. */
+  readonly asserting: System;
 }
 
 export interface Defect {
@@ -49,9 +51,11 @@ export interface Surroundings {
 }
 
 export function plant(base: Policy, defect: Defect, surroundings: Surroundings = {}): Planted {
+  const policy = { ...base, ...defect.policy };
   return {
     base: base.name,
-    planted: systemOf({ ...base, ...defect.policy }, defect, surroundings),
+    planted: systemOf(withoutAssertions(policy), defect, surroundings),
+    asserting: systemOf(policy, defect, surroundings),
     sound: systemOf(base, {}, surroundings),
   };
 }
@@ -81,6 +85,11 @@ function systemOf(
 /** The policy with a kit that is not what it seems. */
 export function withKit(policy: Policy, lie: (kit: PolicyKit) => Partial<PolicyKit>): Policy {
   return { ...policy, create: (kit) => policy.create({ ...kit, ...lie(kit) }) };
+}
+
+/** Turns off a policy's own assertions, which would stop a node before the simulator's checks can notice the defect. */
+export function withoutAssertions(policy: Policy): Policy {
+  return withKit(policy, () => ({ failStop: { problem: null, holds: () => true } }));
 }
 
 /** The policy with operations of another kind. */

@@ -46,6 +46,14 @@ function compareRevisions(a: Revision, b: Revision): number {
   return b.touch === undefined ? 1 : compareRevisions(a.touch, b.touch);
 }
 
+/**
+ * Whether a new counter exceeds an earlier one, for assertions. A peer or a wrong clock can drive a counter beyond the exact integers,
+ * where adding 1 changes nothing. That must not stop a node, so it passes.
+ */
+export function rises(counter: number, earlier: number): boolean {
+  return counter > earlier || !Number.isSafeInteger(counter);
+}
+
 /** Like `compareVersions`, with null older than every version. */
 export function compareMaybeVersions(a: Version | null, b: Version | null): number {
   if (a === null) return b === null ? 0 : -1;

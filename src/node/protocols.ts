@@ -79,6 +79,7 @@ export function createDispatcher(
       for (const peer of handover.missing()) if (peer !== self) pulls.urge(peer);
     },
     ...knowledge,
+    failStop: kit.failStop,
     mayAccept: (next) => policyNode.mayAcceptChange?.(next) ?? true,
     mayComplete: () => policyNode.mayCompleteChange?.() ?? true,
   });

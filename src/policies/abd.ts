@@ -36,6 +36,7 @@ import { QUORUM_REACH } from "./reach.ts";
 import { tombstoneForMiss } from "./bury.ts";
 import { fullError, noCapacityError, requireFit } from "./capacity.ts";
 import { type Coordinator, operationsOf } from "./coordinator.ts";
+import { assertQuorum, assertRises } from "./assertions.ts";
 import type { EndOf } from "./touches.ts";
 
 export const abd: Policy = {
@@ -87,11 +88,15 @@ class AbdCoordinator implements Coordinator {
     requireFit(store, operation, value);
     const versions = this.askReplicas(operation, "version");
     await versions.ended;
+    assertQuorum(this.kit, operation, versions, this.majority);
     this.requireCapacity(operation, versions, value);
     const newest = newestVersion(versions.replies);
-    this.lastCounter =
+    const counter =
       Math.max(this.lastCounter, newest?.counter ?? 0) + (hooks.maybe("skip-counters") ? 1001 : 1);
-    const version: Version = { counter: this.lastCounter, node: self, incarnation };
+    assertRises(this.kit, operation, counter, newest?.counter ?? 0);
+    assertRises(this.kit, operation, counter, this.lastCounter);
+    this.lastCounter = counter;
+    const version: Version = { counter, node: self, incarnation };
     hooks.crashpoint("before-store");
     operation.mayHaveHappened = true;
     await this.storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
@@ -103,6 +108,7 @@ class AbdCoordinator implements Coordinator {
       const askedMs = ttl.nowMs();
       const quorumCall = this.askReplicas(operation, "record");
       await quorumCall.ended;
+      assertQuorum(this.kit, operation, quorumCall, this.majority);
       const nowMs = ttl.nowMs();
       const newest = newestRecord(quorumCall.replies);
       if (newest === null) return false;
@@ -128,6 +134,7 @@ class AbdCoordinator implements Coordinator {
     if (this.isCapacityShort) {
       const versions = this.askReplicas(operation, "version");
       await versions.ended;
+      assertQuorum(this.kit, operation, versions, this.majority);
       this.isCapacityShort = versions.replies.some((reply) => fullWith(reply) !== undefined);
       this.requireCapacity(operation, versions, value);
     }
@@ -142,6 +149,7 @@ class AbdCoordinator implements Coordinator {
       const askedMs = ttl.nowMs();
       const quorumCall = this.askReplicas(operation, "record");
       await quorumCall.ended;
+      assertQuorum(this.kit, operation, quorumCall, this.majority);
       const newest = newestRecord(quorumCall.replies);
       this.isCapacityShort ||= quorumCall.replies.some(
         (reply) => reply?.type === "read-reply" && reply.isFull,
@@ -193,6 +201,8 @@ class AbdCoordinator implements Coordinator {
       granted: holders,
     });
     const end = await quorumCall.ended;
+    assertQuorum(this.kit, operation, quorumCall, this.majority);
+    assertQuorum(this.kit, operation, quorumCall, this.majority);
     this.reportReplication(operation, quorumCall);
     if (end === "complete") {
       hooks.crashpoint("before-acknowledge");

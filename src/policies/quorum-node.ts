@@ -27,6 +27,7 @@ import { tombstoneForMiss } from "./bury.ts";
 import { fullError, noCapacityError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
 import { type Coordinator, operationsOf } from "./coordinator.ts";
+import { assertQuorum, assertRises } from "./assertions.ts";
 import type { EndOf } from "./touches.ts";
 
 interface Newest {
@@ -60,6 +61,8 @@ class QuorumCoordinator implements Coordinator {
   private readonly writeQuorum: number;
   private readonly lateAnswers: LateAnswers;
   private readonly revisions: Revisions;
+  /** The highest timestamp that this node has written with, or that has superseded one of its writes. */
+  private lastStamp = 0;
 
   constructor(kit: PolicyKit, stamps: HybridClock) {
     const { rpc, clock, timing, hooks, self, incarnation } = kit;
@@ -92,6 +95,7 @@ class QuorumCoordinator implements Coordinator {
     if (overtaker !== null) {
       hooks.sometimes("overtaken");
       if (!this.stamps.observe(overtaker.version.counter)) throw clockBehind(operation, overtaker.quorumCall);
+      this.lastStamp = Math.max(this.lastStamp, overtaker.version.counter);
       await this.writeOnce(operation, value, expireAtMs);
     }
     hooks.crashpoint("before-acknowledge");
@@ -152,6 +156,8 @@ class QuorumCoordinator implements Coordinator {
     const { self, incarnation, hooks } = this.kit;
     const { key, number } = operation;
     const version: Version = { counter: this.stamps.next(), node: self, incarnation };
+    assertRises(this.kit, operation, version.counter, this.lastStamp);
+    this.lastStamp = version.counter;
     hooks.crashpoint("before-store");
     const record = { key, version, value, expireAtMs, operation: number };
     const quorumCall = await this.storeAtReplicas(operation, record);
@@ -173,6 +179,7 @@ class QuorumCoordinator implements Coordinator {
       outlivesFlush: record.version.revision === undefined,
     });
     const end = await quorumCall.ended;
+    assertQuorum(this.kit, operation, quorumCall, this.writeQuorum);
     this.report(operation, quorumCall);
     if (end === "refused") throw refusal(operation, quorumCall);
     this.lateAnswers.add(
@@ -226,6 +233,7 @@ class QuorumCoordinator implements Coordinator {
       lingers: true,
     });
     await quorumCall.ended;
+    assertQuorum(this.kit, operation, quorumCall, this.readQuorum);
     const record = newestRecord(quorumCall.replies);
     // Look up the local version before read repair updates it.
     const held = store.get(operation.key)?.version ?? null;

@@ -143,6 +143,9 @@ test("an attempt that may still win is buried before the client hears that there
   };
   const clock = createControlledClock(0);
   const kit = {
+    self: "n1",
+    incarnation: 1,
+    failStop: { holds: (condition: boolean) => condition },
     clock,
     hooks: NO_HOOKS,
     ttl: createAbsoluteTtlClock(clock),

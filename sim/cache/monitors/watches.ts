@@ -19,7 +19,6 @@ import { createChangeWatch } from "./change-watch.ts";
 import { createBasicMonitor, type NodeMonitor } from "./basic-monitor.ts";
 import { createFullMonitor, type MonitorOptions } from "./full-monitor.ts";
 import { falselyIncompatible } from "./failure-events.ts";
-import { watchFailovers } from "./failovers.ts";
 import { watchKeptIncarnations } from "./kept-incarnations.ts";
 import { recountingEvictions } from "./evictions.ts";
 import { countingHolders } from "./acknowledged.ts";
@@ -97,7 +96,6 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
   const { machine, plan, policy, isKept, settings } = incarnation;
   const report = reporterOf(machine);
   const checksProtocol = policy.promises.length > 0 && hasOrdinaryDisks(plan);
-  const secondPrimaryIn = checksProtocol ? watchFailovers(machine, plan) : null;
   const folder = isKept ? openFolder(plan, machine.disk) : null;
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));
   const keeping = keepingOf(plan, policy);
@@ -124,7 +122,6 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
     },
     onEvent(event) {
       machine.journal(noteOf(event));
-      if (secondPrimaryIn !== null) report(secondPrimaryIn(event));
       changes.note(event);
       monitor?.note(event);
     },

@@ -12,6 +12,7 @@ import type { Found, PolicyNode } from "../policy.ts";
 import { type Coordinator, operationsOf } from "../coordinator.ts";
 import type { EndOf } from "../touches.ts";
 import type { KeyStatus } from "./messages.ts";
+import { assertRises } from "../assertions.ts";
 import type { Choose, Requests } from "./requests.ts";
 
 const tail: Choose = (chain) => chain.at(-1) as string;
@@ -38,8 +39,10 @@ class ChainCoordinator implements Coordinator {
   async write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
     const { self, incarnation } = this.kit;
     const answers = await this.prepare(operation, "version", value);
-    this.lastCounter = Math.max(this.lastCounter, ...answers.map(({ counter }) => counter)) + 1;
-    await this.put(operation, { counter: this.lastCounter, node: self, incarnation }, value, expireAtMs);
+    const counter = Math.max(this.lastCounter, ...answers.map((answer) => answer.counter)) + 1;
+    assertRises(this.kit, operation, counter, this.lastCounter);
+    this.lastCounter = counter;
+    await this.put(operation, { counter, node: self, incarnation }, value, expireAtMs);
   }
 
   async get(operation: Operation): Promise<Found | null> {

@@ -16,6 +16,7 @@ import {
   encodeWrite,
 } from "./messages.ts";
 import type { Requests } from "./requests.ts";
+import { keyText } from "../../base/key-names.ts";
 import { createStateTransfer } from "./state-transfer.ts";
 
 export interface Replica {
@@ -138,6 +139,13 @@ class ChainReplica implements Replica {
     const { hooks, self, membership, store, rpc, messages } = this.kit;
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
+    // A write visits every replica in order, so that only the tail acknowledges it, and only once all have stored it.
+    const isInOrder = this.kit.failStop.holds(
+      chain[write.passed.length] === self,
+      () =>
+        `a write of ${keyText(key)} has passed ${write.passed.length} replicas, and ${self} is not the next of [${chain.join(", ")}]`,
+    );
+    if (!isInOrder) return;
     const record = store.get(key);
     // A replica that has restarted since may have caught up from this one before the write was here.
     const isLost = write.passed.some(

@@ -7,6 +7,7 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import { fullError } from "../capacity.ts";
 import { chainOf, type KeyStatus, readStatus } from "./messages.ts";
+import { assertQuorum } from "../assertions.ts";
 import type { Probes } from "./probes.ts";
 
 const NO_LEASE = "; a replica may be waiting for its lease, which needs a majority of the members";
@@ -68,6 +69,7 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
         });
         call.diagnosis = diagnose(key, call.targets, NO_LEASE);
         if ((await unlessMoved(call, call.ended)) !== "complete") continue;
+        if (targets === undefined) assertQuorum(kit, operation, call, needed);
         const answers = call.replies.flatMap((reply) => readStatus(reply) ?? []);
         if (isChanging && kind === "get") {
           // A new replica may not know yet what the old ones have forgotten.

@@ -13,7 +13,7 @@ import { Appends, type AppendsOwner } from "./appends.ts";
 import { Followers } from "./followers.ts";
 import { isDiskFull, lacksDiskSpace } from "./full-disks.ts";
 import { Recovery } from "./recovery.ts";
-import { failInvariant, type GroupKit, type Round, type RoundReply } from "./round.ts";
+import { failInvariant, isQuorum, type GroupKit, type Round, type RoundReply } from "./round.ts";
 import { isTerm, startOf } from "./terms.ts";
 
 /** A number is the term of a replica or record that supersedes this leader. */
@@ -137,6 +137,11 @@ export class Log {
       return failInvariant(
         this.group,
         `it commits position ${position}, but its log ends at ${this.lastPosition}`,
+      );
+    if (!isQuorum(this.group.replicas, (node) => acks.has(node)))
+      return failInvariant(
+        this.group,
+        `it commits position ${position}, which only [${[...acks.keys()].join(", ")}] have acknowledged`,
       );
     this.commitIndex = position;
     commits.note(position);

@@ -16,7 +16,7 @@ import { responseWithStatus } from "./followers.ts";
 import { isDiskFull } from "./full-disks.ts";
 import type { Leader, StateMachine } from "./leader.ts";
 import type { Log, StepDownReason } from "./log.ts";
-import { type Body, failInvariant, type GroupKit, Round } from "./round.ts";
+import { type Body, failInvariant, isQuorum, type GroupKit, Round } from "./round.ts";
 import type { Stalls } from "./stalls.ts";
 import { isTerm, startOf, termAt, termOf } from "./terms.ts";
 
@@ -169,6 +169,11 @@ export class Replica {
   /** Follows the leader or candidate of that term, which ends this replica's own campaign (§3.4). */
   follow(node: string, term: number): void {
     if (term < this.term || node === this.group.kit.self) return;
+    if (term < this.votedInTerm)
+      return failInvariant(
+        this.group,
+        `it follows ${node} in term ${term}, after voting in term ${this.votedInTerm}`,
+      );
     this.becomeFollower(term);
     this.votedFor = node;
     this.votedInTerm = term;
@@ -343,6 +348,11 @@ export class Replica {
       return failInvariant(
         group,
         `it has won term ${term}, but voted for ${this.votedFor} in term ${this.votedInTerm}`,
+      );
+    if (!isQuorum(group.replicas, (node) => election.acks.has(node)))
+      return failInvariant(
+        group,
+        `it has won term ${term} with only the votes of [${[...election.acks.keys()].join(", ")}]`,
       );
     hooks.elected?.({ group: `${group.name} in epoch ${membership.epoch}`, term });
     election.close();

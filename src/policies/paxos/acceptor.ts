@@ -5,12 +5,13 @@
  * record is being written, the record is kept as a copy but not acknowledged.
  */
 import type { CacheRecord } from "../../base/record.ts";
-import { compareVersions, type Version } from "../../base/version.ts";
+import { compareVersions, formatVersion, type Version } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { readWriteVersion, replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import type { PaxosReply } from "./messages.ts";
 import type { Promises } from "./promises.ts";
+import { keyText } from "../../base/key-names.ts";
 import { createSameEnds } from "./same-ends.ts";
 
 /** Handles a proposer's request. Returns the response, or null if there is none or it will be sent later with `kit.reply`. */
@@ -116,6 +117,12 @@ class Acceptor {
     const counter = promises.obstacle(key, ballot);
     if (counter !== null) return this.answerWith(request, { outcome: "refuses", counter });
     promises.make(key, ballot);
+    const isBound = kit.failStop.holds(
+      promises.lowest(key) >= ballot.counter,
+      () =>
+        `the ballot ${formatVersion(ballot)} of ${keyText(key)} was promised, and lower ones are still accepted`,
+    );
+    if (!isBound) return null;
     return this.whenKept(from, (done) =>
       kit.keepPromise(ballot.counter, () => done(() => this.answerHeld(request))),
     );

@@ -18,6 +18,7 @@ import type { Json } from "../../base/messages.ts";
 import type { Ballots } from "./ballots.ts";
 import { type PaxosRequestKind, readAnswer, saidIn } from "./messages.ts";
 import { isFull } from "./capacity.ts";
+import { assertQuorum, assertRises } from "../assertions.ts";
 import { isVoteFor } from "./votes.ts";
 
 /** The combined responses of a majority of the replicas. */
@@ -66,6 +67,8 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
   const needed = majorityOf(placement.replication);
   /** The latency of the last majority request. */
   let answerMs = 0;
+  /** The counter of the last ballot that this node has prepared. */
+  let lastPrepared = 0;
 
   async function ask(
     operation: Operation,
@@ -84,6 +87,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
       says: saidIn,
     });
     await quorumCall.ended;
+    assertQuorum(kit, operation, quorumCall, needed);
     // Cap the sample, since a longer wait means that a message was lost or the membership changed.
     answerMs = Math.min(clock.now().monoMs - startMs, timing.retryMs);
     return quorumCall;
@@ -130,6 +134,8 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
       for (let attempt = 0; ; attempt++) {
         if (hooks.maybe("skip-counters")) ballots.note(ballots.next() + 1000);
         const ballot = { counter: ballots.next(), node: self, incarnation };
+        assertRises(kit, operation, ballot.counter, lastPrepared);
+        lastPrepared = ballot.counter;
         const quorumCall = await ask(operation, "prepare", null, writeWriteVersion(ballot));
         if (outbidBy(quorumCall) === null) return { ...majorityAnswerOf(quorumCall), ballot };
         // Retry at once after the first rejection, which may only mean that this node's counter was behind.

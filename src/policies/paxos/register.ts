@@ -9,7 +9,7 @@
  */
 import type { KnownIncarnation } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import type { Version } from "../../base/version.ts";
+import { formatVersion, type Version } from "../../base/version.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
@@ -22,6 +22,7 @@ import { isCapacityShort, requireCapacity } from "./capacity.ts";
 import { unknownOutcomeError } from "../register/unknown-outcome.ts";
 import { createTurns, type Turns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
+import { assertDuring } from "../assertions.ts";
 import { isVoteFor } from "./votes.ts";
 
 export interface Register {
@@ -110,6 +111,7 @@ class PaxosRegister implements Register {
       if (prepared === null && meanwhile.found !== null) return meanwhile.found.result;
       if (prepared === null) continue;
       const { ballot, record } = prepared;
+      this.assertOwnBallot(operation, ballot);
       const made = this.parts.attemptIn(record, attempts);
       if (made === "unknown") throw unknownOutcomeError(operation);
       if (made !== null) hooks.sometimes("changed-already");
@@ -174,6 +176,17 @@ class PaxosRegister implements Register {
     const { nodes } = state.deref();
     const silent = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected === true);
     return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
+  }
+
+  /** A ballot has one value, so only the incarnation that owns it may choose one. */
+  private assertOwnBallot(operation: Operation, ballot: Version): void {
+    const { self, incarnation } = this.kit;
+    assertDuring(
+      this.kit,
+      operation,
+      ballot.node === self && ballot.incarnation === incarnation,
+      () => `${self}@${incarnation} chose a value for the ballot ${formatVersion(ballot)}`,
+    );
   }
 
   /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */

@@ -262,9 +262,17 @@ class KeyLeadership implements Leadership {
     const floor = this.floorOf(key);
     // The node may reuse the epoch of its forgotten records. Otherwise each new key would use up an epoch.
     const above = Math.max(this.epochHeard(key), epochOf(this.counterFloor), epochOf(floor) - 1);
+    const rank = leaders.indexOf(self);
+    const epoch = nextEpoch(above, rank, leaders.length);
+    // Each epoch belongs to one rank, so a key has one primary in each epoch. A peer can report an epoch beyond the exact integers.
+    this.kit.failStop.holds(
+      (epoch > this.epochHeard(key) && epoch % leaders.length === rank) || !Number.isSafeInteger(epoch),
+      () =>
+        `this node has rank ${rank} of ${leaders.length} for ${keyText(key)}, and takes epoch ${epoch} after ${this.epochHeard(key)}`,
+    );
     const takeover = new Takeover(this.kit, this.host.isSuspected, key, {
       others: replicas.nodes.filter((replica) => replica !== self),
-      epoch: nextEpoch(above, leaders.indexOf(self), leaders.length),
+      epoch,
       onEnd: (end) => this.ended(takeover, floor, end),
     });
     this.takeovers.add(takeover);

@@ -7,7 +7,7 @@
 import { sizeOf } from "../../base/hooks.ts";
 import { type CacheRecord, operationId } from "../../base/record.ts";
 import { isStale, isValue } from "../../storage/store/stored-value.ts";
-import { formatVersion } from "../../base/version.ts";
+import { formatVersion, rises } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
@@ -17,6 +17,7 @@ import type { Lead, Leadership } from "./leadership.ts";
 import { type PrimaryReply, type Ask, type AskKind } from "./messages.ts";
 import { createRequestLedger } from "./request-ledger.ts";
 import { leadersAmong } from "./rights.ts";
+import { keyText } from "../../base/key-names.ts";
 import type { WriteStream } from "./stream.ts";
 
 /** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
@@ -208,6 +209,12 @@ class Primary {
     }
     const version = leadership.nextVersion(key, lead);
     if (version === null) return;
+    const stored = held?.version.counter ?? 0;
+    const isNewest = kit.failStop.holds(
+      rises(version.counter, stored),
+      () => `a write of ${keyText(key)} got the counter ${version.counter}, and the store has ${stored}`,
+    );
+    if (!isNewest) return;
     lead.touched = kind === "touch" ? (lead.touched ?? held?.version.counter) : undefined;
     const operation = from === self ? record.operation : 0;
     const ordered: CacheRecord = { ...contentOf(record, kind, held), version, operation };

@@ -7,6 +7,8 @@ import type { HandoverWatch } from "./handover.ts";
 import type { Incarnations } from "./incarnations.ts";
 import type { Membership } from "./membership.ts";
 import { type CacheState, withParts } from "../../base/state.ts";
+import type { FailStop } from "../../base/fail-stop.ts";
+import { compareMaybeVersions } from "../../base/version.ts";
 import type { MembershipReply, MembershipRequest, VoteRequest } from "../../base/messages.ts";
 
 export interface MemberAnswersOptions {
@@ -17,6 +19,7 @@ export interface MemberAnswersOptions {
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly handover: HandoverWatch;
+  readonly failStop?: FailStop;
   /** Called when a peer is waiting for this node to finish its handover. */
   readonly onAwaited: () => void;
   /** Lets the policy delay this node's vote. See `PolicyNode.mayAcceptChange`. */
@@ -48,6 +51,13 @@ export function createMemberAnswers(
     if (configuration !== null && options.mayAccept?.(configuration) === false) return null;
     const before = state.deref().membership.votes;
     const { isGranted, votes } = voteOn(before, ballot, configuration);
+    // A promise never falls, and a granted ballot is the promised one.
+    const isSafe =
+      compareMaybeVersions(votes.promised, before.promised) >= 0 &&
+      (!isGranted || compareMaybeVersions(votes.promised, ballot) === 0);
+    const say = (): string =>
+      `voting on the membership ballot ${ballot.counter} changed the promise from ${before.promised?.counter} to ${votes.promised?.counter}`;
+    if (options.failStop?.holds(isSafe, say) === false) return null;
     if (votes !== before)
       state.swap((current) => withParts(current, { membership: { ...current.membership, votes } }));
     return { type: "vote-reply", ...headOf(request), isGranted, votes };

@@ -31,6 +31,7 @@ import { majorityOf } from "./placement.ts";
 import { RollCall, type Standings } from "./roll-call.ts";
 import type { CacheState } from "../../base/state.ts";
 import { pause } from "../../base/timers.ts";
+import { rises } from "../../base/version.ts";
 import type { MembershipRequest } from "../../base/messages.ts";
 
 export interface Reconfiguration {
@@ -87,6 +88,15 @@ class ChangeCoordinator implements Reconfiguration {
   constructor(options: ReconfigurationOptions) {
     this.options = options;
     this.host = options.host;
+    const { membership } = options;
+    let { epoch } = membership;
+    membership.onMove(() => {
+      this.host.failStop.holds(
+        membership.epoch >= epoch,
+        () => `the membership epoch fell from ${epoch} to ${membership.epoch}`,
+      );
+      ({ epoch } = membership);
+    });
   }
 
   async change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
@@ -209,8 +219,13 @@ class ChangeCoordinator implements Reconfiguration {
   private nextBallot(): Ballot {
     const { state, self, incarnation } = this.options;
     const { promised } = state.deref().membership.votes;
-    this.lastBallot = Math.max(this.lastBallot, promised?.counter ?? 0) + 1;
-    return { counter: this.lastBallot, node: self, incarnation };
+    const counter = Math.max(this.lastBallot, promised?.counter ?? 0) + 1;
+    this.host.failStop.holds(
+      rises(counter, this.lastBallot),
+      () => `the membership ballot ${counter} was issued after ${this.lastBallot}`,
+    );
+    this.lastBallot = counter;
+    return { counter, node: self, incarnation };
   }
 
   /**
@@ -239,6 +254,7 @@ class ChangeCoordinator implements Reconfiguration {
         configuration: null,
       });
       if (asked.end === "complete") {
+        if (!this.assertMajority(asked.quorumCall, members)) return;
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
         // The voters may have reported restarts that this node had missed.
         if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
@@ -249,6 +265,7 @@ class ChangeCoordinator implements Reconfiguration {
         if (configuration === own) onProposed?.();
         const put = await this.ask(context, voters, majority, { ...this.head(), ...request, configuration });
         if (put.end === "complete") {
+          if (!this.assertMajority(put.quorumCall, members)) return;
           this.host.hooks.crashpoint("after-decision");
           this.adoptWithAll(configuration);
           this.requireDecided(configuration);
@@ -258,6 +275,15 @@ class ChangeCoordinator implements Reconfiguration {
       } else this.note(asked.quorumCall);
       if (membership.epoch === epoch) await this.backOff(context);
     }
+  }
+
+  /** Asserts that a majority of the epoch's members has responded to a completed phase of Paxos. */
+  private assertMajority({ targets, replies }: QuorumCall, members: readonly Member[]): boolean {
+    const voters = members.filter(({ id }) => (replies[targets.indexOf(id)] ?? null) !== null);
+    return this.host.failStop.holds(
+      voters.length >= majorityOf(members.length),
+      () => `${voters.length} of ${members.length} members counted as a majority for the next configuration`,
+    );
   }
 
   /** Asserts that this node has the members that a majority has voted for, unless it is already in a later epoch. */

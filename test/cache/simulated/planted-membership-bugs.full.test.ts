@@ -9,6 +9,7 @@ import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.
 import { type Configuration, createCodec, type Message, type Policy } from "../../../src/index.ts";
 import { abd } from "../../../src/policies/abd.ts";
 import { isReply } from "../../../src/base/messages.ts";
+import { withoutAssertions } from "../../../scenarios/bugs/plant.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
 /** Mistakes that changes of members are known for, each of which the harness must find. */
@@ -17,7 +18,7 @@ import { plainCache } from "../../support/plain-cache.ts";
 const asksNewReplicasOnly: Policy = {
   ...abd,
   create: (kit) =>
-    abd.create({
+    withoutAssertions(abd).create({
       ...kit,
       gather(operation, options) {
         const { nodes, groups } = kit.placement.quorumsOf(operation.key);

@@ -7,6 +7,7 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { createCacheSystem } from "../../../sim/cache/cache.ts";
 import { cachePlan, endings } from "../../support/cache-plan.ts";
 import { type CacheRecord, isLive, type Policy, type PolicyKit, policyNamed } from "../../../src/index.ts";
+import { withoutAssertions } from "../../../scenarios/bugs/plant.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
 /** Mistakes that caches of this kind are known for, each of which the harness must find. Only the policy's kit lies. */
@@ -14,7 +15,11 @@ import { plainCache } from "../../support/plain-cache.ts";
 const quorum = policyNamed("quorum") as Policy;
 
 function planted(lie: (kit: PolicyKit) => Partial<PolicyKit>, changes: Partial<Policy> = {}): Policy {
-  return { ...quorum, ...changes, create: (kit) => quorum.create({ ...kit, ...lie(kit) }) };
+  return withoutAssertions({
+    ...quorum,
+    ...changes,
+    create: (kit) => quorum.create({ ...kit, ...lie(kit) }),
+  });
 }
 
 /** A copy kept for a replica that cannot be reached counts as if the replica had it. */
