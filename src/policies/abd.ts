@@ -202,7 +202,6 @@ class AbdCoordinator implements Coordinator {
     });
     const end = await quorumCall.ended;
     assertQuorum(this.kit, operation, quorumCall, this.majority);
-    assertQuorum(this.kit, operation, quorumCall, this.majority);
     this.reportReplication(operation, quorumCall);
     if (end === "complete") {
       hooks.crashpoint("before-acknowledge");
