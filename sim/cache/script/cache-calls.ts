@@ -85,8 +85,9 @@ export class CacheCalls {
       what: `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`,
       details: `${machine}.${namespace === null ? "" : `namespace("${namespace}").`}${method}(${args.map(valueText).join(", ")})`,
       isRead: READS.has(method),
-      send: (done, beforeResponse) => this.send(request, done, beforeResponse),
+      send: (done, { beforeResponse }) => this.send(request, done, beforeResponse),
       isSystemError: (error) => error instanceof CacheError,
+      isRejection: (error) => outcomeOf(error).result === "fail",
     };
     return this.calls.call(call, callee);
   }

@@ -64,8 +64,8 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
 }
 
 function createApi(run: CacheRun): CacheApi {
-  const { loop, calls, cluster } = run;
-  const { plan, world } = run.simulation;
+  const { cluster } = run;
+  const { plan } = run.simulation;
   const handles = new Map<string, Cache>();
   return {
     node: (name) =>
@@ -74,7 +74,7 @@ function createApi(run: CacheRun): CacheApi {
       if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
       return cluster.leader(key);
     },
-    origin: createScriptOrigin(world.origin, loop, calls),
+    origin: createScriptOrigin(run),
   };
 }
 

@@ -2,9 +2,8 @@
 import { valueText } from "../../campaign/script/timeline.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
-import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Origin, OriginFailure } from "../../engine/world/origin/origin.ts";
-import type { ScriptCalls } from "../../campaign/script/script-calls.ts";
+import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { QueryOptions, SimOrigin } from "./sim.ts";
 
 const REASONS: Readonly<Record<OriginFailure, string>> = {
@@ -20,11 +19,9 @@ interface Work {
   readonly commit: () => unknown;
 }
 
-export function createScriptOrigin(
-  given: Origin | undefined,
-  loop: ScriptLoop,
-  calls: ScriptCalls,
-): SimOrigin {
+export function createScriptOrigin(run: ScriptRun): SimOrigin {
+  const { loop, calls } = run;
+  const given = run.simulation.world.origin;
   const data = new Map<string, unknown>();
 
   function origin(): Origin {
@@ -47,31 +44,45 @@ export function createScriptOrigin(
     signal?.throwIfAborted();
     const id = `script#${origin().arrivalsUs.length + 1}`;
     const step = loop.begin(`${method}(${shown(key)})`, handle[name]);
-    const { ended } = calls.announce(step, null, `${method}(${[key, ...args].map(valueText).join(", ")})`);
+    const details = `${method}(${[key, ...args].map(valueText).join(", ")})`;
+    const progress = calls.announce(step, details, { isRead: name === "get" });
+    const errorOf = (code: OriginFailure): Error =>
+      Object.assign(new Error(`${step.what}: ${REASONS[code]}`), { code });
     return new Promise((resolve, reject) => {
-      function fail(error: Error): void {
-        ended({ error });
+      function fail(error: Error, isRejected: boolean): void {
+        loop.end(step);
+        progress.ended({ error }, isRejected);
         reject(error);
+      }
+      function respond(value: unknown): void {
+        loop.end(step);
+        progress.ended({ value });
+        const lateUs = calls.lateResultUs(step, progress);
+        if (lateUs === 0) resolve();
+        else loop.setTimer(step.what, handle[name], lateUs / 1000, resolve);
       }
       const abandon = origin().submit({
         id,
         ...work,
         onEnd(failure) {
           signal?.removeEventListener("abort", abort);
-          loop.end(step);
           if (loop.isOver) return;
-          if (failure !== null)
-            return fail(Object.assign(new Error(`${step.what}: ${REASONS[failure]}`), { code: failure }));
-          ended({ value: commit() });
-          const lateUs = loop.latenessUs?.({ step, startUs: loop.kernel.nowUs, delayMs: null }) ?? 0;
-          if (lateUs === 0) resolve();
-          else loop.setTimer(step.what, handle[name], lateUs / 1000, resolve);
+          if (failure !== null) return fail(errorOf(failure), true);
+          const value = commit();
+          if (isAborted) return;
+          if (!progress.beforeResponse()) return respond(value);
+          loop.schedule(0, () => {
+            if (loop.isOver) return;
+            if (isOriginDown(run)) fail(errorOf("origin-down"), false);
+            else respond(value);
+          });
         },
       });
+      let isAborted = false;
       function abort(): void {
+        isAborted = true;
         abandon();
-        loop.end(step);
-        fail(signal?.reason as Error);
+        fail(signal?.reason as Error, false);
       }
       signal?.addEventListener("abort", abort, { once: true });
     });
@@ -94,4 +105,16 @@ export function createScriptOrigin(
     stats: () => ({ queries: origin().arrivalsUs.length, ...origin().levels() }),
   };
   return handle;
+}
+
+/** An outage that begins right after a commit loses the response of that query. */
+function isOriginDown({ faults, simulation }: ScriptRun): boolean {
+  const nowMs = simulation.kernel.nowUs / 1000;
+  return faults.all.some(
+    (fault) =>
+      fault.kind === "origin-outage" &&
+      fault.queries !== "hang" &&
+      fault.startMs <= nowMs &&
+      nowMs < fault.endMs,
+  );
 }

@@ -7,7 +7,7 @@ export interface QueryOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Queries reject with an error whose `code` is `origin-overloaded` or `origin-down`. */
+/** Queries reject with an error whose `code` is `origin-overloaded` or `origin-down`. After `origin-down`, a write may have committed. */
 export interface SimOrigin {
   /** Returns a copy of the value that the key had when the origin began to serve the query. */
   readonly get: <T = unknown>(key: string, options?: QueryOptions) => Promise<T | undefined>;

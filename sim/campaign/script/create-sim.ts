@@ -11,57 +11,19 @@ import type { ScriptRun, ScriptTarget } from "./script-target.ts";
 import type { BaseSim, LinkOptions } from "./sim.ts";
 
 const POLL_MS_MAX = 500;
+/** A machine that cannot start must not keep `sim.calm()` waiting for ever. */
+const CALM_RESTART_MS_MAX = 60_000;
 
-export function createSim(
-  { simulation, loop, faults, calls }: ScriptRun,
-  target: ScriptTarget<unknown>,
-): BaseSim {
-  const { plan, kernel, world } = simulation;
+type NetworkCommands = Pick<BaseSim, "partition" | "delay" | "drop" | "hold" | "release" | "heal">;
+type MachineCommands = Pick<BaseSim, "crash" | "restart" | "pause" | "resume" | "skew" | "calm">;
+
+export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSim {
+  const { simulation, loop, calls } = run;
   const nodes = Object.freeze([...target.nodes]);
-  const now = (): number => kernel.nowUs / 1000;
-
-  const known = (method: string, name: string): string => knownNode(plan.cluster.machines, method, name);
-
-  /** Whether a node will be up once the crashes and restarts that wait for the end of the script's turn have happened. */
-  const willBeUp = new Map<string, boolean>();
-  function expectUp(name: string, isUp: boolean): void {
-    willBeUp.set(name, isUp);
-    loop.outside(() => willBeUp.delete(name));
-  }
-
-  function links(
-    method: string,
-    a: string,
-    b: string,
-    options?: LinkOptions,
-  ): { from: string; to: string }[] {
-    if (known(method, a) === known(method, b)) throw new RangeError(`${method}: name two different nodes`);
-    return [{ from: a, to: b }, ...(isOneWay(method, options) ? [] : [{ from: b, to: a }])];
-  }
-
-  const start = (method: string, ...given: ScriptFault[]): ActiveFault =>
-    faults.start(...given.map((each) => faults.parse(method, each)));
-  const stopOn = (name: string, kind: Fault["kind"]): void =>
-    faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name);
 
   function sleep(ms: number): Promise<void> {
     calls.requireOpen("sim.sleep");
     return loop.sleep(`sim.sleep(${ms})`, sleep, duration("sim.sleep", ms));
-  }
-
-  async function restart(name: string): Promise<void> {
-    calls.requireOpen("sim.restart");
-    sim.crash(known("sim.restart", name));
-    stopOn(name, "crash");
-    loop.outside(() => world.restart(name));
-    expectUp(name, true);
-    const startMs = now();
-    for (
-      let ms = 1;
-      willBeUp.has(name) || !target.hasRestarted(name, now() - startMs);
-      ms = Math.min(POLL_MS_MAX, 2 * ms)
-    )
-      await loop.sleep(`sim.restart("${name}")`, restart, ms);
   }
 
   const eventually: BaseSim["eventually"] = async (check, options) => {
@@ -80,14 +42,40 @@ export function createSim(
     }
   };
 
-  const sim: BaseSim = {
-    seed: plan.seed,
+  return {
+    seed: simulation.plan.seed,
     nodes,
-    now,
+    now: () => simulation.kernel.nowUs / 1000,
     random: () => loop.random(),
     clock: virtualClock(loop, simulation.system.wallStartMs),
     sleep,
     eventually,
+    ...networkCommands(run, nodes),
+    ...machineCommands(run, target),
+    fault: (fault) => start(run, "sim.fault", fault),
+  };
+}
+
+function start({ faults }: ScriptRun, method: string, ...given: ScriptFault[]): ActiveFault {
+  return faults.start(...given.map((each) => faults.parse(method, each)));
+}
+
+function networkCommands(run: ScriptRun, nodes: readonly string[]): NetworkCommands {
+  const { simulation, faults } = run;
+  const known = (method: string, name: string): string =>
+    knownNode(simulation.plan.cluster.machines, method, name);
+
+  function links(
+    method: string,
+    a: string,
+    b: string,
+    options?: LinkOptions,
+  ): { from: string; to: string }[] {
+    if (known(method, a) === known(method, b)) throw new RangeError(`${method}: name two different nodes`);
+    return [{ from: a, to: b }, ...(isOneWay(method, options) ? [] : [{ from: b, to: a }])];
+  }
+
+  return {
     partition(some, others, options) {
       const method = "sim.partition";
       if (Array.isArray(options))
@@ -96,18 +84,27 @@ export function createSim(
       const left = side(some);
       const right = side(others ?? nodes.filter((name) => !left.includes(name)));
       const shape = isOneWay(method, options) ? "one-way" : left.length === 1 ? "isolate-one" : "halves";
-      return start(method, { kind: "partition", shape, left, right });
+      return start(run, method, { kind: "partition", shape, left, right });
     },
     delay(a, b, ms, options) {
       const fault = { kind: "slow-link", factor: 1, addedMs: duration("sim.delay", ms) } as const;
-      return start("sim.delay", ...links("sim.delay", a, b, options).map((link) => ({ ...fault, ...link })));
+      return start(
+        run,
+        "sim.delay",
+        ...links("sim.delay", a, b, options).map((link) => ({ ...fault, ...link })),
+      );
     },
     drop(a, b, share, options) {
       const fault = { kind: "loss", share } as const;
-      return start("sim.drop", ...links("sim.drop", a, b, options).map((link) => ({ ...fault, ...link })));
+      return start(
+        run,
+        "sim.drop",
+        ...links("sim.drop", a, b, options).map((link) => ({ ...fault, ...link })),
+      );
     },
     hold: (a, b, options) =>
       start(
+        run,
         "sim.hold",
         ...links("sim.hold", a, b, options).map((link) => ({ kind: "clog" as const, ...link })),
       ),
@@ -116,6 +113,31 @@ export function createSim(
         faults.stopWhere((fault) => fault.kind === "clog" && fault.from === from && fault.to === to);
     },
     heal: () => faults.stopWhere(isNetworkFault),
+  };
+}
+
+function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): MachineCommands {
+  const { simulation, loop, faults, scenarioFaults, calls } = run;
+  const { plan, kernel, world } = simulation;
+  const known = (method: string, name: string): string => knownNode(plan.cluster.machines, method, name);
+  const stopOn = (name: string, kind: Fault["kind"]): void =>
+    faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name);
+
+  /** Whether a node will be up once the crashes and restarts that wait for the end of the script's turn have happened. */
+  const willBeUp = new Map<string, boolean>();
+  function expectUp(name: string, isUp: boolean): void {
+    willBeUp.set(name, isUp);
+    loop.outside(() => willBeUp.delete(name));
+  }
+
+  /** @param isDone gets the milliseconds that have passed since the wait began */
+  async function waitUntil(what: string, isDone: (waitedMs: number) => boolean): Promise<void> {
+    const startUs = kernel.nowUs;
+    for (let ms = 1; !isDone((kernel.nowUs - startUs) / 1000); ms = Math.min(POLL_MS_MAX, 2 * ms))
+      await loop.sleep(what, waitUntil, ms);
+  }
+
+  const commands: MachineCommands = {
     crash(name, options) {
       const { disk = "kept" } = optionsGiven("sim.crash", options, { disk: true });
       if (!["kept", "lost"].includes(disk))
@@ -126,21 +148,42 @@ export function createSim(
         return;
       }
       const keepsDisk = disk === "kept" && plan.cluster.durability === "journal";
-      start("sim.crash", { kind: "crash", machine: name, keepsDisk });
+      start(run, "sim.crash", { kind: "crash", machine: name, keepsDisk });
       stopOn(name, "pause");
       expectUp(name, false);
     },
-    restart,
+    async restart(name) {
+      calls.requireOpen("sim.restart");
+      commands.crash(known("sim.restart", name));
+      stopOn(name, "crash");
+      loop.outside(() => world.restart(name));
+      expectUp(name, true);
+      await waitUntil(
+        `sim.restart("${name}")`,
+        (waitedMs) => !willBeUp.has(name) && target.hasRestarted(name, waitedMs),
+      );
+    },
     pause: (name, lastsMs) =>
-      start("sim.pause", { kind: "pause", machine: known("sim.pause", name), lastsMs }),
+      start(run, "sim.pause", { kind: "pause", machine: known("sim.pause", name), lastsMs }),
     resume: (name) => stopOn(known("sim.resume", name), "pause"),
     skew(name, ms) {
       stopOn(known("sim.skew", name), "clock-offset");
-      return start("sim.skew", { kind: "clock-offset", machine: name, offsetMs: wholeMicros(ms) });
+      return start(run, "sim.skew", { kind: "clock-offset", machine: name, offsetMs: wholeMicros(ms) });
     },
-    fault: (fault) => start("sim.fault", fault),
+    async calm() {
+      calls.requireOpen("sim.calm");
+      scenarioFaults.calm();
+      // Under a machine file, faults end only after the script's turn, so at least one wait is needed.
+      await waitUntil("sim.calm()", (waitedMs) => waitedMs > 0 && scenarioFaults.isQuiet);
+      await waitUntil(
+        "sim.calm()",
+        (waitedMs) =>
+          waitedMs >= CALM_RESTART_MS_MAX ||
+          target.nodes.every((name) => target.hasRestarted(name, waitedMs)),
+      );
+    },
   };
-  return sim;
+  return commands;
 }
 
 /** @throws RangeError unless `name` is one of `nodes` */

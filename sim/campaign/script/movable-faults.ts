@@ -1,12 +1,13 @@
 /** Decides which of a scenario's faults may move to a script's calls, and whether the fault budget allows one at its new time. */
 import { clusterOf, type Plan } from "../../engine/contract/plan.ts";
 import { withinLimits } from "../../engine/plan/draw/draw-plan-faults.ts";
+import type { FaultSpec } from "../../engine/plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import { type Fault, kindOfFault, outagesOf } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
 import { ANYWHERE } from "../../engine/world/network/places.ts";
-import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
 
 /** The budget's estimate is quadratic, so it skips faults that ended this long before a machine had to catch up. */
@@ -15,19 +16,26 @@ const RECENT_MS = 60_000;
 const downBy = (fault: Fault, plan: Plan): string[] =>
   outagesOf(kindOfFault(fault), fault, clusterOf(plan)).map(({ machine }) => machine);
 
+/** The period in which the user wants an entry's faults to begin. The `between` of a shipped scenario only serves its workload. */
+export function userTimesOf({ at, between }: FaultSpec, { isShipped }: Scenario): Range | undefined {
+  return at ?? (isShipped === true ? undefined : between);
+}
+
+export function isTimedByUser(fault: Fault, scenario: Scenario): boolean {
+  return scenario.faults.some((spec) => {
+    const range = spec.kind === fault.kind ? userTimesOf(spec, scenario) : undefined;
+    return range !== undefined && range.min <= fault.startMs && fault.startMs <= range.max;
+  });
+}
+
 /** A fault keeps its time if the user chose that time, or if other parts of the plan were derived from it. */
-export function isMovable(fault: Fault, plan: Plan, { faults, isShipped }: Scenario): boolean {
+export function isMovable(fault: Fault, plan: Plan, scenario: Scenario): boolean {
   const definition = kindOfFault(fault);
   if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
     return false;
   // Aimed crashes avoid the planned times of the other outages.
   if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;
-  return !faults.some(({ kind, at, between }) => {
-    const range = at ?? (isShipped === true ? undefined : between);
-    return (
-      kind === fault.kind && range !== undefined && range.min <= fault.startMs && fault.startMs <= range.max
-    );
-  });
+  return !isTimedByUser(fault, scenario);
 }
 
 export function startingAt(fault: Fault, startMs: number): Fault {
@@ -40,7 +48,7 @@ export function startingAt(fault: Fault, startMs: number): Fault {
 }
 
 /** The machines that suffer from a fault. In a partition, these are the smaller side. */
-export function victimsOf(fault: Fault): readonly string[] {
+function victimsOf(fault: Fault): readonly string[] {
   if (fault.kind !== "partition") return kindOfFault(fault).machines(fault);
   return fault.right.length > 0 && fault.right.length < fault.left.length ? fault.right : fault.left;
 }

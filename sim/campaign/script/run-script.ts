@@ -1,205 +1,114 @@
-/** Runs a script with each of its seeds, and turns a failure into the error of a test. */
-import { missingEvidenceText } from "../testing/verdict.ts";
-import {
-  mergeEvidence,
-  missingEvidence,
-  type RunEvidence,
-  withRequested,
-} from "../../engine/contract/run-evidence.ts";
-import { resolve } from "node:path";
-import { htmlPage } from "../report/html/index.ts";
-import { renderViolation } from "../report/run/certificate.ts";
-import { timelineLines } from "../report/run/script-timeline.ts";
-import { plainPage } from "../report/text/page.ts";
-import { reasonOf } from "../search/findings.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
+/** Decides which runs a script gets: the sweep of single faults and then the random seeds, or the faults that the user has listed. */
+import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
-import { writeFileWholeSync } from "../../engine/files/write-file.ts";
-import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import { shown } from "../../engine/plan/load/load-problem.ts";
-import { optionsFor } from "../../engine/registry/registry.ts";
-import type { Outcome } from "../../engine/run/outcome.ts";
-import { run } from "../../engine/run/run.ts";
-import { describeError } from "../../engine/text/describe-error.ts";
-import { replay } from "../../engine/trace/replay.ts";
-import { type Script, scriptDriver } from "./script-driver.ts";
-import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
-import type { ScriptSetup, ScriptSystem } from "./script-target.ts";
+import { missingEvidenceText } from "../testing/verdict.ts";
+import { coverageWarnings, NO_SWEEP, type SimulationCoverage } from "./coverage.ts";
+import { checkFaultList, type PlacedFault } from "./placed-fault.ts";
+import type { Script } from "./script-driver.ts";
+import { errorOfBrokenRun, errorOfFailedRun } from "./script-failure.ts";
+import { timerLateMsMaxOf } from "./script-options.ts";
+import { type FinishedRun, ScriptRunner } from "./script-runner.ts";
+import type { RunRequest, ScriptSetup } from "./script-target.ts";
+import { shrinkFaults } from "./shrink-faults.ts";
+import { SingleFaults } from "./single-faults.ts";
+import { Sweep } from "./sweep.ts";
+import { anchorText, findCall } from "./tracked-call.ts";
 
-/** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
-export interface SimulationFailure extends Error {
-  readonly seed: number;
-  /** The path of the HTML report, if one was written. */
-  readonly report?: string | undefined;
-  /** The guarantees and invariants that the calls have violated. */
-  readonly violations: readonly Violation[];
-}
-
-const REPORTS = "node_modules/.cache/cache-sim-scripts";
-const VIOLATIONS_SHOWN = 2;
-/** The name under which the report lists the script's own error. */
-const SCRIPT = "script";
-
-/** @throws SimulationFailure for the first seed that fails, or if all seeds together lack evidence */
+/**
+ * @param unchecked receives what the runs could not check
+ * @throws SimulationFailure for the first run that fails, or if all runs together lack evidence
+ */
 export async function runScript<Api>(
   setup: ScriptSetup<Api>,
   script: Script<Api>,
   unchecked: Set<string>,
-): Promise<void> {
-  const { seeds, subject, required, isShipped } = setup;
-  let evidence: RunEvidence | undefined;
-  let hasMetFault = false;
-  for (let seed = seeds.first; seed <= seeds.last; seed++) {
-    const notes: ScriptNotes = { failure: null, unchecked };
-    evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, notes)).evidence);
-    hasMetFault ||= notes.hasMetFault === true;
-  }
-  const missing = missingEvidence(withRequested(evidence, { invariants: required, isShipped }));
-  if (setup.scenario.faults.length > 0 && !hasMetFault)
-    unchecked.add("the faults of the scenario, because none of them happened while the script ran");
-  const [gap] = reportGaps(setup, setup.gaps?.() ?? [], unchecked);
+): Promise<SimulationCoverage> {
+  const { options, seeds, subject, required, isShipped, scenario } = setup;
+  const runner = new ScriptRunner(setup, script, unchecked);
+  let coverage = NO_SWEEP;
+  if (options.faults === undefined) {
+    coverage = await sweep(runner);
+    for (let seed = seeds.first; seed <= seeds.last; seed++) await passingRun(runner, { seed });
+    if (scenario.faults.length > 0 && !runner.hasMetFault)
+      unchecked.add("the faults of the scenario, because none of them happened while the script ran");
+    else for (const warning of coverageWarnings(coverage)) unchecked.add(warning);
+  } else await runListedFaults(runner, options.faults);
+
+  const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
+  const [gap] = runner.reportGaps(setup.gaps?.() ?? []);
   const reason = missing.length > 0 ? missingEvidenceText("The script", subject, missing) : gap;
-  if (reason !== undefined) throw Object.assign(new Error(reason), { seed: seeds.first, violations: [] });
+  if (reason !== undefined) throw untestedError(setup, reason);
+  return coverage;
 }
 
-/** Adds the gaps to `unchecked`. @returns the messages of those that fail the test */
-function reportGaps({ options }: ScriptSetup, gaps: readonly Gap[], unchecked: Set<string>): string[] {
-  for (const gap of gaps) unchecked.add(outputText(gap.unchecked));
-  if (options.onUnchecked !== undefined) return [];
-  return gaps.flatMap(({ failure }) => (failure === undefined ? [] : outputText(failure)));
+/** The sweep uses the first seed, so that the option `seed` repeats its failures like those of a random run. */
+async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage> {
+  const { setup } = runner;
+  const { sweepRunsMax } = setup.options;
+  if (setup.scenario.faults.length === 0 || sweepRunsMax === 0) return NO_SWEEP;
+  const seed = setup.seeds.first;
+  const singleFaults = new SingleFaults(setup.scenario, setup.planFor(seed), timerLateMsMaxOf(setup));
+  return new Sweep(singleFaults, (faults) =>
+    passingRun(
+      runner,
+      { seed, faults: faults.map(({ exact }) => exact), isSweep: true },
+      faults.map(({ placed }) => placed),
+    ),
+  ).cover(seed, sweepRunsMax);
 }
 
-async function runSeed<Api>(
-  setup: ScriptSetup<Api>,
-  script: Script<Api>,
-  seed: number,
-  notes: ScriptNotes,
-): Promise<Outcome> {
-  const rerun =
-    `Failed with seed ${seed} under ${setup.subject}. To run only this seed, add the option { seed: ${seed} }.` +
-    (setup.options.seed === undefined ? `\nOr set CACHE_SIM_SEED=${seed} in the environment.` : "");
-  const instance = setup.instantiate();
-  const outcome = await run(...runArguments(setup, script, seed, notes, instance)).catch((error: unknown) => {
-    const advice =
-      error instanceof NondeterminismError
-        ? ["A script cannot do real I/O: do it before simulate(), or use a fake."]
-        : [];
-    throw failureOf(error, [...advice, rerun], { seed, violations: [] });
-  });
-  const whyExpected = excusesOf(setup, outcome);
-  const violations = outcome.violations.filter((each) => whyExpected(each) === null);
-  const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
-  const [reason] = [...(instance.problems?.(outcome) ?? []), ...reportGaps(setup, gaps, notes.unchecked)];
-  if (reason !== undefined && violations.length === 0)
-    notes.failure ??= { error: new Error(reason), isTooLong: false };
-  if (notes.failure === null && violations.length === 0) return outcome;
-
-  const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");
-  const { error } = notes.failure ?? { error: new Error(`The script's calls violate ${names}.`) };
-  const lines = violations
-    .slice(0, VIOLATIONS_SHOWN)
-    .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
-  lines.push(...timelineLines(notes.timeline?.rows() ?? []), rerun);
-  let report: string | undefined;
-  if (setup.options.report !== false && notes.failure?.isTooLong !== true) {
-    try {
-      report = await writeReport(setup, script, outcome, notes, setup.options.report ?? REPORTS);
-      lines.push(`Report: ${report}`);
-    } catch (problem) {
-      lines.push(`No report was written: ${(problem as Error).message}`);
-    }
+/** A regression test whose faults no longer happen tests nothing, so that fails even with `onUnchecked`. */
+async function runListedFaults<Api>(
+  runner: ScriptRunner<Api>,
+  faults: readonly PlacedFault[],
+): Promise<void> {
+  const { setup } = runner;
+  checkFaultList(faults, setup.planFor(setup.seeds.first));
+  let problem: string | null | undefined;
+  for (let seed = setup.seeds.first; seed <= setup.seeds.last; seed++) {
+    const { missed, calls } = await passingRun(runner, { seed, faults }, faults);
+    const [first] = missed;
+    if (first === undefined) problem = null;
+    if (first === undefined || problem !== undefined) continue;
+    const anchor = first.call === undefined ? undefined : { call: first.call, nth: first.nth };
+    problem =
+      anchor !== undefined && findCall(calls, anchor) === undefined
+        ? `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens`
+        : `the ${first.kind} fault${anchor === undefined ? "" : ` at ${anchorText(anchor)}`} of the option faults did not begin, because its moment never came or the fault budget forbade it`;
   }
-  throw failureOf(error, lines, { seed, report, violations });
-}
-
-function runArguments<Api>(
-  setup: ScriptSetup<Api>,
-  script: Script<Api>,
-  seed: number,
-  notes: ScriptNotes,
-  instance: ScriptSystem<Api> = setup.instantiate(),
-): Parameters<typeof run> {
-  setup.options.signal?.throwIfAborted();
-  const plan = setup.planFor(seed);
-  const invariants = optionsFor(setup.registry, plan).invariants.map(
-    (each) => instance.adaptInvariant?.(each) ?? each,
-  );
-  return [
-    plan,
-    { system: instance.system, invariants, required: setup.required },
-    scriptDriver(script, instance, setup, notes),
-  ];
-}
-
-function excusesOf(
-  { registry, required }: ScriptSetup,
-  { record }: Outcome,
-): (violation: Violation) => string | null {
-  const whyExpected = reasonOf(registry, record.plan, false);
-  return (violation) => ([SCRIPT, ...required].includes(violation.invariant) ? null : whyExpected(violation));
-}
-
-/** Passing seeds record no trace, so this runs the failing one again. @returns the path of the report */
-async function writeReport<Api>(
-  setup: ScriptSetup<Api>,
-  script: Script<Api>,
-  first: Outcome,
-  { failure, timeline }: ScriptNotes,
-  folder: string,
-): Promise<string> {
-  const { seed } = first.plan;
-  const replayed = await replay(
-    ...runArguments(setup, script, seed, { failure: null, unchecked: new Set() }),
-  );
-  const { outcome } = replayed;
-  if (outcome.digest !== first.digest)
-    throw new Error(
-      "the script behaved differently when the seed ran again. Create its state inside the script.",
+  if (problem)
+    throw untestedError(
+      setup,
+      outputText(
+        `The script is untested: ${problem}.\nUpdate the fault, or remove the option faults to search again.`,
+      ),
     );
-  const operations = outcome.record.history.slice(-1);
-  const own: Violation[] =
-    failure === null
-      ? []
-      : [{ invariant: SCRIPT, key: null, summary: describeError(failure.error), operations, notes: [] }];
-  const page = htmlPage(
-    {
-      ...replayed,
-      outcome: { ...outcome, plan: outcome.record.plan, violations: [...own, ...outcome.violations] },
-    },
-    {
-      command: `simulate({ ...options, seed: ${seed} }, script)`,
-      timeline: timeline?.rows(),
-      whyExpected: excusesOf(setup, outcome),
-      writer: { code: packageVersion(), node: process.version },
-    },
-  );
-  const path = resolve(folder, `seed-${seed}-${replayed.traceHash.slice(0, 12)}.html`);
-  writeFileWholeSync(path, page);
-  return path;
 }
 
-/** Extends the original error, so that a test runner still shows its diff and its line. */
-function failureOf(
-  thrown: unknown,
-  lines: readonly string[],
-  fields: Omit<SimulationFailure, keyof Error>,
-): Error {
-  const error =
-    thrown instanceof Error && Object.isExtensible(thrown)
-      ? thrown
-      : new Error(thrown instanceof Error ? thrown.message : `The script threw ${shown(thrown)}`, {
-          cause: thrown,
-        });
-  const { message: before, stack = "" } = error;
-  const message = `${before.trimEnd()}\n\n${outputText(lines.join("\n"))}`;
-  const framesAt = stack.indexOf("\n    at ", Math.max(0, stack.indexOf(before)) + before.length);
-  const hidden = {
-    message,
-    stack: `${error.name}: ${message}${framesAt < 0 ? "" : stack.slice(framesAt)}`,
-    violations: fields.violations,
-  };
-  for (const [name, value] of Object.entries(hidden))
-    Object.defineProperty(error, name, { value, writable: true, configurable: true });
-  return Object.assign(error, fields);
+/**
+ * @param listed the request's faults as the user should see them
+ * @throws SimulationFailure if the run fails
+ */
+async function passingRun<Api>(
+  runner: ScriptRunner<Api>,
+  request: RunRequest,
+  listed?: readonly PlacedFault[],
+): Promise<FinishedRun> {
+  const { setup } = runner;
+  let run: FinishedRun;
+  try {
+    run = await runner.run(await runner.withExactTimes(request));
+  } catch (error) {
+    setup.options.signal?.throwIfAborted();
+    throw errorOfBrokenRun(setup, error, request.seed);
+  }
+  if (!run.hasFailed) return run;
+  if (setup.options.faults !== undefined) throw await errorOfFailedRun(runner, run, listed);
+  const placesFaults = setup.scenario.faults.length > 0 || run.happened.length > 0;
+  const shrunk = placesFaults ? await shrinkFaults(runner, run, listed) : null;
+  throw await errorOfFailedRun(runner, shrunk?.run ?? run, shrunk?.faults);
+}
+
+function untestedError({ seeds }: ScriptSetup, message: string): Error {
+  return Object.assign(new Error(message), { seed: seeds.first, violations: [] });
 }

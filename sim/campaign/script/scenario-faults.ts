@@ -1,197 +1,218 @@
 /**
- * Places a scenario's faults at the calls of a script. A plan spreads its faults over many seconds, which a short script would never
- * see. So each call may take one of them, and starts it before, during or just after itself. The rest begin at their planned times.
+ * The faults of one run that the script does not start itself. This class tracks the calls, starts faults within the budget, and
+ * records where each one began. A `Placement` decides which faults begin at which calls.
  */
 import { backgroundCause } from "../../engine/kernel/cause.ts";
-import { createDraw, type Draw } from "../../engine/kernel/draw.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { carryOut } from "../../engine/run/aim/inject.ts";
 import { currentLeader, NEXT, scheduleFaults } from "../../engine/run/schedule-faults.ts";
 import type { ScriptFaults } from "../../engine/run/script/script-faults.ts";
 import type { DueTimer, ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
-import { fitsBudget, isMovable, redirected, startingAt, victimsOf } from "./movable-faults.ts";
+import type { Outgoing } from "../../engine/world/moments.ts";
+import { waitsForStep } from "../report/run/fault-times.ts";
+import { LateTimers } from "./late-timers.ts";
+import { fitsBudget, isTimedByUser } from "./movable-faults.ts";
+import { faultOf, LATE, type Moment, placedAt, type PlacedFault } from "./placed-fault.ts";
+import type { Timeline } from "./timeline.ts";
+import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
-/** Each seed has one of these chances that a call takes a fault. Low ones save the faults for the later calls of a long script. */
-const CHANCES = [0.75, 0.75, 0.5, 0.5, 0.5, 0.5, 0.25, 0.25, 0.05];
-/** Each active fault divides the chance, so that the retries during one fault do not use up the others. */
-const OVERLAP_DIVISOR = 5;
-/** The share of faults that go to the called machine. The others hit the machines that it depends on. */
-const DIRECT_SHARE = 0.85;
-/** The share of calls that take the longest fault, which is the most likely to outlast a timeout or a lease. */
-const LONGEST_SHARE = 0.5;
-/** `response` is the moment at which a call has taken effect, but its caller does not know yet. */
-const MOMENTS = [
-  "before",
-  "before",
-  "before",
-  "during",
-  "during",
-  "response",
-  "response",
-  "response",
-  "after",
-] as const;
-/** Guesses for the duration of a call, until one has succeeded. */
-const GUESSES_MS = [2, 10, 10, 100, 1000];
-
-export interface CallProgress {
-  /** The machine is about to respond. @returns whether a fault begins in the next event, which the response must wait for */
-  readonly beforeResponse: () => boolean;
-  readonly ended: (isOk: boolean) => void;
+export interface Placement {
+  /** The faults of the plan that this placement starts. The others keep their planned times. */
+  readonly moved: readonly Fault[];
+  /** Called when the script begins. */
+  begin(): void;
+  /**
+   * @param message the request or response that is about to leave, for a call between programs
+   * @returns whether a fault may begin in the next event, which a response must wait for
+   */
+  at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean;
+  /** How late a timer fires, or the result of a query arrives. */
+  lateMs(call: TrackedCall): number;
 }
 
-const UNDISTURBED: CallProgress = { beforeResponse: () => false, ended() {} };
+interface FaultRun {
+  readonly simulation: Simulation;
+  readonly loop: ScriptLoop;
+  readonly faults: ScriptFaults;
+  readonly timeline: Timeline;
+  readonly scenario: Scenario;
+}
 
 export class ScenarioFaults {
-  private readonly simulation: Simulation;
-  private readonly loop: ScriptLoop;
-  private readonly faults: ScriptFaults;
-  private readonly scenario: Scenario;
+  /** The calls that were made before the script ended or called `sim.calm()`. */
+  readonly calls: TrackedCall[] = [];
+  isCalm = false;
+  readonly run: FaultRun;
+  private readonly placement: Placement;
+  private readonly started: PlacedFault[] = [];
+  /** The faults that keep their planned times, and have not begun yet. */
+  private readonly upcoming: Set<Fault>;
+  private readonly active = new Set<Fault>();
+  private readonly callCounts = new Map<string, number>();
+  private readonly lateTimers = new LateTimers();
   private readonly cause = backgroundCause("script/fault");
-  private readonly draw: Draw;
-  private readonly movable: readonly Fault[];
-  private readonly started: Fault[] = [];
-  private readonly durationsMs: number[] = [];
-  /** By time in microseconds: the machine whose response the script received then. */
-  private readonly responders = new Map<number, string>();
-  private unused: Set<Fault>;
-  private lastDueMs = 0;
-  /** A script that outlasts the safety phase gets the same faults again. */
-  private refillAtMs = Infinity;
-  private callCount = 0;
+  private lastDueUs = 0;
+  private lateUntilUs = 0;
 
-  /** Schedules the faults that keep their times. */
-  constructor(simulation: Simulation, loop: ScriptLoop, faults: ScriptFaults, scenario: Scenario) {
-    const { plan } = simulation;
-    this.simulation = simulation;
-    this.loop = loop;
-    this.faults = faults;
-    this.scenario = scenario;
-    this.draw = createDraw(plan.seed).at("script-faults");
-    this.movable = plan.faults.filter((fault) => isMovable(fault, plan, scenario));
-    this.unused = new Set(this.movable);
-    const fixed = plan.faults.filter((fault) => !this.unused.has(fault));
-    faults.all.push(...fixed);
-    scheduleFaults(simulation, simulation.gate, fixed);
+  /** Schedules the faults that keep their planned times. */
+  constructor(run: FaultRun, createPlacement: (faults: ScenarioFaults) => Placement) {
+    const { simulation, loop, faults, timeline } = (this.run = run);
+    this.placement = createPlacement(this);
+    const fixed = simulation.plan.faults.filter((fault) => !this.placement.moved.includes(fault));
+    // The engine starts the faults that wait for a step of the protocol. Starting the others here lets `calm` end them early.
+    const waiting = fixed.filter(waitsForStep);
+    faults.all.push(...waiting);
+    const { gate } = simulation;
+    scheduleFaults(simulation, { ...gate, take: (fault) => !this.isCalm && gate.take(fault) }, waiting);
+    this.upcoming = new Set(fixed.filter((fault) => !waitsForStep(fault)));
+    for (const fault of this.upcoming) this.schedule(fault.startMs, () => this.startOnTime(fault));
+    simulation.observed.onFault = (fault, to) => {
+      timeline.fault(fault, to, faults.own.get(fault));
+      if (to === "stop") this.active.delete(fault);
+      else if (!faults.own.has(fault)) this.active.add(fault);
+    };
+    loop.latenessUs = (timer) => this.timerWaitUs(timer);
   }
 
-  /** Called when the script begins. Planned times count from here, so that a slow boot uses up no faults. */
+  /** Called when the script begins. Moved faults count their times from here, so that a slow boot uses up none of them. */
   begin(): void {
-    const { unused } = this;
-    for (const fault of this.movable)
-      this.schedule(fault.startMs, () => {
-        if (unused.has(fault) && this.tryStart(fault)) unused.delete(fault);
-      });
-    this.lastDueMs = this.nowMs + Math.max(0, ...this.movable.map(({ startMs }) => startMs));
-    this.refillAtMs = this.nowMs + this.scenario.phases.safetyMs;
+    this.placement.begin();
   }
 
   /** Advances time until all faults have ended. Those after the script still test whether its writes survive. */
   async finish(): Promise<void> {
-    const { kernel } = this.simulation;
-    const runTo = (ms: number): Promise<unknown> => kernel.run(Math.max(kernel.nowUs, Math.round(ms * 1000)));
-    await runTo(this.lastDueMs);
-    await runTo(this.faults.all.reduce((ms, { endMs }) => Math.max(ms, endMs), 0));
+    const { simulation, faults } = this.run;
+    const runTo = (us: number): Promise<unknown> =>
+      simulation.kernel.run(Math.max(simulation.kernel.nowUs, Math.round(us)));
+    if (!this.isCalm) await runTo(this.lastDueUs);
+    await runTo(1000 * faults.all.reduce((ms, { endMs }) => Math.max(ms, endMs), 0));
   }
 
-  /** @param machine null for a query of the origin */
-  atCall(machine: string | null): CallProgress {
-    if (this.movable.length === 0) return UNDISTURBED;
-    const callMs = this.nowMs;
-    const draw = this.draw.at(this.callCount++);
-    const chance = this.started.reduce(
-      (share, { endMs }) => (endMs > callMs ? share / OVERLAP_DIVISOR : share),
-      this.draw.pick("chance", CHANCES),
+  /** Ends all faults, including the script's own, and starts no more. */
+  calm(): void {
+    this.isCalm = true;
+    this.run.faults.stopAll();
+    for (const fault of this.run.faults.all)
+      if (waitsForStep(fault) && !this.active.has(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
+  }
+
+  /** Whether no fault is active and no timer is late. `calm` cannot cut short a late timer, or a fault that hit a step of the protocol. */
+  get isQuiet(): boolean {
+    return this.active.size === 0 && this.run.simulation.kernel.nowUs >= this.lateUntilUs;
+  }
+
+  get nowMs(): number {
+    return this.run.simulation.kernel.nowUs / 1000;
+  }
+
+  /** The faults that have happened, in a form that the option `faults` accepts. Those whose time the user chose are not listed. */
+  happened(): PlacedFault[] {
+    const { simulation, scenario } = this.run;
+    const { hits, triggered } = simulation.observed;
+    const atSteps = simulation.plan.faults.filter(
+      (fault, index) => triggered.has(fault) || hits.some((hit) => hit.fault === index),
     );
-    // Unless the origin has faults of its own, its queries leave the faults to the calls that they can disturb.
-    const canHit = machine !== null || this.movable.some((fault) => kindOfFault(fault).needsOrigin === true);
-    let isPending = canHit && draw.uniform("hit") < chance;
-    const strike = (isResponding: boolean) => (): void => {
-      if (isPending && !this.loop.isOver) this.startOne(machine, draw, isResponding);
-      isPending = false;
-    };
-    const moment = isPending ? draw.pick("moment", MOMENTS) : null;
-    if (moment === "before") this.schedule(0, strike(false));
-    // Programs and the origin do not tell when they are about to respond.
-    if (moment === "during" || (moment === "response" && (machine === null || this.hasPrograms))) {
-      const expectedMs = draw.pick("duration", this.durationsMs.length > 0 ? this.durationsMs : GUESSES_MS);
-      this.schedule(draw.between("offset", 0, expectedMs), strike(false));
+    return [...atSteps.filter((fault) => !isTimedByUser(fault, scenario)), ...this.started];
+  }
+
+  track(description: CallDescription): TrackedCall {
+    const nth = (this.callCounts.get(description.call) ?? 0) + 1;
+    this.callCounts.set(description.call, nth);
+    const call = { ...description, nth, startUs: this.run.simulation.kernel.nowUs };
+    if (this.isOpen) this.calls.push(call);
+    return call;
+  }
+
+  /** Reports that a call has reached a moment. @returns whether a fault may begin in the next event */
+  at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean {
+    return !this.isCalm && this.placement.at(call, moment, message);
+  }
+
+  /** How many microseconds a timer that is due, or the result of a query, is late. */
+  lateUs(call: TrackedCall): number {
+    const lastsMs = this.isOpen ? this.placement.lateMs(call) : 0;
+    if (lastsMs > 0) this.started.push(placedAt(call, { kind: LATE, lastsMs }));
+    const lateUs = Math.round(1000 * lastsMs);
+    this.lateUntilUs = Math.max(this.lateUntilUs, this.run.simulation.kernel.nowUs + lateUs);
+    return lateUs;
+  }
+
+  /**
+   * Starts a fault now, unless the budget forbids it.
+   *
+   * @param placed what `happened` will list
+   * @param message the message that is about to leave, if the fault hits a call between programs
+   */
+  tryStart(placed: PlacedFault, message?: Outgoing): boolean {
+    const { simulation, faults, scenario } = this.run;
+    if (this.isCalm) return false;
+    const fault = this.atLeader(faultOf(placed, this.nowMs));
+    const untilUs = Math.round(1000 * fault.endMs);
+    if (fault.kind === "aimed") {
+      if (message === undefined || (fault.effect === "fail" && message.fail === undefined)) return false;
+      faults.all.push(fault);
+      carryOut(simulation, fault, { machine: this.senderOf(placed), message, untilUs });
+    } else {
+      const others = [...faults.all, ...this.upcoming];
+      if (!fitsBudget(fault, others, simulation, scenario) || !simulation.gate.take(fault)) return false;
+      // The fault begins after the present event. A machine that crashes or pauses before it responds must not get its response out.
+      if (placed.moment === "response" && "machine" in fault && fault.machine === this.senderOf(placed)) {
+        if (kindOfFault(fault).isOneCrash === true) message?.lose();
+        if (fault.kind === "pause") message?.holdUntil(untilUs);
+      }
+      faults.startInBackground(fault);
     }
-    return {
-      beforeResponse: () => {
-        if (!isPending || moment === "after") return false;
-        this.schedule(0, strike(true));
-        return true;
-      },
-      ended: (isOk) => {
-        if (machine !== null) this.responders.set(this.simulation.kernel.nowUs, machine);
-        if (isOk) this.durationsMs.push(this.nowMs - callMs);
-        if (isPending) this.schedule(0, strike(false));
-      },
-    };
-  }
-
-  /** When the faults of a timer's machine end, or 0. A timer belongs to the machine whose response led the script to set it. */
-  faultEndUs({ startUs }: DueTimer): number {
-    const machine = this.responders.get(startUs) ?? "";
-    return this.started.reduce(
-      (us, fault) => (victimsOf(fault).includes(machine) ? Math.max(us, 1000 * fault.endMs) : us),
-      0,
-    );
-  }
-
-  /** @param isResponding whether the call has taken effect, so that only a crash or a pause can still disturb it */
-  private startOne(machine: string | null, draw: Draw, isResponding: boolean): void {
-    if (this.nowMs > this.refillAtMs) {
-      this.unused = new Set(this.movable);
-      this.refillAtMs = this.nowMs + this.scenario.phases.safetyMs;
-    }
-    const isDirect = draw.uniform("direct") < DIRECT_SHARE;
-    // Machines that run different programs cannot trade faults: one may lose its disk, and another must not.
-    const canRedirect = isDirect && machine !== null && !this.hasPrograms;
-    const candidates = draw.shuffle("fault", [...this.unused]).map((planned) => ({
-      planned,
-      fault: canRedirect ? redirected(planned, machine, this.scenario) : planned,
-    }));
-    const prefer = (score: (fault: Fault) => number | boolean): unknown =>
-      candidates.sort((a, b) => Number(score(b.fault)) - Number(score(a.fault)));
-    // Sorting is stable, so each preference overrides the ones before it.
-    if (draw.uniform("longest") < LONGEST_SHARE) prefer(({ startMs, endMs }) => endMs - startMs);
-    if (isResponding) prefer((fault) => fault.kind === "pause" || kindOfFault(fault).isOneCrash === true);
-    if (isDirect && machine === null) prefer((fault) => kindOfFault(fault).needsOrigin === true);
-    if (isDirect && machine !== null && this.hasPrograms)
-      prefer((fault) => victimsOf(fault).includes(machine));
-    const taken = candidates.find(({ fault }) => this.tryStart(fault));
-    if (taken !== undefined) this.unused.delete(taken.planned);
-  }
-
-  private tryStart(planned: Fault): boolean {
-    const { simulation, faults } = this;
-    const { leader } = planned;
-    const fault = startingAt(
-      leader === undefined ? planned : withLeader(planned, currentLeader(simulation, leader)),
-      this.nowMs,
-    );
-    if (!fitsBudget(fault, faults.all, simulation, this.scenario) || !simulation.gate.take(fault))
-      return false;
-    this.started.push(fault);
-    faults.startInBackground(fault);
+    this.started.push(placed);
     return true;
   }
 
-  private schedule(delayMs: number, work: () => void): void {
-    const { kernel } = this.simulation;
-    kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), NEXT, WORLD_LANE, this.cause, work);
+  /** Runs `work` before anything else that is due after this delay. */
+  schedule(delayMs: number, work: () => void): void {
+    const { kernel } = this.run.simulation;
+    const dueUs = kernel.nowUs + Math.round(delayMs * 1000);
+    this.lastDueUs = Math.max(this.lastDueUs, dueUs);
+    kernel.schedule(dueUs, NEXT, WORLD_LANE, this.cause, work);
   }
 
-  private get hasPrograms(): boolean {
-    return this.simulation.system.machines !== undefined;
+  /** Replaces the placeholder of a fault that aims at the leader with the machine that leads now. */
+  atLeader(fault: Fault): Fault {
+    const { leader } = fault;
+    return leader === undefined ? fault : withLeader(fault, currentLeader(this.run.simulation, leader));
   }
 
-  private get nowMs(): number {
-    return this.simulation.kernel.nowUs / 1000;
+  private get isOpen(): boolean {
+    return !this.isCalm && !this.run.loop.isOver;
+  }
+
+  private senderOf({ call, nth = 1, moment }: PlacedFault): string {
+    const tracked = this.calls.findLast((each) => each.call === call && each.nth === nth);
+    return (moment === "response" ? tracked?.machine : tracked?.caller) ?? "";
+  }
+
+  private startOnTime(planned: Fault): void {
+    const { simulation, faults, scenario } = this.run;
+    this.upcoming.delete(planned);
+    const fault = { ...this.atLeader(planned) };
+    if (this.isCalm || !simulation.gate.take(fault)) return;
+    if (!isTimedByUser(planned, scenario)) this.started.push(planned);
+    faults.startInBackground(fault);
+  }
+
+  private timerWaitUs(timer: DueTimer): number {
+    const { step, delayMs } = timer;
+    const { nowUs } = this.run.simulation.kernel;
+    if (delayMs === 0) return 0;
+    // The waits of `sim` belong to the test. They are late only to stay behind a late timer of the application.
+    const call = step.what.startsWith("sim.")
+      ? undefined
+      : this.track({ kind: "timer", call: step.what, at: step });
+    const waitUs = this.lateTimers.waitUs(timer, nowUs, call === undefined ? 0 : this.lateUs(call));
+    if (call !== undefined) call.end = { atUs: nowUs + waitUs, result: "ok" };
+    if (waitUs > 0) this.run.timeline.lateTimer(step, waitUs);
+    return waitUs;
   }
 }

@@ -1,9 +1,19 @@
 /** Every call that a script makes to the system under test passes through here. */
 import { framesOf, type ScriptLoop, type ScriptStep } from "../../engine/run/script/script-loop.ts";
-import type { CallProgress, ScenarioFaults } from "./scenario-faults.ts";
+import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { Settled, Timeline } from "./timeline.ts";
+import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
 export type { Settled };
+
+/** Reports the progress of a call, so that a fault can hit it at the right moment. */
+export interface CallProgress {
+  readonly tracked: TrackedCall;
+  /** The call has taken effect. @returns whether a fault may begin in the next event, which the response must wait for */
+  readonly beforeResponse: () => boolean;
+  /** @param isRejected whether the call is known to have had no effect */
+  readonly ended: (settled: Settled, isRejected?: boolean) => void;
+}
 
 export interface ScriptCall {
   /** The machine that receives the call. */
@@ -15,9 +25,11 @@ export interface ScriptCall {
   /** The call is made only for its result, so not awaiting it is a mistake. */
   readonly isRead: boolean;
   /** Sends the call and records it in the history. */
-  send(done: (settled: Settled) => void, beforeResponse: CallProgress["beforeResponse"]): void;
+  send(done: (settled: Settled) => void, progress: CallProgress): void;
   /** Whether the system made this error, as opposed to a callback of the script. */
   isSystemError(error: unknown): error is Error;
+  /** Whether this error guarantees that the call had no effect. Default: no error does. */
+  isRejection?(error: unknown): boolean;
 }
 
 export class ScriptCalls {
@@ -32,25 +44,34 @@ export class ScriptCalls {
     this.faults = faults;
   }
 
-  /**
-   * Adds a call that is about to be sent to the timeline, and lets a fault of the scenario hit it.
-   *
-   * @param machine null for a query of the origin
-   */
+  /** Adds a call or query that is about to be sent to the timeline, and lets a fault of the scenario hit it. */
   announce(
     step: ScriptStep,
-    machine: string | null,
-    details = step.what,
-  ): Pick<CallProgress, "beforeResponse"> & { readonly ended: (settled: Settled) => void } {
-    const record = this.timeline.call(machine === null ? "query" : "call", details, step);
-    const { beforeResponse, ended } = this.faults.atCall(machine);
+    details: string,
+    target: Pick<CallDescription, "machine" | "isRead">,
+  ): CallProgress {
+    const { faults, loop } = this;
+    const kind = target.machine === undefined ? "query" : "call";
+    const record = this.timeline.call(kind, details, step);
+    const tracked = faults.track({ kind, call: step.what, at: step, ...target });
+    faults.at(tracked, "before");
     return {
-      beforeResponse,
-      ended(settled) {
-        record(settled);
-        ended("value" in settled);
+      tracked,
+      beforeResponse: () => faults.at(tracked, "response"),
+      ended(settled, isRejected = false) {
+        const result = "value" in settled ? "ok" : isRejected ? "rejected" : "indeterminate";
+        tracked.end = { atUs: loop.kernel.nowUs, result, text: record(settled) };
+        faults.at(tracked, "after");
       },
     };
+  }
+
+  /** How many microseconds the result of a query that has just ended is late. A busy process delays it like a timer. */
+  lateResultUs(step: ScriptStep, { tracked }: CallProgress): number {
+    const lateUs = this.faults.lateUs(tracked);
+    if (lateUs > 0) this.timeline.lateTimer(step, lateUs);
+    tracked.end &&= { ...tracked.end, atUs: tracked.end.atUs + lateUs };
+    return lateUs;
   }
 
   requireOpen(what: string): void {
@@ -61,15 +82,15 @@ export class ScriptCalls {
   /** A call of the script. Code that the script leaves running when it ends gets no more responses. */
   call(request: ScriptCall, callee: (...args: never[]) => unknown): Promise<unknown> {
     const { loop } = this;
-    const { what } = request;
+    const { what, details = what, machine, isRead } = request;
     const step = loop.begin(what, callee);
-    if (request.isRead) loop.expectAwait(step);
+    if (isRead) loop.expectAwait(step);
     return new Promise((resolve, reject) => {
       this.requireOpen(what);
       if (loop.isOver) return;
-      const { beforeResponse, ended } = this.announce(step, request.machine, request.details);
+      const progress = this.announce(step, details, { machine, isRead });
       request.send((settled) => {
-        ended(settled);
+        progress.ended(settled, "error" in settled && request.isRejection?.(settled.error));
         loop.end(step);
         if (loop.isOver) return;
         if ("value" in settled) return resolve(settled.value);
@@ -77,7 +98,7 @@ export class ScriptCalls {
         // The error's own stack ends in the kernel, and would not show which line of the script failed.
         if (request.isSystemError(error)) error.stack = [String(error), ...framesOf(step)].join("\n");
         reject(error);
-      }, beforeResponse);
+      }, progress);
     });
   }
 }

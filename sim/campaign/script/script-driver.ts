@@ -10,11 +10,14 @@ import { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
 import { warnOnce } from "../testing/warn-once.ts";
 import { createSim } from "./create-sim.ts";
-import { lateTimers, TIMER_LATE_MS_MAX } from "./late-timers.ts";
+import { ListedPlacement } from "./listed-placement.ts";
+import type { PlacedFault } from "./placed-fault.ts";
+import { RandomPlacement } from "./random-placement.ts";
 import { ScenarioFaults } from "./scenario-faults.ts";
 import { Timeline } from "./timeline.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import type { ScriptNotes } from "./script-gaps.ts";
+import { timerLateMsMaxOf } from "./script-options.ts";
 import type { ScriptRun, ScriptSetup, ScriptSystem } from "./script-target.ts";
 import type { BaseSim } from "./sim.ts";
 
@@ -23,23 +26,28 @@ export type Script<Api> = (sim: BaseSim & Api) => unknown;
 /** How long the system may take to boot, and to recover after the script. */
 export const RECOVERY_US = 60_000_000;
 
+/** @param listed the faults to place. Without them, those of the seed are placed at random */
 export function scriptDriver<Api>(
   script: Script<Api>,
   system: ScriptSystem<Api>,
-  { options, scenario }: ScriptSetup,
+  setup: ScriptSetup,
   notes: ScriptNotes,
+  listed: readonly PlacedFault[] | undefined,
 ): RunDriver {
   return async (simulation, { invariants }) => {
     const { plan, kernel } = simulation;
-    const loop = new ScriptLoop(kernel, options);
+    const loop = new ScriptLoop(kernel, setup.options);
     const faults = createScriptFaults(simulation, loop);
-    const scenarioFaults = new ScenarioFaults(simulation, loop, faults, scenario);
     const timeline = (notes.timeline = new Timeline(kernel, plan.cluster.durability === "journal"));
-    simulation.observed.onFault = (fault, to) => timeline.fault(fault, to, faults.own.get(fault));
-    if (scenario.faults.length > 0 || options.timerLateMsMax !== undefined)
-      delayTimers(loop, timeline, scenarioFaults, plan.seed, options.timerLateMsMax);
+    const scenarioFaults = (notes.faults = new ScenarioFaults(
+      { simulation, loop, faults, timeline, scenario: setup.scenario },
+      (owner) =>
+        listed === undefined
+          ? new RandomPlacement(owner, timerLateMsMaxOf(setup))
+          : new ListedPlacement(owner, listed),
+    ));
     const calls = new ScriptCalls(loop, timeline, scenarioFaults);
-    const run: ScriptRun = { simulation, loop, calls, faults };
+    const run: ScriptRun = { simulation, loop, calls, faults, scenarioFaults };
     const target = system.attach(run);
     const { atLeader } = simulation.observed;
     simulation.budget.countCrashes(() => run.faults.all.map((fault) => atLeader.get(fault) ?? fault));
@@ -52,7 +60,7 @@ export function scriptDriver<Api>(
         ...plan,
         clients: [...homes].map(([id, machine]) => ({ id, machine })),
         faults: run.faults.all
-          .filter(({ startMs }) => startMs <= endMs)
+          .filter((fault) => fault.startMs <= Math.min(fault.endMs, endMs))
           .map((fault) => ({ ...fault, endMs: Math.min(fault.endMs, endMs) })),
         phases: { healMs, settleMs, endMs },
       };
@@ -94,20 +102,5 @@ export function scriptDriver<Api>(
       calls.isClosed = true;
       target.close?.();
     }
-  };
-}
-
-function delayTimers(
-  loop: ScriptLoop,
-  timeline: Timeline,
-  faults: ScenarioFaults,
-  seed: number,
-  lateMsMax = TIMER_LATE_MS_MAX,
-): void {
-  const latenessUs = lateTimers(seed, lateMsMax, (timer) => faults.faultEndUs(timer));
-  loop.latenessUs = (timer) => {
-    const lateUs = latenessUs(timer, loop.kernel.nowUs);
-    if (lateUs > 0) timeline.lateTimer(timer.step, lateUs);
-    return lateUs;
   };
 }

@@ -1,4 +1,5 @@
 /** What the checks could not judge in one run of a script, whichever system it tests. */
+import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { Timeline } from "./timeline.ts";
 import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
 
@@ -19,6 +20,7 @@ export interface ScriptNotes {
   unawaited?: string | null;
   hasReturnedFalse?: boolean;
   timeline?: Timeline;
+  faults?: ScenarioFaults;
   /** Whether a fault of the scenario was active while the script ran. */
   hasMetFault?: boolean;
   /** The calls and timers that were still open when the run stopped waiting for them. */

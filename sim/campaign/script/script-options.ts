@@ -3,18 +3,24 @@ import type { ScenarioGiven } from "../testing/scenario-of.ts";
 import { SEEDS_USUAL, seedsOf } from "../testing/seeds-of.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
+import type { PlacedFault } from "./placed-fault.ts";
 
 export interface ScriptOptions extends ScriptLimits {
   /** A scenario whose faults are placed at the script's calls. Its cluster, network and settings become the defaults. Its workload is not used. */
   readonly scenario?: ScenarioGiven | undefined;
+  /** The most runs that the sweep of single faults may take. 0 turns the sweep off. Default: seven for each call and timer, at least 70 and at most 150. */
+  readonly sweepRunsMax?: number | undefined;
+  /** The faults that a failure has printed. They replace the sweep and the random faults. The test fails as untested if one no longer happens. */
+  readonly faults?: readonly PlacedFault[] | undefined;
   /** How late the timers of code in the script may fire. Default: 2000 if the scenario has faults, and otherwise 0. */
   readonly timerLateMsMax?: number | undefined;
   /** The number of seeds, from seed 1 on, or a range. Default: 20. The environment variables `CACHE_SIM_SEED` and `CACHE_SIM_SEEDS` override it. */
   readonly seeds?: number | SeedRange | undefined;
-  /** Runs only this seed, whatever `seeds` and the environment say. */
+  /** Uses only this seed, for the sweep and for one run with random faults, whatever `seeds` and the environment say. */
   readonly seed?: number | undefined;
   /** Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files. */
   readonly invariants?: readonly GivenInvariant[] | undefined;
@@ -26,8 +32,12 @@ export interface ScriptOptions extends ScriptLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
+const TIMER_LATE_MS_MAX = 2000;
+
 const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
   scenario: true,
+  sweepRunsMax: true,
+  faults: true,
   timerLateMsMax: true,
   seeds: true,
   seed: true,
@@ -51,7 +61,7 @@ export function checkedOptions<Options extends ScriptOptions>(
     keyof Options,
     true
   >) as Options;
-  for (const name of ["seed", "limitMs", "stepsMax", "timerLateMsMax"] as const)
+  for (const name of ["seed", "limitMs", "stepsMax", "sweepRunsMax", "timerLateMsMax"] as const)
     requireWholeNumber(name, options[name]);
   const { report = false } = options;
   if (report !== false && typeof report !== "string")
@@ -64,6 +74,16 @@ export function checkedOptions<Options extends ScriptOptions>(
 export function requireWholeNumber(name: string, value = 0): void {
   if (!Number.isSafeInteger(value) || value < 0)
     throw new RangeError(`simulate: ${name}: expected a whole number, zero or more, got ${shown(value)}`);
+}
+
+export function timerLateMsMaxOf({
+  options,
+  scenario,
+}: {
+  options: ScriptOptions;
+  scenario: Scenario;
+}): number {
+  return options.timerLateMsMax ?? (scenario.faults.length > 0 ? TIMER_LATE_MS_MAX : 0);
 }
 
 export function scriptSeeds({ seed, seeds = SEEDS_USUAL }: ScriptOptions): SeedRange {

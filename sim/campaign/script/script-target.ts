@@ -10,9 +10,19 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import type { ScriptFaults } from "../../engine/run/script/script-faults.ts";
 import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
+import type { PlacedFault } from "./placed-fault.ts";
+import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { ScriptCalls } from "./script-calls.ts";
 import type { Gap } from "./script-gaps.ts";
 import type { ScriptOptions } from "./script-options.ts";
+
+/** Says which run of a script to make. */
+export interface RunRequest {
+  readonly seed: number;
+  /** The faults that replace the random ones of the seed. */
+  readonly faults?: readonly PlacedFault[] | undefined;
+  readonly isSweep?: boolean;
+}
 
 /** A system that is ready for the seeds of one script. `Api` is what it adds to `sim`. */
 export interface ScriptSetup<Api = unknown> {
@@ -31,13 +41,15 @@ export interface ScriptSetup<Api = unknown> {
   readonly notes: readonly string[];
   planFor(seed: number): Plan;
   /** Called once for each run. */
-  instantiate(): ScriptSystem<Api>;
+  instantiate(request: RunRequest): ScriptSystem<Api>;
   /** What no seed has tested. Called after all seeds have passed. */
   gaps?(): Gap[];
 }
 
 export interface ScriptSystem<Api> {
   readonly system: System;
+  /** Whether external providers fail at random in this run. */
+  readonly hasProviderTrouble?: boolean;
   /** Called when the machines have been started. */
   attach(run: ScriptRun): ScriptTarget<Api>;
   gaps(outcome: Outcome): Gap[];
@@ -51,6 +63,7 @@ export interface ScriptRun {
   readonly simulation: Simulation;
   readonly loop: ScriptLoop;
   readonly faults: ScriptFaults;
+  readonly scenarioFaults: ScenarioFaults;
   readonly calls: ScriptCalls;
 }
 

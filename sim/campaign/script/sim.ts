@@ -41,6 +41,11 @@ export interface BaseSim {
   release(from: string, to: string, options?: LinkOptions): void;
   /** Ends all network faults that the script has started. Crashed nodes stay down. */
   heal(): void;
+  /**
+   * Ends all faults, both the scenario's and the script's, and restarts the machines that are down. From then on, the scenario starts
+   * no faults and no timer is late. Resolves when the machines have restarted.
+   */
+  calm(): Promise<void>;
 
   /** Stops a node at once. It loses its memory, and keeps what it has synced to disk unless `disk` is `"lost"`. */
   crash(name: string, options?: { readonly disk?: "kept" | "lost" | undefined }): void;

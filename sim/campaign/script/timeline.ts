@@ -28,13 +28,14 @@ export class Timeline {
     this.kernel = kernel;
   }
 
-  /** @returns the function that records the call's result */
-  call(kind: "call" | "query", what: string, at: ScriptStep): (settled: Settled) => void {
+  /** @returns a function that records the call's result, and returns it as text */
+  call(kind: "call" | "query", what: string, at: ScriptStep): (settled: Settled) => string {
     const entry = this.add({ kind, what, at, result: "no response" });
     return (settled) => {
       const isOk = "value" in settled;
       const result = isOk ? valueText(settled.value) : errorText(settled.error);
       Object.assign(entry, { endUs: this.kernel.nowUs, result, isOk });
+      return result;
     };
   }
 
@@ -70,13 +71,7 @@ export class Timeline {
   }
 
   rows(): TimelineRow[] {
-    const ownFolders = ["dist/bundle/", "dist/sim/", "dist/src/", "sim/", "src/"].map((folder) =>
-      fileURLToPath(packageFile(folder)),
-    );
-    return this.entries.map(({ at, ...row }) => ({
-      ...row,
-      source: sourceLine(at?.stack ?? "", ownFolders),
-    }));
+    return this.entries.map(({ at, ...row }) => ({ ...row, source: userLines(at)[0] ?? "" }));
   }
 
   private add(fields: Omit<Entry, "startUs">): Entry {
@@ -86,17 +81,20 @@ export class Timeline {
   }
 }
 
-/** The innermost frame of the user's own code, as `file:line`. */
-function sourceLine(stack: string, ownFolders: readonly string[]): string {
-  for (const frame of stack.split("\n")) {
+const OWN_FOLDERS = ["dist/bundle/", "dist/sim/", "dist/src/", "sim/", "src/"].map((folder) =>
+  fileURLToPath(packageFile(folder)),
+);
+
+/** The frames of a stack that are in the user's own code, as `file:line`, innermost first. */
+export function userLines(at: Entry["at"]): string[] {
+  return (at?.stack ?? "").split("\n").flatMap((frame) => {
     const place = /^\s+at /.test(frame) ? PLACE.exec(frame)?.[1] : undefined;
     const [, file, line] = /^(?!node:)(.*):(\d+):\d+$/.exec(place ?? "") ?? [];
-    if (file === undefined) continue;
+    if (file === undefined) return [];
     const path = file.startsWith("file:") ? fileURLToPath(file) : file;
-    if (!path.includes("node_modules") && !ownFolders.some((folder) => path.startsWith(folder)))
-      return `${relative(".", path)}:${line}`;
-  }
-  return "";
+    const isOwn = path.includes("node_modules") || OWN_FOLDERS.some((folder) => path.startsWith(folder));
+    return isOwn ? [] : `${relative(".", path)}:${line}`;
+  });
 }
 
 /** Describes a value at once, because the script may change it later. Strings stay whole, so that secrets in them can be found. */

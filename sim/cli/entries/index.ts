@@ -1,7 +1,9 @@
 /** The simulator's library entry point, which lists every public export. */
 export { simulate } from "../library/simulate.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
-export type { SimulationFailure } from "../../campaign/script/run-script.ts";
+export type { SimulationFailure } from "../../campaign/script/script-failure.ts";
+export type { SimulationCoverage } from "../../campaign/script/coverage.ts";
+export type { PlacedFault } from "../../campaign/script/placed-fault.ts";
 export type { Sim } from "../../cache/script/sim.ts";
 export type { SimulateSystemOptions, SystemSim } from "../../services/script/system-sim.ts";
 export type { CheckBytesOptions, CheckedHistory } from "../../engine/check/check-bytes.ts";

@@ -1,4 +1,6 @@
 import { runInThisContext } from "node:vm";
+import type { SimulationCoverage } from "../../campaign/script/coverage.ts";
+import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { runScript } from "../../campaign/script/run-script.ts";
 import { setUpScript, type SimulateOptions } from "../../cache/script/script-setup.ts";
 import type { Script } from "../../cache/script/sim.ts";
@@ -10,20 +12,35 @@ import { registry } from "./registry.ts";
 import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-test.ts";
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
+/**
+ * Runs a fault test under the faults of a scenario. First, each call fails, loses its response and is late, in a run of its own. Then each
+ * seed places several faults at random.
+ *
+ * @returns how many of the single faults were covered, and why the others were not
+ */
+export function simulate(
+  options: SimulateOptions & { readonly scenario: ScenarioGiven },
+  script: Script,
+): Promise<SimulationCoverage>;
+/** The same for the programs of a machine file, including the calls that they make to each other and to their databases. */
+export function simulate(
+  options: SimulateSystemOptions & { readonly scenario: ScenarioGiven },
+  script: (sim: SystemSim) => unknown,
+): Promise<SimulationCoverage>;
 /** Runs a fault test on the programs of a machine file, once for each seed. The file's invariants are checked, and no program may crash. */
 export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim) => unknown): Promise<void>;
 /**
  * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
- * whenever the script waits. Its calls are checked against the guarantees of the policy. A failing seed runs a second time, for the report.
+ * whenever the script waits. Its calls are checked against the guarantees of the policy. A failing run is repeated for the report.
  *
- * @throws SimulationFailure for the first seed that fails
+ * @throws SimulationFailure for the first run that fails
  * @throws RangeError for invalid options
  */
 export function simulate(options: SimulateOptions, script: Script): Promise<void>;
 export async function simulate(
   options: SimulateOptions | SimulateSystemOptions,
   script: (sim: never) => unknown,
-): Promise<void> {
+): Promise<SimulationCoverage | void> {
   if (runInThisContext("globalThis") !== globalThis) {
     throw new Error(
       "simulate() cannot run in a sandbox that replaces the globals of Node.js, as Jest does. " +
@@ -46,8 +63,8 @@ async function setUpAndRun(
   options: SimulateOptions | SimulateSystemOptions,
   script: (sim: never) => unknown,
   testEnd?: AbortSignal,
-): Promise<void> {
-  function run(setup: ScriptSetup): Promise<void> {
+): Promise<SimulationCoverage | void> {
+  function run(setup: ScriptSetup): Promise<SimulationCoverage | void> {
     const signal = AbortSignal.any([setup.options.signal, testEnd].filter((each) => each !== undefined));
     return runSeeds({ ...setup, options: { ...setup.options, signal } }, script);
   }
@@ -65,12 +82,17 @@ function inQueue<Result>(task: () => Promise<Result>): Promise<Result> {
   return result;
 }
 
-async function runSeeds(setup: ScriptSetup, script: (sim: never) => unknown): Promise<void> {
+async function runSeeds(
+  setup: ScriptSetup,
+  script: (sim: never) => unknown,
+): Promise<SimulationCoverage | void> {
   for (const note of setup.notes) warnOnce(`simulate(): ${note}.`);
   const unchecked = new Set<string>();
-  await runScript(setup, script as (sim: unknown) => unknown, unchecked);
+  const coverage = await runScript(setup, script as (sim: unknown) => unknown, unchecked);
   const { onUnchecked = (calls) => warnOnce(`simulate() did not check ${calls}.`) } = setup.options;
   for (const calls of unchecked) onUnchecked(calls);
+  // fast-check takes an object for a failed property, so a script without a scenario resolves with nothing.
+  if (setup.options.scenario !== undefined) return coverage;
 }
 
 async function setUpSystem(options: SimulateSystemOptions): Promise<ScriptSetup> {

@@ -34,6 +34,7 @@ import { createSupervisor, type Supervisor } from "../../engine/world/supervisor
 import type { Intent } from "./tested/tested.ts";
 import { codeWatch } from "./changes/code-watch.ts";
 import type { CodeCounter } from "./code-counter.ts";
+import type { CallTap } from "../calls/record-calls.ts";
 import type { CallWatch } from "./call-watch.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { TrialReport } from "../trials/run-trials.ts";
@@ -55,6 +56,9 @@ export interface ServiceHost extends CheckingHost, DrivingHost {
   readonly clientInstance: () => StartedInstance | undefined;
   /** Announces a request that is not sent with `through`. */
   readonly operationBegins: () => void;
+  /** Undefined unless the run decodes calls. */
+  readonly callTap: () => CallTap | undefined;
+  readonly roleOf: (machine: string) => Role;
 }
 
 export interface ServiceExtras extends Extras {
@@ -62,6 +66,8 @@ export interface ServiceExtras extends Extras {
   readonly survey?: (site: Site) => Promise<void>;
   /** Whether providers fail at random now. Default: until the faults of the plan end. */
   readonly isTroubled?: () => boolean;
+  /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
+  readonly tapsCalls?: boolean;
 }
 
 export function createServiceHost(
@@ -233,6 +239,8 @@ export function createServiceHost(
 
   return {
     watchEffects,
+    roleOf,
+    callTap: () => watch?.tap,
     clientInstance: () => instances.get(CLIENTS),
     operationBegins: () => effects?.operationBegins(),
     tripwire: createSharedRuntime(),
@@ -263,10 +271,12 @@ export function createServiceHost(
         checks.length > 0 ||
         extras.warns === true ||
         extras.covers === true ||
+        extras.tapsCalls === true ||
         plan.trials !== undefined ||
         deployment.decodesCalls === true;
       if (!needsContent && !needsSteps(plan)) return;
-      const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
+      const step =
+        needsSteps(plan) || extras.tapsCalls === true ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
         deployment,
         intent,

@@ -64,17 +64,21 @@ export function createCall(
       what,
       isRead: f === definition.services.audit,
       isSystemError: (error) => error instanceof Error,
-      send(done) {
-        clients.send(simulation.clients, { ...target, f, input }, ({ result, error, output = null }) => {
-          const problem = result === "ok" ? whySkipped(definition, f, output) : `failed: ${error}`;
-          loop.schedule(RESPONSE_MS, () =>
-            done(
-              problem === null
-                ? { value: structuredClone(output) }
-                : { error: new Error(`${what} ${problem}`) },
-            ),
-          );
-        });
+      send(done, { tracked }) {
+        clients.send(
+          simulation.clients,
+          { ...target, tracked, f, input },
+          ({ result, error, output = null }) => {
+            const problem = result === "ok" ? whySkipped(definition, f, output) : `failed: ${error}`;
+            loop.schedule(RESPONSE_MS, () =>
+              done(
+                problem === null
+                  ? { value: structuredClone(output) }
+                  : { error: new Error(`${what} ${problem}`) },
+              ),
+            );
+          },
+        );
       },
     };
     return calls.call(request, call) as Promise<Output>;

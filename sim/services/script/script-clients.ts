@@ -1,4 +1,5 @@
 /** Sends the calls of a script from the machine `clients`, so that they enter the history like the operations of a plan. */
+import type { TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { SILENT_NODE, type SystemNode } from "../../engine/contract/system-node.ts";
@@ -9,6 +10,7 @@ import type { StartedInstance } from "../nodejs/start-instance.ts";
 
 export interface ClientCall extends Pick<PlanOperation, "f" | "key" | "deadlineMs"> {
   readonly machine: string;
+  readonly tracked: TrackedCall;
   /** @param id the operation's id, such as `c1#7` */
   readonly input: (id: string) => Data;
   /** Performs a call that is no operation of the file. Its input must be a new object, which identifies it. */
@@ -23,19 +25,22 @@ export class ScriptClients {
   readonly fetchIds = new Set<string>();
   /** The keys of the other calls. */
   readonly keys = new Set<string>();
+  /** All calls, by the ids of their operations. */
+  readonly trackedCalls = new Map<string, TrackedCall>();
   /** A client has one open call at a time, so concurrent calls get different clients. */
   private readonly sessions: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
   private readonly performers = new Map<Data, ClientCall["perform"]>();
 
   send(
     clients: Clients,
-    { machine, perform, ...call }: ClientCall,
+    { machine, tracked, perform, ...call }: ClientCall,
     done: (answer: OperationAnswer) => void,
   ): void {
     let session = this.sessions.find(({ isBusy }) => !isBusy);
     if (session === undefined)
       this.sessions.push((session = { id: `c${this.sessions.length + 1}`, callCount: 0, isBusy: false }));
     const id = `${session.id}#${++session.callCount}`;
+    this.trackedCalls.set(id, tracked);
     const input = call.input(id);
     if (perform === undefined) this.keys.add(call.key);
     else {

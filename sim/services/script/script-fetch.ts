@@ -15,7 +15,7 @@ import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import type { CallMistakes } from "./call-mistakes.ts";
 import type { RouteResults } from "./route-results.ts";
-import { RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
+import { type ClientCall, RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 
 /** During a run, the global classes are guarded, or belong to a program. */
 const { Request: ScriptRequest, Response: ScriptResponse } = globalThis;
@@ -52,8 +52,11 @@ export function createFetch(
       what: `${request.method} ${request.url}`,
       isRead: request.method === "GET",
       isSystemError: (error) => error instanceof TypeError,
-      send: (done) =>
-        void new Exchange(run, request, (settled) => done(noted(settled))).start(clients, machine),
+      send: (done, { tracked }) =>
+        void new Exchange(run, request, (settled) => done(noted(settled))).start(clients, {
+          machine,
+          tracked,
+        }),
     };
     return run.calls.call(call, fetch) as Promise<Response>;
   };
@@ -87,7 +90,7 @@ class Exchange {
     this.done = done;
   }
 
-  async start(clients: ScriptClients, machine: string): Promise<void> {
+  async start(clients: ScriptClients, target: Pick<ClientCall, "machine" | "tracked">): Promise<void> {
     const { method, url, signal, redirect, integrity, headers } = this.request;
     signal.addEventListener("abort", () => this.abort(signal.reason));
     try {
@@ -101,7 +104,7 @@ class Exchange {
           client.atEnd(() => resolve(unknownOutcome(`${CLIENTS} crashed`)));
           client.enter(() => void this.relay(client, url, init).then(resolve));
         });
-      const call = { machine, f: "fetch", key: "", deadlineMs: DURATION_MS_MAX, input, perform };
+      const call = { ...target, f: "fetch", key: "", deadlineMs: DURATION_MS_MAX, input, perform };
       clients.send(this.run.simulation.clients, call, ({ error }) => {
         // This has an effect only if the machine `clients` went down before `relay` could report a result.
         if (error !== null)

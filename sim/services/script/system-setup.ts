@@ -56,7 +56,7 @@ export async function setUpSystemScript(
         : []),
     ],
     planFor: (seed) => scriptPlan(withInvariantNames(planOf(registry, job, seed), names)),
-    instantiate: () => new SystemUnderScript(prepared),
+    instantiate: (request) => new SystemUnderScript(prepared, request),
     gaps: () => prepared.routes.gaps(),
   };
 }

@@ -1,7 +1,13 @@
 /** A machine file under a script: waits for its programs, connects the script to them, and runs the file's final operations. */
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
-import type { ScriptRun, ScriptSystem, ScriptTarget } from "../../campaign/script/script-target.ts";
+import { PROVIDER_TROUBLE } from "../../campaign/script/placed-fault.ts";
+import type {
+  RunRequest,
+  ScriptRun,
+  ScriptSystem,
+  ScriptTarget,
+} from "../../campaign/script/script-target.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule, type Plan, type PlanOperation } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -14,6 +20,7 @@ import { calledMachines } from "../machine-file/deployment.ts";
 import type { ServiceExtras, ServiceHost } from "../machine-file/service-host.ts";
 import { STARTUP_MS } from "../workloads/listening.ts";
 import { CallMistakes } from "./call-mistakes.ts";
+import { ProgramCalls } from "./program-calls.ts";
 import { portCountOf, type PortCounts } from "./readiness.ts";
 import type { RouteResults } from "./route-results.ts";
 import { createCall, DEFAULT_KEY } from "./script-call.ts";
@@ -31,7 +38,7 @@ export interface PreparedSystem {
   readonly settleMs: number;
   /** The final check of a generated workload. */
   readonly finalCheck: PlanOperation | undefined;
-  /** Whether providers fail at random while the script runs. */
+  /** Whether providers fail at random in the runs with random faults. */
   readonly hasTrouble: boolean;
   /** Shared by all seeds. */
   readonly routes: RouteResults;
@@ -46,7 +53,9 @@ const LINGER = { ms: 60_000, seedPeriod: 10 };
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
   readonly system: System;
+  readonly hasProviderTrouble: boolean;
   private readonly prepared: PreparedSystem;
+  private readonly request: RunRequest;
   private readonly clients = new ScriptClients();
   /** The host reads these while it runs. They are filled in as the phases end. */
   private readonly phases = { healMs: LATER_MS, settleMs: LATER_MS, endMs: LATER_MS };
@@ -55,16 +64,28 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   private turns: ScriptTurns | undefined;
   private simulation: Simulation | undefined;
   private unrecovered: readonly string[] = [];
-  private isTroubled = false;
+  private host: ServiceHost | undefined;
+  private isTroubled = (): boolean => false;
   private isAudited = false;
 
-  constructor(prepared: PreparedSystem) {
+  constructor(prepared: PreparedSystem, request: RunRequest) {
     const { system } = (this.prepared = prepared);
+    const { faults } = (this.request = request);
+    const hasProviders = Object.values(system.definition.services.machines).some(
+      (machine) => "http" in machine || "s3" in machine || "smtp" in machine,
+    );
+    this.hasProviderTrouble =
+      hasProviders && (faults?.some(({ kind }) => kind === PROVIDER_TROUBLE) ?? prepared.hasTrouble);
     this.system = {
       ...system,
       host: (plan, calls, given) => {
-        const extras: ServiceExtras = { ...given, isTroubled: () => this.isTroubled };
+        const extras: ServiceExtras = {
+          ...given,
+          isTroubled: () => this.isTroubled(),
+          tapsCalls: faults !== undefined,
+        };
         const host = system.host?.({ ...plan, phases: this.phases }, calls, extras) as ServiceHost;
+        this.host = host;
         const { tripwire, quiescence } = (this.turns = createScriptTurns(host));
         return { ...host, tripwire, quiescence, through: (machine) => this.clients.through(host, machine) };
       },
@@ -75,7 +96,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   attach(run: ScriptRun): ScriptTarget<SystemApi> {
     const { simulation, loop } = run;
     const { kernel, world } = (this.simulation = simulation);
-    const { system, portCounts, startupMs, hasTrouble, routes } = this.prepared;
+    const { system, portCounts, startupMs, routes } = this.prepared;
     loop.beginTurn = this.turns?.beginTurn;
     const nodes = [...portCounts.keys()];
     const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
@@ -87,6 +108,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       return nodes.filter((name) => !isReady(name));
     }
     const fetch = createFetch(run, this.clients, this.mistakes, routes);
+    let programCalls: ProgramCalls | undefined;
     return {
       nodes,
       fetch,
@@ -97,7 +119,8 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         if (late !== undefined)
           throw new Error(`${late} did not start within ${STARTUP_MS} ms${this.lastWordsOf(late)}`);
         if (backends.length > 0) await kernel.run(kernel.nowUs + WARM_UP_MS * 1000);
-        this.isTroubled = hasTrouble;
+        this.isTroubled = () => this.hasProviderTrouble && !run.scenarioFaults.isCalm;
+        programCalls = this.trackProgramCalls(run);
         this.scriptStartUs = kernel.nowUs;
       },
       hasRestarted: (name, waitedMs) =>
@@ -106,17 +129,31 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       recover: async () => {
         for (const { id, f, result } of simulation.clients.history())
           if (result === "ok" && !this.clients.fetchIds.has(id)) routes.addSuccess(f ?? id);
-        this.isTroubled = false;
+        this.isTroubled = () => false;
         this.phases.healMs = kernel.nowUs / 1000;
         await kernel.run(kernel.nowUs + this.prepared.settleMs * 1000);
         this.unrecovered = await waitForMachines(RECOVERY_US + startupMs.first * 1000);
       },
       audit: async () => {
         await this.audit(simulation);
-        if (simulation.plan.seed % LINGER.seedPeriod === 1) await kernel.run(kernel.nowUs + LINGER.ms * 1000);
+        const lingers = simulation.plan.seed % LINGER.seedPeriod === 1 && this.request.isSweep !== true;
+        if (lingers) await kernel.run(kernel.nowUs + LINGER.ms * 1000);
       },
       history: () => simulation.clients.history(),
+      close: () => programCalls?.finish(),
     };
+  }
+
+  /** Random faults are placed only at the script's own calls, so a run with those need not decode the others. */
+  private trackProgramCalls(run: ScriptRun): ProgramCalls | undefined {
+    const { host, request } = this;
+    const tap = host?.callTap();
+    if (host === undefined || tap === undefined || request.faults === undefined) return undefined;
+    const calls = new ProgramCalls(run, this.prepared.system.definition, host, this.clients.trackedCalls);
+    tap.listen(calls.listener);
+    // Finding source lines is slow, so only the sweep's run without faults does it.
+    if (request.isSweep === true && request.faults.length === 0) tap.traceSources(true);
+    return calls;
   }
 
   /** A model knows only the file's operations. And the file's own invariants may rely on the audit, which a failed script does not reach. */

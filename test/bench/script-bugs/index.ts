@@ -3,17 +3,19 @@
  * Answer a miss with a general mechanism, never by changing a test.
  */
 import { parseArgs } from "node:util";
-import { simulate, type SimulateOptions } from "../../../sim/cli/entries/index.ts";
+import { simulate, type SimulateOptions, type SimulationFailure } from "../../../sim/cli/entries/index.ts";
 import type { ApplicationBug } from "./application.ts";
 import { COUNTER_BUGS } from "./counters.ts";
 import { INVALIDATION_BUGS } from "./invalidation.ts";
 import { LOCK_BUGS } from "./locks.ts";
 import { SESSION_BUGS } from "./sessions.ts";
 
+type Scenario = NonNullable<SimulateOptions["scenario"]>;
+
 const BUGS = [...LOCK_BUGS, ...COUNTER_BUGS, ...SESSION_BUGS, ...INVALIDATION_BUGS];
 
 /** The faults of `crash-restart`, `partition-heal` and `pause-primary` together. */
-const SCENARIO: SimulateOptions["scenario"] = {
+const SCENARIO: Scenario = {
   name: "common-faults",
   story: "Nodes crash, pause and lose contact.",
   network: { latency: { kind: "lognormal", median: "2ms", p99: "20ms" } },
@@ -24,48 +26,65 @@ const SCENARIO: SimulateOptions["scenario"] = {
   ],
 };
 
+/** `--ranges 10` repeats the benchmark with ten ranges of seeds. `--only bugs` or `--only fixes` runs half of it. */
 export async function scriptBugFigures(print: (line: string) => void, args: string[]): Promise<void> {
   const text = { type: "string" } as const;
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
-    options: { "first-seed": text, seeds: text, scenario: text },
+    options: { "first-seed": text, seeds: text, ranges: text, scenario: text, only: text },
   });
-  const seeds = Array.from(
-    { length: Number(values.seeds ?? 20) },
-    (_, i) => Number(values["first-seed"] ?? 1) + i,
-  );
-  const options: SimulateOptions = {
-    policy: "paxos",
-    scenario: values.scenario ?? SCENARIO,
-    origin: { concurrency: 10, serviceTime: "10ms" },
-    report: false,
-    onUnchecked() {},
-  };
-
-  /** Only the test's own assertion counts as finding a bug, but any error of a fixed version is a false alarm. */
-  async function failingSeeds(bug: ApplicationBug, isFixed: boolean): Promise<number[]> {
-    const failing: number[] = [];
-    for (const seed of seeds) {
-      await simulate({ ...options, seed }, (sim) => bug.test(sim, isFixed)).catch(
-        ({ name, message }: Error) => {
-          if (name !== "AssertionError") print(`  seed ${seed}: ${message.split("\n")[0]}`);
-          if (isFixed || name === "AssertionError") failing.push(seed);
-        },
-      );
-    }
-    return failing;
-  }
-
+  const seedCount = Number(values.seeds ?? 20);
   const bugs = BUGS.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
-  let [found, falseAlarms] = [0, 0];
-  for (const bug of bugs) {
-    const [broken, fixed] = [await failingSeeds(bug, false), await failingSeeds(bug, true)];
-    if (broken.length > 0) found++;
-    falseAlarms += fixed.length;
-    print(
-      `${bug.name.padEnd(28)} fails in ${broken.length} of ${seeds.length} seeds, its fix in ${fixed.join(", ") || "none"}  ${bug.source}`,
-    );
+  for (let range = 0; range < Number(values.ranges ?? 1); range++) {
+    const first = Number(values["first-seed"] ?? 1) + range * seedCount;
+    const seeds = { first, last: first + seedCount - 1 };
+    let [found, falseAlarms] = [0, 0];
+    for (const bug of bugs) {
+      const scenario = values.scenario ?? SCENARIO;
+      const broken = values.only === "fixes" ? undefined : await measure(bug, false, { scenario, seeds });
+      const fixed = values.only === "bugs" ? undefined : await measure(bug, true, { scenario, seeds });
+      // Only the test's own assertion counts as finding a bug, but any error of a fixed version is a false alarm.
+      if (broken?.error?.name === "AssertionError") found++;
+      if (fixed?.error !== undefined) falseAlarms++;
+      const parts = [broken && `the bug ${broken.text}`, fixed && `its fix ${fixed.text}`];
+      print(`${bug.name.padEnd(28)} ${parts.filter(Boolean).join("; ")}`);
+    }
+    const totals = [
+      values.only !== "fixes" && `${found} of ${bugs.length} bugs found`,
+      values.only !== "bugs" && `${falseAlarms} false alarms`,
+    ];
+    print(`seeds ${seeds.first}..${seeds.last}: ${totals.filter(Boolean).join(", ")}`);
   }
-  print(`${found} of ${bugs.length} bugs found, ${falseAlarms} false alarms`);
+}
+
+async function measure(
+  bug: ApplicationBug,
+  isFixed: boolean,
+  options: { readonly scenario: Scenario; readonly seeds: SimulateOptions["seeds"] },
+): Promise<{ error?: SimulationFailure; text: string }> {
+  const before = process.cpuUsage();
+  let runCount = 0;
+  const cost = (): string => {
+    const { user, system } = process.cpuUsage(before);
+    return `${runCount} runs, ${((user + system) / 1e6).toFixed(1)} s`;
+  };
+  const origin = { concurrency: 10, serviceTime: "10ms" };
+  try {
+    const { summary } = await simulate(
+      { ...options, policy: "paxos", origin, report: false, onUnchecked() {} },
+      (sim) => {
+        runCount++;
+        return bug.test(sim, isFixed);
+      },
+    );
+    return { text: `passes ${summary} (${cost()})` };
+  } catch (thrown) {
+    const error = thrown as SimulationFailure;
+    const how =
+      error.name === "AssertionError"
+        ? `${error.faults?.length ?? "unlisted"} faults`
+        : error.message.split("\n")[0];
+    return { error, text: `fails with seed ${error.seed}, ${how} (${cost()})` };
+  }
 }

@@ -23,16 +23,18 @@ export interface ActiveFault {
 }
 
 export interface ScriptFaults {
-  /** The faults that have started, and those that the driver has scheduled for fixed times. */
+  /** The faults that have started, and those that wait for a step of the protocol. */
   readonly all: Fault[];
   /** The faults that the script itself has started, each with the stack of the code that did. */
   readonly own: ReadonlyMap<Fault, Error>;
   /** @throws RangeError */
   parse(method: string, given: ScriptFault): Fault;
   start(...faults: readonly Fault[]): ActiveFault;
-  /** Starts a fault of the scenario, which the script cannot stop. */
+  /** Starts a fault of the scenario, which only `stopAll` can end early. */
   startInBackground(fault: Fault): void;
+  /** Ends the script's own faults that match. */
   stopWhere(matches: (fault: Fault) => boolean): void;
+  stopAll(): void;
 }
 
 export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): ScriptFaults {
@@ -73,6 +75,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
       if (!loop.isOver) faults.forEach(start);
       return { stop: () => faults.forEach(stop) };
     },
+    stopAll: () => [...active.keys()].forEach(stop),
     stopWhere: (matches) =>
       [...active.keys()].filter((fault) => own.has(fault) && matches(fault)).forEach(stop),
   };

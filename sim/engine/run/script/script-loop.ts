@@ -33,8 +33,7 @@ export interface ScriptStep {
 export interface DueTimer {
   readonly step: ScriptStep;
   readonly startUs: number;
-  /** Null for the callback of a query, which a busy machine delays like a timer. */
-  readonly delayMs: number | null;
+  readonly delayMs: number;
 }
 
 export interface ScriptFailure {

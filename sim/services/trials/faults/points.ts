@@ -100,7 +100,11 @@ export const changes = (call: LiveCall, tables: readonly string[], site: Site): 
   );
 
 /** @param earlier the calls of the trial so far */
-export function nameOf(site: Site, call: LiveCall, earlier: readonly LiveCall[]): string | null {
+export function nameOf(
+  site: Pick<Site, "roleOf" | "services">,
+  call: LiveCall,
+  earlier: readonly LiveCall[],
+): string | null {
   const { from, to, request, transaction } = call;
   if (site.roleOf(from) === "clients") return request.isHousekeeping === true ? null : RESPONSE;
   const other = site.services.get(site.roleOf(from) === "program" ? to : from) ?? to;

@@ -1,0 +1,58 @@
+/** What a sweep has covered, as the result of `simulate()` and as warnings. */
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { outputText } from "../../engine/files/output.ts";
+
+export interface UntriedFault {
+  /** The call, query or timer, such as `delete("price") on n1`. */
+  readonly call: string;
+  /** Where it is made, as `file:line`. Empty if that is unknown. */
+  readonly source: string;
+  readonly outcome: "fails" | "loses its response" | "is late";
+  readonly reason: string;
+}
+
+/** What `simulate()` resolves with if it has a scenario. */
+export interface SimulationCoverage {
+  /** Such as "31 of 33 single faults". */
+  readonly summary: string;
+  /** How many single faults had their intended outcome in a run that passed. */
+  readonly covered: number;
+  /** Three for each call and query, and one for each timer, whether or not they could be set up. */
+  readonly total: number;
+  readonly untried: readonly UntriedFault[];
+}
+
+export const NO_SWEEP: SimulationCoverage = Object.freeze({
+  summary: "no sweep of single faults",
+  covered: 0,
+  total: 0,
+  untried: Object.freeze([]),
+});
+
+const PLACES_SHOWN = 5;
+
+export function coverageOf(total: number, untried: readonly UntriedFault[]): SimulationCoverage {
+  const covered = total - untried.length;
+  return {
+    summary: `${covered} of ${total} single faults`,
+    covered,
+    total,
+    untried: untried.map((each) => ({ ...each, call: outputText(each.call) })),
+  };
+}
+
+/** One warning for each reason. Each completes the sentence "simulate() did not check". */
+export function coverageWarnings({ total, untried }: SimulationCoverage): string[] {
+  return Array.from(
+    groupBy(untried, ({ reason }) => reason),
+    ([reason, faults]) => {
+      const places = Array.from(groupBy(faults, ({ source, call }) => source || call).values(), (atPlace) => {
+        const { source, call } = atPlace[0];
+        const outcomes = [...new Set(atPlace.map(({ outcome }) => outcome))].join(", ");
+        return `\n  ${`${source} ${call}`.trim()}: ${outcomes}`;
+      });
+      const more = places.length > PLACES_SHOWN ? `\n  and ${places.length - PLACES_SHOWN} more` : "";
+      return `${faults.length} of ${total} single faults, because ${reason}:${places.slice(0, PLACES_SHOWN).join("")}${more}`;
+    },
+  );
+}

@@ -1,0 +1,42 @@
+/** Starts exactly the faults of a list: a case of the sweep, an attempt at shrinking, or the option `faults`. */
+import { groupBy } from "../../engine/kernel/collections.ts";
+import type { Outgoing } from "../../engine/world/moments.ts";
+import { keepsItsTimes, LATE, type Moment, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
+import type { Placement, ScenarioFaults } from "./scenario-faults.ts";
+import { anchorKey, type TrackedCall } from "./tracked-call.ts";
+
+const SCRIPT_START = { call: "" };
+
+export class ListedPlacement implements Placement {
+  readonly moved = [];
+  private readonly faults: ScenarioFaults;
+  private readonly byAnchor: ReadonlyMap<string, readonly PlacedFault[]>;
+
+  constructor(faults: ScenarioFaults, list: readonly PlacedFault[]) {
+    this.faults = faults;
+    const anchored = list.filter((placed) => !keepsItsTimes(placed) && placed.kind !== PROVIDER_TROUBLE);
+    this.byAnchor = groupBy(anchored, ({ call = SCRIPT_START.call, nth }) => anchorKey({ call, nth }));
+  }
+
+  begin(): void {
+    for (const placed of this.byAnchor.get(anchorKey(SCRIPT_START)) ?? []) this.start(placed);
+  }
+
+  at(call: TrackedCall, now: Moment, message?: Outgoing): boolean {
+    const listed = this.byAnchor.get(anchorKey(call)) ?? [];
+    const due = listed.filter(({ kind, moment = "before" }) => kind !== LATE && moment === now);
+    for (const placed of due) this.start(placed, message);
+    return due.length > 0;
+  }
+
+  lateMs(call: TrackedCall): number {
+    return this.byAnchor.get(anchorKey(call))?.find(({ kind }) => kind === LATE)?.lastsMs ?? 0;
+  }
+
+  private start(placed: PlacedFault, message?: Outgoing): void {
+    const { afterMs = 0 } = placed;
+    // A message can only be lost or held before it leaves, which is in the present event.
+    if (message !== undefined && afterMs === 0) this.faults.tryStart(placed, message);
+    else this.faults.schedule(afterMs, () => this.faults.tryStart(placed));
+  }
+}

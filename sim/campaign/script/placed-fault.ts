@@ -1,0 +1,137 @@
+/** A fault as data that is anchored to a call. A failure prints a list of these, and the option `faults` replays it. */
+import type { Plan } from "../../engine/contract/plan.ts";
+import { findingsOf } from "../../engine/plan/load/load-issues.ts";
+import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { type Fault, faultKind, faultKinds } from "../../engine/world/faults/index.ts";
+import { DURATION_MS_MAX, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { startingAt } from "./movable-faults.ts";
+import type { MessageEffect } from "./tracked-call.ts";
+
+const MOMENTS = ["before", "last-message", "response", "after"] as const;
+export type Moment = (typeof MOMENTS)[number];
+
+/** One entry of the option `faults`. Copy it from the message of a failure. */
+export interface PlacedFault {
+  /** The call, query or timer at which the fault begins. Without it, `afterMs` counts from the start of the script. */
+  readonly call?: string | undefined;
+  /** Which of the calls with this name is meant, counted from 1. Default: 1. */
+  readonly nth?: number | undefined;
+  /**
+   * `before` the call is sent (the default), just before the `last-message` that it waits for arrives, when it has taken effect and
+   * its `response` is about to leave, or `after` it has ended.
+   */
+  readonly moment?: Moment | undefined;
+  /** How long after that moment the fault begins. Default: 0. */
+  readonly afterMs?: number | undefined;
+  /** A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random failures of external providers. */
+  readonly kind: string;
+  readonly lastsMs?: number | undefined;
+  /** The other fields of the kind, as in a plan. A fault that has `startMs` and `endMs` keeps these times instead of following a call. */
+  readonly [field: string]: unknown;
+}
+
+export type FaultPlace = Pick<PlacedFault, "call" | "nth" | "moment" | "afterMs">;
+
+export const LATE = "late";
+export const PROVIDER_TROUBLE = "provider-trouble";
+const MESSAGE_EFFECTS: readonly unknown[] = ["fail", "lose", "delay"] satisfies MessageEffect[];
+
+export const keepsItsTimes = (placed: PlacedFault): placed is PlacedFault & Fault => "startMs" in placed;
+
+/** Leaves out the fields that have their default values. */
+export function placedAt(
+  { call, nth = 1, moment = "before", afterMs = 0 }: FaultPlace,
+  fields: PlacedFault,
+): PlacedFault {
+  return {
+    ...(call !== undefined && { call }),
+    ...(nth !== 1 && { nth }),
+    ...(moment !== "before" && { moment }),
+    ...(afterMs !== 0 && { afterMs: wholeMicros(afterMs) }),
+    ...fields,
+  };
+}
+
+/** The fields of a fault, with its length in place of its times. */
+export function withoutTimes(fault: Fault): PlacedFault {
+  const { startMs: _startMs, endMs, ...fields } = startingAt(fault, 0);
+  return { ...fields, lastsMs: endMs };
+}
+
+export function faultOf(placed: PlacedFault, startMs: number): Fault {
+  return startingAt(faultAtZero(placed), startMs);
+}
+
+function faultAtZero(placed: PlacedFault): Fault {
+  const { call, nth: _nth, moment: _moment, afterMs: _afterMs, lastsMs = 0, ...fields } = placed;
+  const aim = placed.kind === "aimed" && { target: call, number: 1, lastsMs };
+  return { ...fields, ...aim, startMs: 0, endMs: lastsMs } as Fault;
+}
+
+/** The list as JavaScript source. */
+export function faultListText(faults: readonly PlacedFault[]): string {
+  if (faults.length === 0) return "[]";
+  return ["[", ...faults.map((fault) => `  ${sourceText(fault)},`), "]"].join("\n");
+}
+
+function sourceText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(sourceText).join(", ")}]`;
+  if (typeof value === "object" && value !== null) {
+    const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+    return `{ ${fields.map(([name, field]) => `${name}: ${sourceText(field)}`).join(", ")} }`;
+  }
+  const json = JSON.stringify(value);
+  const readsBetterInSingleQuotes = typeof value === "string" && value.includes('"') && !value.includes("'");
+  return readsBetterInSingleQuotes ? `'${json.slice(1, -1).replaceAll('\\"', '"')}'` : json;
+}
+
+/** @throws RangeError unless the option `faults` is a list of faults that fit the plan's cluster */
+export function checkFaultList(faults: readonly PlacedFault[], plan: Plan): void {
+  if (!Array.isArray(faults))
+    throw new RangeError(`simulate: faults: expected a list, as a failure prints it, got ${shown(faults)}`);
+  for (const [index, placed] of faults.entries()) {
+    const problem = placeProblem(placed) ?? kindProblem(placed, plan);
+    if (problem !== undefined) throw new RangeError(`simulate: faults[${index}]: ${problem}`);
+  }
+}
+
+function placeProblem(placed: PlacedFault): string | undefined {
+  if (typeof placed !== "object" || placed === null) return `expected an object, got ${shown(placed)}`;
+  const { call = "", nth = 1, moment = "before" } = placed;
+  if (typeof call !== "string") return `call: expected the name of a call, got ${shown(call)}`;
+  if (!Number.isSafeInteger(nth) || nth < 1) return `nth: expected a whole number from 1, got ${shown(nth)}`;
+  if (!MOMENTS.includes(moment)) return `moment: expected one of ${MOMENTS.join(", ")}, got ${shown(moment)}`;
+  if (call === "" && (nth !== 1 || moment !== "before"))
+    return "call: missing, but nth and moment refer to it";
+  const needsLength = !keepsItsTimes(placed) && placed.kind !== PROVIDER_TROUBLE;
+  for (const [name, ms] of Object.entries({
+    afterMs: placed.afterMs ?? 0,
+    lastsMs: needsLength ? placed.lastsMs : 0,
+  }))
+    if (!(typeof ms === "number" && ms >= 0 && ms <= DURATION_MS_MAX))
+      return `${name}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`;
+  return undefined;
+}
+
+function kindProblem(placed: PlacedFault, plan: Plan): string | undefined {
+  const { kind, call, effect } = placed;
+  if (kind === PROVIDER_TROUBLE) return undefined;
+  if (kind === LATE) return call === undefined ? "call: expected the timer or query that is late" : undefined;
+  const schema = faultKind(kind)?.faultSchema;
+  if (schema === undefined) {
+    const kinds = [...faultKinds.map((each) => each.kind), LATE, PROVIDER_TROUBLE];
+    const meant = typeof kind === "string" ? didYouMean(kind, kinds) : "";
+    return `kind: expected ${oneOf("faults", kinds)}, got ${shown(kind)}${meant}`;
+  }
+  if (kind === "aimed" && !keepsItsTimes(placed) && !MESSAGE_EFFECTS.includes(effect))
+    return `effect: expected one of ${MESSAGE_EFFECTS.join(", ")}, got ${shown(effect)}`;
+  const fault = keepsItsTimes(placed) ? placed : faultAtZero(placed);
+  const { error } = schema.safeParse(fault);
+  const [problem] =
+    error === undefined
+      ? checkFault(plan, fault, 0).map(({ path, message }) => ({ path: path.slice(2), message }))
+      : findingsOf(schema, fault, error.issues);
+  return problem && `${problem.path.join(".")}: ${problem.message}`;
+}

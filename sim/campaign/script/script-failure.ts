@@ -1,0 +1,145 @@
+/** Turns a failing run into the error of a test, with its timeline, its faults and its HTML report. */
+import { resolve } from "node:path";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { outputText } from "../../engine/files/output.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { writeFileWholeSync } from "../../engine/files/write-file.ts";
+import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { describeError } from "../../engine/text/describe-error.ts";
+import { replay } from "../../engine/trace/replay.ts";
+import { htmlPage } from "../report/html/index.ts";
+import { renderViolation } from "../report/run/certificate.ts";
+import { timelineLines } from "../report/run/script-timeline.ts";
+import { plainPage } from "../report/text/page.ts";
+import { faultListText, type PlacedFault } from "./placed-fault.ts";
+import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
+import type { ScriptSetup } from "./script-target.ts";
+
+/** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
+export interface SimulationFailure extends Error {
+  readonly seed: number;
+  /** A short list of faults that causes the failure under this seed. Pass it as the option `faults`. */
+  readonly faults?: readonly PlacedFault[] | undefined;
+  /** The path of the HTML report, if one was written. */
+  readonly report?: string | undefined;
+  /** The guarantees and invariants that the calls have violated. */
+  readonly violations: readonly Violation[];
+}
+
+const REPORTS = "node_modules/.cache/cache-sim-scripts";
+const VIOLATIONS_SHOWN = 2;
+
+/** @param faults the list that replays the run, if there is one */
+export async function errorOfFailedRun<Api>(
+  runner: ScriptRunner<Api>,
+  run: FinishedRun,
+  faults: readonly PlacedFault[] | undefined,
+): Promise<Error> {
+  const { options } = runner.setup;
+  const { notes, violations, request } = run;
+  const { seed } = request;
+  const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");
+  const { error } = notes.failure ?? { error: new Error(`The script's calls violate ${names}.`) };
+  const lines = violations
+    .slice(0, VIOLATIONS_SHOWN)
+    .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
+  lines.push(...timelineLines(notes.timeline?.rows() ?? []));
+  if (faults !== undefined && options.faults === undefined) lines.push(regressionText(seed, faults), "");
+  lines.push(rerunText(runner.setup, seed));
+  let report: string | undefined;
+  if (options.report !== false && notes.failure?.isTooLong !== true) {
+    try {
+      report = await writeReport(runner, run, faults, options.report ?? REPORTS);
+      lines.push(`Report: ${report}`);
+    } catch (problem) {
+      lines.push(`No report was written: ${(problem as Error).message}`);
+    }
+  }
+  return failureOf(error, lines, { seed, faults, report, violations });
+}
+
+/** The error for a run that could not be finished or judged. */
+export function errorOfBrokenRun(setup: ScriptSetup, error: unknown, seed: number): Error {
+  const advice =
+    error instanceof NondeterminismError
+      ? ["A script cannot do real I/O: do it before simulate(), or use a fake."]
+      : [];
+  return failureOf(error, [...advice, rerunText(setup, seed)], { seed, violations: [] });
+}
+
+function rerunText({ subject, options }: ScriptSetup, seed: number): string {
+  return (
+    `Failed with seed ${seed} under ${subject}. To run only this seed, add the option { seed: ${seed} }.` +
+    (options.seed === undefined ? `\nOr set CACHE_SIM_SEED=${seed} in the environment.` : "")
+  );
+}
+
+function regressionText(seed: number, faults: readonly PlacedFault[]): string {
+  if (faults.length === 0) return "The failure needs none of the faults that simulate() places.";
+  const subject = faults.length === 1 ? "One fault causes" : `${faults.length} faults cause`;
+  return `${subject} the failure. To replay it, or to keep it as a regression test, add these options:\nseed: ${seed}, faults: ${faultListText(faults)},`;
+}
+
+/** Runs record no trace, so this repeats the failing one. @returns the path of the report */
+async function writeReport<Api>(
+  runner: ScriptRunner<Api>,
+  { request, outcome: first, notes: { failure, timeline } }: FinishedRun,
+  faults: readonly PlacedFault[] | undefined,
+  folder: string,
+): Promise<string> {
+  const { seed } = request;
+  const replayed = await replay(...runner.runArguments(request, { failure: null, unchecked: new Set() }));
+  const { outcome } = replayed;
+  if (outcome.digest !== first.digest)
+    throw new Error(
+      "the script behaved differently when the seed ran again. Create its state inside the script.",
+    );
+  const operations = outcome.record.history.slice(-1);
+  const own: Violation[] =
+    failure === null
+      ? []
+      : [{ invariant: SCRIPT, key: null, summary: describeError(failure.error), operations, notes: [] }];
+  const list = faults === undefined ? "" : `, faults: ${faultListText(faults).replaceAll(/\n */g, " ")}`;
+  const page = htmlPage(
+    {
+      ...replayed,
+      outcome: { ...outcome, plan: outcome.record.plan, violations: [...own, ...outcome.violations] },
+    },
+    {
+      command: `simulate({ ...options, seed: ${seed}${list} }, script)`,
+      timeline: timeline?.rows(),
+      whyExpected: runner.excusesOf(outcome),
+      writer: { code: packageVersion(), node: process.version },
+    },
+  );
+  const path = resolve(folder, `seed-${seed}-${replayed.traceHash.slice(0, 12)}.html`);
+  writeFileWholeSync(path, page);
+  return path;
+}
+
+/** Extends the original error, so that a test runner still shows its diff and its line. */
+function failureOf(
+  thrown: unknown,
+  lines: readonly string[],
+  fields: Omit<SimulationFailure, keyof Error>,
+): Error {
+  const error =
+    thrown instanceof Error && Object.isExtensible(thrown)
+      ? thrown
+      : new Error(thrown instanceof Error ? thrown.message : `The script threw ${shown(thrown)}`, {
+          cause: thrown,
+        });
+  const { message: before, stack = "" } = error;
+  const message = `${before.trimEnd()}\n\n${outputText(lines.join("\n"))}`;
+  const framesAt = stack.indexOf("\n    at ", Math.max(0, stack.indexOf(before)) + before.length);
+  const hidden = {
+    message,
+    stack: `${error.name}: ${message}${framesAt < 0 ? "" : stack.slice(framesAt)}`,
+    violations: fields.violations,
+    faults: fields.faults,
+  };
+  for (const [name, value] of Object.entries(hidden))
+    Object.defineProperty(error, name, { value, writable: true, configurable: true });
+  return Object.assign(error, fields);
+}

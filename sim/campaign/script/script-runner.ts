@@ -1,0 +1,166 @@
+/** Runs a script once, with the faults of a seed or with those of a list, and judges that run. */
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { mergeEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
+import { outputText } from "../../engine/files/output.ts";
+import { without } from "../../engine/kernel/collections.ts";
+import { optionsFor } from "../../engine/registry/registry.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
+import { reasonOf } from "../search/findings.ts";
+import { isTimedByUser } from "./movable-faults.ts";
+import { keepsItsTimes, LATE, placedAt, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
+import { type Script, scriptDriver } from "./script-driver.ts";
+import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
+import type { RunRequest, ScriptSetup } from "./script-target.ts";
+import { findCall, type TrackedCall } from "./tracked-call.ts";
+
+export interface FinishedRun {
+  readonly request: RunRequest;
+  readonly outcome: Outcome;
+  readonly notes: ScriptNotes;
+  readonly calls: readonly TrackedCall[];
+  /** The faults that have happened, as a list that replays them. */
+  readonly happened: readonly PlacedFault[];
+  /** The faults of the request's list that have not happened. */
+  readonly missed: readonly PlacedFault[];
+  /** The violations that the policy does not excuse. */
+  readonly violations: readonly Violation[];
+  readonly hasFailed: boolean;
+}
+
+/** The name under which a report lists the script's own error. */
+export const SCRIPT = "script";
+/** The script gets a response one microsecond after the message that completed its call has arrived. */
+const LAST_MESSAGE_LEAD_US = 2;
+
+export class ScriptRunner<Api = unknown> {
+  readonly setup: ScriptSetup<Api>;
+  /** The evidence of all runs so far. */
+  evidence: RunEvidence | undefined;
+  /** Whether a fault of the scenario was active while the script ran, in any run. */
+  hasMetFault = false;
+  private readonly script: Script<Api>;
+  private readonly unchecked: Set<string>;
+  /** The plan of the latest run with a list. The next one usually has the same seed. */
+  private listPlan: Plan | undefined;
+
+  /** @param unchecked receives what the checks could not judge */
+  constructor(setup: ScriptSetup<Api>, script: Script<Api>, unchecked: Set<string>) {
+    this.setup = setup;
+    this.script = script;
+    this.unchecked = unchecked;
+  }
+
+  /** @param request its faults must have exact times: see `withExactTimes` */
+  async run(request: RunRequest): Promise<FinishedRun> {
+    const { setup } = this;
+    const notes: ScriptNotes = { failure: null, unchecked: this.unchecked };
+    const instance = setup.instantiate(request);
+    const outcome = await run(...this.runArguments(request, notes, instance));
+    const whyExpected = this.excusesOf(outcome);
+    const violations = outcome.violations.filter((each) => whyExpected(each) === null);
+    const gaps = [...scriptGaps(notes), ...instance.gaps(outcome)];
+    const [reason] = [...(instance.problems?.(outcome) ?? []), ...this.reportGaps(gaps)];
+    if (reason !== undefined && violations.length === 0)
+      notes.failure ??= { error: new Error(reason), isTooLong: false };
+    this.evidence = mergeEvidence(this.evidence, outcome.evidence);
+    this.hasMetFault ||= notes.hasMetFault === true;
+
+    const happened = [
+      ...(instance.hasProviderTrouble === true ? [{ kind: PROVIDER_TROUBLE }] : []),
+      ...(notes.faults?.happened() ?? []),
+    ];
+    const identities = new Set(happened.map(identityOf));
+    return {
+      request,
+      outcome,
+      notes,
+      calls: notes.faults?.calls ?? [],
+      happened,
+      missed: request.faults?.filter((placed) => !identities.has(identityOf(placed))) ?? [],
+      violations,
+      hasFailed: notes.failure !== null || violations.length > 0,
+    };
+  }
+
+  /**
+   * Nothing announces a call's last message, so each fault at that moment needs a rehearsal: a run without it shows when the call
+   * ends. Storing that time instead would not survive an edit that changes the network's delays.
+   */
+  async withExactTimes(request: RunRequest): Promise<RunRequest> {
+    if (request.faults === undefined) return request;
+    const faults = [...request.faults];
+    for (const [index, placed] of faults.entries()) {
+      if (placed.moment !== "last-message") continue;
+      const { calls } = await this.run({ ...request, faults: [...faults] });
+      faults[index] = withExactTime(placed, findCall(calls, { call: placed.call ?? "", nth: placed.nth }));
+    }
+    return { ...request, faults };
+  }
+
+  runArguments(
+    request: RunRequest,
+    notes: ScriptNotes,
+    instance = this.setup.instantiate(request),
+  ): Parameters<typeof run> {
+    const { setup } = this;
+    setup.options.signal?.throwIfAborted();
+    const plan = this.planFor(request);
+    const invariants = optionsFor(setup.registry, plan).invariants.map(
+      (each) => instance.adaptInvariant?.(each) ?? each,
+    );
+    return [
+      plan,
+      { system: instance.system, invariants, required: setup.required },
+      scriptDriver(this.script, instance, setup, notes, request.faults),
+    ];
+  }
+
+  /** @returns a function that says why a violation is expected, or returns null if it fails the test */
+  excusesOf({ record }: Outcome): (violation: Violation) => string | null {
+    const { registry, required } = this.setup;
+    const whyExpected = reasonOf(registry, record.plan, false);
+    return (violation) =>
+      [SCRIPT, ...required].includes(violation.invariant) ? null : whyExpected(violation);
+  }
+
+  /** Adds the gaps to the unchecked things. @returns the messages of those that fail the test */
+  reportGaps(gaps: readonly Gap[]): string[] {
+    for (const gap of gaps) this.unchecked.add(outputText(gap.unchecked));
+    if (this.setup.options.onUnchecked !== undefined) return [];
+    return gaps.flatMap(({ failure }) => (failure === undefined ? [] : outputText(failure)));
+  }
+
+  /** A list replaces the seed's faults, except for those whose time the user chose, because the script may rely on them. */
+  private planFor({ seed, faults: list }: RunRequest): Plan {
+    if (list === undefined) return this.setup.planFor(seed);
+    if (this.listPlan?.seed !== seed) this.listPlan = this.setup.planFor(seed);
+    const plan = this.listPlan;
+    // A run changes the end of a fault that it stops early, so it gets copies.
+    const faults = structuredClone([
+      ...plan.faults.filter((fault) => isTimedByUser(fault, this.setup.scenario)),
+      ...list.filter(keepsItsTimes),
+    ]);
+    // The seed's clock faults may have exceeded the budget. Without them, that must excuse nothing.
+    if (plan.overBudget === undefined || faults.some((fault) => kindOfFault(fault).clockFault !== undefined))
+      return { ...plan, faults };
+    return { ...plan, faults, overBudget: without(plan.overBudget, "clocksFromMs") };
+  }
+}
+
+/** Replaces the moment `last-message` with a time. @param rehearsed the call in a run without this fault */
+export function withExactTime(placed: PlacedFault, rehearsed: TrackedCall | undefined): PlacedFault {
+  if (placed.moment !== "last-message" || rehearsed?.end === undefined) return placed;
+  const lastMessageUs = Math.max(0, rehearsed.end.atUs - rehearsed.startUs - LAST_MESSAGE_LEAD_US);
+  const afterMs = lastMessageUs / 1000 + (placed.afterMs ?? 0);
+  return placedAt(
+    { ...placed, moment: "before", afterMs },
+    without(placed, "moment", "afterMs") as PlacedFault,
+  );
+}
+
+function identityOf({ kind, call, nth = 1, moment = "before", afterMs = 0, startMs }: PlacedFault): string {
+  return JSON.stringify(kind === LATE ? [kind, call, nth] : [kind, call, nth, moment, afterMs, startMs]);
+}

@@ -1,0 +1,281 @@
+/**
+ * Tries every single fault. A run without faults lists the calls. Each of them then fails, loses its response and is late, in a run
+ * of its own. Calls that appear only after a fault join the list, and get a second fault on top of the first.
+ */
+import { memoized } from "../../engine/kernel/collections.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { namelessText } from "../../engine/shrink/signature.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { coverageOf, type SimulationCoverage } from "./coverage.ts";
+import type { PlacedFault } from "./placed-fault.ts";
+import { type FinishedRun, withExactTime } from "./script-runner.ts";
+import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
+import { userLines } from "./timeline.ts";
+import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
+
+/** A fault of a sweep's run. `exact` is the same fault with its `last-message` moment replaced by a time. */
+export interface SweptFault {
+  readonly placed: PlacedFault;
+  readonly exact: PlacedFault;
+  readonly source: Candidate["source"];
+}
+
+interface Case {
+  /** The call, as it went in the run without this case's fault. */
+  readonly call: TrackedCall;
+  readonly outcome: CallOutcome;
+  /** The faults without which the call does not happen. */
+  readonly earlier: readonly SweptFault[];
+  /** How many calls each place in the code made in that run. */
+  readonly siteCounts: ReadonlyMap<string, number>;
+  /** Why the case is not covered. Null once it is. */
+  reason: string | null;
+}
+
+/** One run to make. If the first candidate does not have the outcome, the others get their turn. */
+interface Attempt {
+  readonly of: Case;
+  readonly candidates: readonly Candidate[];
+  readonly queue: Attempt[];
+  /** The run is only needed while the case is not covered. */
+  readonly isFallback?: boolean;
+}
+
+/** The default limit of runs. A call takes up to four runs, and its retry up to three. */
+const RUNS = { perCall: 7, min: 70, max: 150 };
+const CANDIDATES_MAX = 3;
+/** A call counts as late if it takes this much longer, or half the length of a shorter fault. */
+const LATE_MS_MIN = 50;
+/** Two frames tell apart the callers of a helper function, such as a wrapper of `setTimeout`. */
+const SITE_FRAMES = 2;
+const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
+
+const REASONS = {
+  runs: "the sweep reached its limit of runs (raise sweepRunsMax)",
+  budget: "the scenario's budget allows no further fault at that moment",
+  gone: "the call did not happen when the script ran again (create its state inside the script)",
+  fails: "the scenario has no fault that can make the call fail",
+  "loses its response": "the scenario has no fault that can lose the call's response",
+  "is late": "the scenario has no fault that can delay the call",
+};
+
+export class Sweep {
+  private readonly faults: SingleFaults;
+  private readonly run: (faults: readonly SweptFault[]) => Promise<FinishedRun>;
+  private readonly cases: Case[] = [];
+  /** The first call from each place in the code with each kind of result. */
+  private readonly firstCalls: Attempt[] = [];
+  /** The same for the places that only a fault leads to. */
+  private readonly recoveryCalls: Attempt[] = [];
+  /** The other calls of the run without faults, in random order. */
+  private readonly repeatedCalls: Attempt[] = [];
+  /** Late calls that have been covered, with delays that end between the steps of concurrent code. */
+  private readonly shorterDelays: Attempt[] = [];
+  private turns = [this.recoveryCalls, this.shorterDelays, this.repeatedCalls];
+  private readonly knownPaths = new Set<string>();
+  private readonly sites = new WeakMap<TrackedCall, string>();
+
+  /** @param run runs the script with these faults, and throws if it fails */
+  constructor(faults: SingleFaults, run: (faults: readonly SweptFault[]) => Promise<FinishedRun>) {
+    this.faults = faults;
+    this.run = run;
+  }
+
+  async cover(seed: number, givenRunsMax: number | undefined): Promise<SimulationCoverage> {
+    const { calls } = await this.run([]);
+    const listed = calls.filter((call) => this.isListed(call));
+    const siteCounts = this.countSites(calls);
+    const first = new Set(listed.filter((call) => this.isNewPath(this.pathOf(call))));
+    const repeated = createDraw(seed).shuffle(
+      "sweep",
+      listed.filter((call) => !first.has(call)),
+    );
+    for (const call of first) this.addCases({ call, earlier: [], siteCounts }, this.firstCalls);
+    for (const call of repeated) this.addCases({ call, earlier: [], siteCounts }, this.repeatedCalls);
+
+    const runsMax = givenRunsMax ?? clamped(RUNS.perCall * listed.length, RUNS);
+    // If the runs do not suffice, every place gets its first outcome before any gets its second.
+    this.firstCalls.sort((a, b) => OUTCOMES.indexOf(a.of.outcome) - OUTCOMES.indexOf(b.of.outcome));
+    for (let runCount = 1; runCount < runsMax; runCount++) {
+      const attempt = this.nextAttempt();
+      if (attempt === undefined) break;
+      await this.attempt(attempt);
+    }
+    const untried = this.cases.flatMap(({ call, outcome, reason }) =>
+      reason === null
+        ? []
+        : {
+            call: anchorText(call),
+            source: call.programLine ?? userLines(call.at)[0] ?? "",
+            outcome,
+            reason,
+          },
+    );
+    return coverageOf(this.cases.length, untried);
+  }
+
+  /** Every place in the code comes first. The other queues then take turns. */
+  private nextAttempt(): Attempt | undefined {
+    for (;;) {
+      const queue =
+        this.firstCalls.length > 0 ? this.firstCalls : this.turns.find(({ length }) => length > 0);
+      const attempt = queue?.shift();
+      if (queue === undefined || attempt === undefined) return undefined;
+      if (attempt.isFallback === true && attempt.of.reason === null) continue;
+      if (queue !== this.firstCalls) this.turns = [...this.turns.filter((each) => each !== queue), queue];
+      return attempt;
+    }
+  }
+
+  /** A call that fails without a further fault has no effect or response that one could take away. */
+  private isListed({ kind, end, isTrackedOnWire }: TrackedCall): boolean {
+    return end?.result === "ok" && isTrackedOnWire !== true && (kind !== "timer" || this.faults.delaysTimers);
+  }
+
+  /** @returns the new cases */
+  private addCases(
+    fields: Pick<Case, "call" | "earlier" | "siteCounts">,
+    queue: Attempt[],
+    isRetry = false,
+  ): Case[] {
+    const { call, earlier } = fields;
+    const isAllowed = ({ source }: Candidate): boolean =>
+      source === undefined || earlier.filter((fault) => fault.source === source).length < source.count.max;
+    const cases = (call.kind === "timer" ? (["is late"] as const) : OUTCOMES).map((outcome) => {
+      const variants = this.faults.variantsFor(call, outcome);
+      const allowed = variants
+        .map((each) => each.filter(isAllowed).slice(0, CANDIDATES_MAX))
+        .filter((each) => each.length > 0);
+      const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : outcome];
+      const of: Case = { ...fields, outcome, reason };
+      // To save runs, a retry gets a further variant only if the one before has missed the outcome.
+      for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
+      return of;
+    });
+    this.cases.push(...cases);
+    return cases;
+  }
+
+  private async attempt({ of, candidates, queue }: Attempt): Promise<void> {
+    const [candidate, ...others] = candidates as [Candidate, ...Candidate[]];
+    const placed = candidate.place(candidate.lastsMs);
+    if (placed === undefined) return;
+    const exact = withExactTime(placed, of.call);
+    const faults = [...of.earlier, { placed, exact, source: candidate.source }];
+    const run = await this.run(faults);
+    const call = findCall(run.calls, of.call);
+    const reason =
+      call === undefined
+        ? REASONS.gone
+        : run.missed.length > 0
+          ? REASONS.budget
+          : whyMissed(of, call, placed);
+    if (of.reason !== null) of.reason = reason;
+    if (reason !== null && others.length > 0) queue.push({ of, candidates: others, queue });
+    if (call === undefined || run.missed.length > 0) return;
+    this.addRecoveryCalls(of, call, faults, run.calls);
+    const isFirstOfItsPlace = queue === this.firstCalls || queue === this.recoveryCalls;
+    if (reason === null && of.outcome === "is late" && isFirstOfItsPlace)
+      this.addShorterDelays(of, candidate, call, run.calls);
+  }
+
+  /** Lists the calls from new places in the code, and the retry of the call that the fault has hit. */
+  private addRecoveryCalls(
+    of: Case,
+    hit: TrackedCall,
+    earlier: SweptFault[],
+    calls: readonly TrackedCall[],
+  ): void {
+    const later = calls.slice(calls.indexOf(hit) + 1).filter((call) => this.isListed(call));
+    const siteCounts = this.countSites(calls);
+    const site = this.siteOf(hit);
+    const isRetried =
+      hit.end?.result !== "ok" && (siteCounts.get(site) ?? 0) > (of.siteCounts.get(site) ?? 0);
+    const retry = isRetried ? later.find((call) => this.siteOf(call) === site) : undefined;
+    for (const call of later) {
+      const isRetry = call === retry;
+      const isNew =
+        [this.pathOf(call), ...(isRetry ? [`retry ${site}`] : [])].filter((path) => this.isNewPath(path))
+          .length > 0;
+      if (!isNew) continue;
+      const cases = this.addCases({ call, earlier, siteCounts }, this.recoveryCalls, isRetry);
+      // A retry that had to wait for the end of the first fault has been late already.
+      if (isRetry && extraMsOf(call, of.call) >= LATE_MS_MIN)
+        for (const each of cases) if (each.outcome === "is late") each.reason = null;
+    }
+  }
+
+  /**
+   * The longest delay lets concurrent code finish, but a race may need the late call to land in the middle of that code, as when it
+   * releases the lock of another holder. So the delay also ends right after each different step that happened during it.
+   */
+  private addShorterDelays(
+    of: Case,
+    candidate: Candidate,
+    late: TrackedCall,
+    calls: readonly TrackedCall[],
+  ): void {
+    const { call: usual } = of;
+    const { kind, moment } = candidate.place(candidate.lastsMs) as PlacedFault;
+    const fromUs = kind === "late" || moment !== undefined ? (usual.end?.atUs ?? 0) : usual.startUs;
+    const lengthsMs = new Map<string, number>();
+    for (const call of calls) {
+      const afterMs = wholeMicros(((call.end?.atUs ?? Infinity) - fromUs) / 1000 + 0.01);
+      const isDuringDelay =
+        call !== late && call.end?.result === "ok" && afterMs > 0 && afterMs < candidate.lastsMs;
+      if (isDuringDelay && !lengthsMs.has(this.pathOf(call)))
+        lengthsMs.set(this.pathOf(call), clamped(afterMs, candidate.lasts));
+    }
+    for (const lastsMs of new Set(lengthsMs.values()))
+      if (lastsMs !== candidate.lastsMs)
+        this.shorterDelays.push({ of, candidates: [{ ...candidate, lastsMs }], queue: this.shorterDelays });
+  }
+
+  /** Identifies the place in the code that made a call. A call between programs has no stack, so its name stands for the place. */
+  private siteOf(call: TrackedCall): string {
+    return memoized(this.sites, call, () => {
+      const lines = [...new Set(userLines(call.at))];
+      // The key and the node of a script's call vary at one place, so only its method counts.
+      const isByLine = call.caller === undefined && lines.length > 0;
+      const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
+      return [name, ...lines.slice(0, SITE_FRAMES)].join(" ");
+    });
+  }
+
+  /** The kind of result decides what the code does next: a granted lock leads elsewhere than a denied one. */
+  private pathOf(call: TrackedCall): string {
+    return `${this.siteOf(call)} ${namelessText(call.end?.text ?? "")}`;
+  }
+
+  private isNewPath(path: string): boolean {
+    return this.knownPaths.size < this.knownPaths.add(path).size;
+  }
+
+  private countSites(calls: readonly TrackedCall[]): Map<string, number> {
+    const counts = new Map<string, number>();
+    for (const call of calls) counts.set(this.siteOf(call), (counts.get(this.siteOf(call)) ?? 0) + 1);
+    return counts;
+  }
+}
+
+/** How much longer a call took than usual. */
+function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
+  const durationUs = ({ startUs, end }: TrackedCall): number => (end?.atUs ?? startUs) - startUs;
+  return (durationUs(call) - durationUs(usual)) / 1000;
+}
+
+/** @returns null if the fault has given the call the outcome that the case is for */
+function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
+  const { end, isRead } = call;
+  if (outcome === "is late") {
+    if (end?.result !== "ok") return "the scenario's faults made the call fail instead of delaying it";
+    return extraMsOf(call, usual) >= Math.min(LATE_MS_MIN, (fault.lastsMs ?? 0) / 2)
+      ? null
+      : "the scenario's faults did not delay the call";
+  }
+  if (end === undefined) return "the call never ended under the scenario's faults";
+  if (end.result === "ok") return "the call still succeeded under the scenario's faults";
+  // A fault that loses the response begins only after the effect, so every failure is the intended one.
+  if (outcome === "loses its response" || end.result === "rejected" || isRead === true) return null;
+  return "the scenario's faults made the call fail only in a way that may have left an effect";
+}

@@ -1,0 +1,63 @@
+/** The calls, queries and timers of one run. Faults are placed at them, and the sweep lists its cases from them. */
+
+/** Identifies a call across runs. It has no line number or time, so it survives unrelated edits of the script. */
+export interface CallAnchor {
+  /** The name of a call, query or timer, such as `delete("price") on n1` or `setTimeout(300 ms)`. */
+  readonly call: string;
+  /** Which of the run's calls with this name is meant, counted from 1. Default: 1. */
+  readonly nth?: number | undefined;
+}
+
+/** The faults that act on a single message between programs. `fail` makes the receiver respond with an error. */
+export type MessageEffect = "fail" | "lose" | "delay";
+
+export interface CallDescription {
+  readonly kind: "call" | "query" | "timer";
+  readonly call: string;
+  /** The machine that receives the call. Undefined for queries of the origin and for timers. */
+  readonly machine?: string;
+  /** The machine that sends the call. Only set for a call over a connection between programs. */
+  readonly caller?: string;
+  /** Whether the caller is the machine of the clients or an external provider. Neither ever crashes or pauses. */
+  readonly isCallerExternal?: boolean;
+  /** Whether the call changes nothing, so that a failure never leaves an effect. */
+  readonly isRead?: boolean;
+  /** Whether the simulator can make the receiver respond with an error. */
+  readonly canBeRejected?: boolean;
+  /** Only for a call to an external provider, whose machine has no faults: what its settings allow to go wrong. */
+  readonly providerEffects?: { readonly request: MessageEffect[]; readonly response: MessageEffect[] };
+  /** Has the stack of the script's code that made the call. */
+  readonly at?: { readonly stack?: string | undefined } | undefined;
+}
+
+export interface TrackedCall extends CallDescription {
+  readonly nth: number;
+  /** When the call was made, or when the timer was due. */
+  readonly startUs: number;
+  /** Undefined if the call never ended. */
+  end?: CallEnd | undefined;
+  /** The line of a program that made the call, as `file:line`. */
+  programLine?: string | undefined;
+  /** Set on a request of the script when its messages are tracked as calls of their own, which the sweep then lists instead. */
+  isTrackedOnWire?: boolean;
+}
+
+export interface CallEnd {
+  readonly atUs: number;
+  /** A `rejected` call is known to have had no effect. An `indeterminate` one has failed, but may have had one. */
+  readonly result: "ok" | "rejected" | "indeterminate";
+  /** The returned value, as text. */
+  readonly text?: string;
+}
+
+export const anchorKey = ({ call, nth = 1 }: CallAnchor): string => `${nth} ${call}`;
+
+export const anchorText = ({ call, nth = 1 }: CallAnchor): string =>
+  nth === 1 ? call : `${call} (number ${nth})`;
+
+export function findCall(
+  calls: readonly TrackedCall[],
+  { call, nth = 1 }: CallAnchor,
+): TrackedCall | undefined {
+  return calls.find((each) => each.nth === nth && each.call === call);
+}
