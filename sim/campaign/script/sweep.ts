@@ -268,7 +268,8 @@ function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
 function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
   const { end, isRead } = call;
   if (outcome === "is late") {
-    if (end?.result !== "ok") return "the scenario's faults made the call fail instead of delaying it";
+    if (end?.result !== "ok" && end?.isAbandoned !== true)
+      return "the scenario's faults made the call fail instead of delaying it";
     return extraMsOf(call, usual) >= Math.min(LATE_MS_MIN, (fault.lastsMs ?? 0) / 2)
       ? null
       : "the scenario's faults did not delay the call";

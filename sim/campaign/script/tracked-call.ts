@@ -46,6 +46,8 @@ export interface CallEnd {
   readonly atUs: number;
   /** A `rejected` call is known to have had no effect. An `indeterminate` one has failed, but may have had one. */
   readonly result: "ok" | "rejected" | "indeterminate";
+  /** Whether the caller stopped waiting, as after a timeout. */
+  readonly isAbandoned?: boolean;
   /** The returned value, as text. */
   readonly text?: string;
 }

@@ -108,6 +108,10 @@ export class ProgramCalls {
     if (this.rejected.has(call) && answer?.isError === true) return { atUs, result: "rejected" };
     if (end.fate === "answered" || end.fate === "delivered")
       return { atUs, result: "ok", text: answer?.isError === true ? "error" : "" };
-    return { atUs, result: receivedAt === null ? "rejected" : "indeterminate" };
+    return {
+      atUs,
+      result: receivedAt === null ? "rejected" : "indeterminate",
+      isAbandoned: end.fate === "abandoned",
+    };
   }
 }

@@ -28,7 +28,7 @@ async function writeEverywhere(sim: Sim): Promise<void> {
       .catch(() => {});
 }
 
-/** The faults that happened in each seed, and when the script ended. */
+/** The random faults that happened in each seed, and when the script ended. */
 async function observe(options: SimulateOptions, script = writeEverywhere) {
   const runs: { plan: Plan; endMs: number }[] = [];
   const warnings: string[] = [];
@@ -36,7 +36,7 @@ async function observe(options: SimulateOptions, script = writeEverywhere) {
   const check = ({ plan }: { plan: Plan }) => (runs.push({ plan, endMs }), []);
   const invariants = [{ name: "watch", description: "Collects the faults.", check }];
   await simulate(
-    { seeds: 6, invariants, onUnchecked: (what) => warnings.push(what), ...options },
+    { seeds: 6, sweepRunsMax: 0, invariants, onUnchecked: (what) => warnings.push(what), ...options },
     async (sim) => {
       await script(sim);
       endMs = sim.now();

@@ -1,19 +1,13 @@
 import { expect, test } from "vitest";
-import { lateTimers } from "../../../sim/campaign/script/late-timers.ts";
-
-const DUE_MS = Array.from({ length: 20 }, (_, i) => i + 1);
+import { LateTimers } from "../../../sim/campaign/script/late-timers.ts";
 
 test.each([
-  ["set together", (dueMs: number) => ({ startUs: 0, delayMs: dueMs })],
-  ["with the same delay", (dueMs: number) => ({ startUs: (dueMs - 1) * 1000, delayMs: 1 })],
-])("late timers %s keep their order", (_, timerAt) => {
-  const runs = [1, 2, 3, 4, 5].map((seed) => {
-    const latenessUs = lateTimers(seed, 500);
-    return DUE_MS.map(
-      (ms) => ms + latenessUs({ step: { what: "setTimeout()" }, ...timerAt(ms) }, ms * 1000) / 1000,
-    );
-  });
-  for (const firedMs of runs) expect(firedMs).toEqual(firedMs.toSorted((a, b) => a - b));
-  expect(Math.max(...runs.flat())).toBeGreaterThan(100);
-  expect(Math.max(...runs.flat())).toBeLessThan(521);
+  ["was set at the same moment", { startUs: 0, delayMs: 20 }, 490_001],
+  ["has the same delay", { startUs: 10_000, delayMs: 10 }, 490_001],
+  ["is unrelated", { startUs: 5000, delayMs: 15 }, 0],
+])("a timer that %s waits behind a late one only if code may rely on their order", (_, timer, waitUs) => {
+  const timers = new LateTimers();
+  const step = { what: "setTimeout()" };
+  expect(timers.waitUs({ step, startUs: 0, delayMs: 10 }, 10_000, 500_000)).toBe(500_000);
+  expect(timers.waitUs({ step, ...timer }, 20_000, 0)).toBe(waitUs);
 });

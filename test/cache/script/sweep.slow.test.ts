@@ -1,0 +1,255 @@
+import assert from "node:assert/strict";
+import { runInNewContext } from "node:vm";
+import { describe, expect, test } from "vitest";
+import {
+  type Sim,
+  simulate,
+  type SimulateOptions,
+  type SimulationFailure,
+} from "../../../sim/cli/entries/index.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { defined } from "../../support/defined.ts";
+
+const QUICK = { policy: "paxos", nodes: 3, seeds: 1, report: false, onUnchecked() {} } as const;
+const scenarioWith = (...faults: object[]) =>
+  ({ name: "own", story: "Chosen faults.", faults }) as NonNullable<SimulateOptions["scenario"]>;
+const CRASH = { kind: "crash", count: 2, lasts: "300ms" };
+const PAUSE = { kind: "pause", count: 2, lasts: "100ms..1500ms" };
+const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const failureOf = (run: Promise<unknown>) =>
+  run.then(
+    () => assert.fail("the script passed"),
+    (error: SimulationFailure) => error,
+  );
+
+/** What the script itself sees of a write: whether it succeeded, whether it had an effect, and whether it was slow. */
+async function outcomeOf(sim: Sim, write: () => Promise<unknown>, read: () => unknown): Promise<string> {
+  const startMs = sim.now();
+  const isOk = await write().then(
+    () => true,
+    () => false,
+  );
+  const isLate = sim.now() - startMs > 200;
+  await sim.calm();
+  if (isOk) return isLate ? "late" : "ok";
+  return (await read()) === undefined ? "no effect" : "lost response";
+}
+
+describe("the sweep", () => {
+  test.each([
+    ["partition-heal", ["ok", "no effect", "lost response", "late", "late"], "3 of 3", "partition"],
+    ["crash-restart", ["ok", "no effect", "lost response"], "2 of 3", "crash"],
+  ])(
+    "gives a write each outcome that %s can cause, with one fault of that scenario",
+    async (scenario, expected, count, kind) => {
+      const outcomes: string[] = [];
+      const kinds: string[][] = [];
+      const check = ({ plan }: { plan: Plan }) => (kinds.push(plan.faults.map((fault) => fault.kind)), []);
+      const invariants = [{ name: "watch", description: "Collects the faults.", check }];
+      const { summary } = await simulate({ ...QUICK, scenario, invariants }, async (sim) => {
+        outcomes.push(
+          await outcomeOf(
+            sim,
+            () => sim.node("n1").set("k", 1),
+            () => sim.node("n2").get("k"),
+          ),
+        );
+      });
+      // The last run has the random faults of the seed.
+      expect(outcomes.slice(0, -1)).toEqual(expected);
+      expect(kinds.slice(0, -1)).toEqual(expected.map((outcome) => (outcome === "ok" ? [] : [kind])));
+      expect(summary).toBe(`${count} single faults`);
+    },
+  );
+
+  test("gives a query of the origin each outcome", async () => {
+    const outcomes: string[] = [];
+    const scenario = {
+      ...(scenarioWith({ kind: "origin-outage", lasts: "1s" }) as object),
+      origin: { concurrency: 1, serviceTime: "5ms" },
+    };
+    const { summary } = await simulate(
+      { ...QUICK, scenario: scenario as ReturnType<typeof scenarioWith> },
+      async (sim) => {
+        outcomes.push(
+          await outcomeOf(
+            sim,
+            () => sim.origin.set("k", 1),
+            () => sim.origin.data.get("k"),
+          ),
+        );
+      },
+    );
+    expect(outcomes.slice(0, -1)).toEqual(["ok", "no effect", "lost response", "late"]);
+    expect(summary).toBe("3 of 3 single faults");
+  });
+
+  test("keeps a case that it cannot set up in the total, and warns with its line and reason", async () => {
+    const warnings: string[] = [];
+    const scenario = scenarioWith(
+      { kind: "duplicate", share: "50%", lasts: "10s" },
+      { ...CRASH, among: ["n3"] },
+    );
+    const coverage = await simulate(
+      { ...QUICK, scenario, onUnchecked: (text) => warnings.push(text) },
+      (sim) => sim.eventually(() => sim.node("n1").set("k", 1)),
+    );
+    expect(coverage).toMatchObject({ covered: 0, total: 3 });
+    expect(warnings).toEqual([
+      expect.stringMatching(
+        /^2 of 3 .*still succeeded.*\n.*sweep.slow.test.ts:\d+ set\("k"\) on n1: fails, loses its response$/,
+      ),
+      expect.stringMatching(/^1 of 3 .*no fault that can delay the call:\n.*: is late$/),
+    ]);
+  });
+
+  async function fallsBack(sim: Sim): Promise<void> {
+    const first = sim.node("n1").set("k", 1);
+    await first.catch(() => delay(3000).then(() => sim.node("n1").set("fallback", 1)));
+  }
+
+  test("gives a second fault to a call that appears only after the first", async () => {
+    const { faults } = await failureOf(simulate({ ...QUICK, scenario: scenarioWith(CRASH) }, fallsBack));
+    expect(defined(faults).map(({ call }) => call)).toEqual(['set("k") on n1', 'set("fallback") on n1']);
+  });
+
+  test("gives no run more faults than the scenario's count", async () => {
+    const { untried } = await simulate(
+      { ...QUICK, scenario: scenarioWith({ ...CRASH, count: 1 }) },
+      fallsBack,
+    );
+    expect(untried).toContainEqual(
+      expect.objectContaining({
+        call: 'set("fallback") on n1',
+        outcome: "fails",
+        reason: expect.stringContaining("budget"),
+      }),
+    );
+  });
+
+  test("covers each line of a long script before it repeats one", async () => {
+    const options = { ...QUICK, scenario: scenarioWith(CRASH), sweepRunsMax: 3 };
+    const { faults } = await failureOf(
+      simulate(options, async (sim) => {
+        for (let i = 0; i < 30; i++) await sim.eventually(() => sim.node("n1").set("k", i));
+        await sim.node("n2").delete("k");
+      }),
+    );
+    expect(faults).toEqual([{ call: 'delete("k") on n2', kind: "crash", machine: "n2", lastsMs: 300 }]);
+  });
+
+  test("ends a timer's delay in the middle of concurrent code", async () => {
+    const options = { ...QUICK, scenario: scenarioWith(PAUSE) };
+    const { faults } = await failureOf(
+      simulate(options, async () => {
+        let isBusy = false;
+        const other = (async () => {
+          await delay(1);
+          await delay(700);
+          isBusy = true;
+          await delay(5);
+          isBusy = false;
+        })();
+        await delay(100);
+        assert.equal(isBusy, false);
+        await other;
+      }),
+    );
+    expect(faults).toEqual([{ call: "setTimeout(100 ms)", kind: "late", lastsMs: expect.closeTo(601, 0) }]);
+  });
+});
+
+describe("a list of faults", () => {
+  const options = { ...QUICK, scenario: "partition-heal" };
+  const countOnce = (before?: (sim: Sim) => Promise<unknown>) => async (sim: Sim) => {
+    await before?.(sim);
+    assert.equal(await sim.eventually(() => sim.node("n1").increment("visits")), 1);
+  };
+
+  test("is printed as options that repeat the failure after an unrelated edit, and with other seeds", async () => {
+    const { message, seed } = await failureOf(simulate(options, countOnce()));
+    const pasted = runInNewContext(
+      `({ ${defined(/^seed: [^]*^\],/m.exec(message))[0]} })`,
+    ) as SimulateOptions;
+    const edited = countOnce((sim) => sim.node("n2").set("other", 1));
+    for (const more of [{}, { seed: 5 }])
+      await expect(simulate({ ...options, ...pasted, ...more }, edited)).rejects.toMatchObject({ actual: 2 });
+    await expect(simulate({ ...options, seed }, countOnce())).rejects.toMatchObject({ actual: 2 });
+
+    await simulate({ ...options, ...pasted }, (sim) =>
+      sim
+        .node("n1")
+        .increment("visits")
+        .catch(() => {}),
+    );
+    await expect(
+      simulate({ ...options, ...pasted }, (sim) => sim.node("n1").increment("views")),
+    ).rejects.toThrow(
+      'untested: the option faults has a fault at increment("visits") on n1, but that call no longer happens',
+    );
+  });
+
+  test("of a random seed is shrunk to the faults that the failure needs", async () => {
+    const random = {
+      ...QUICK,
+      scenario: scenarioWith({ ...PAUSE, count: 6, lasts: "300ms..1500ms" }),
+      seeds: 20,
+      sweepRunsMax: 0,
+    };
+    async function script(sim: Sim): Promise<void> {
+      let slowCount = 0;
+      for (const key of ["a", "b", "c", "d", "e", "f"]) {
+        const startMs = sim.now();
+        await sim
+          .node("n1")
+          .set(key, 1)
+          .catch(() => {});
+        if (sim.now() - startMs > 200) slowCount++;
+      }
+      assert.ok(slowCount < 2);
+    }
+    const { seed, faults } = await failureOf(simulate(random, script));
+    expect(faults).toMatchObject([
+      { call: expect.stringMatching(/^set/) },
+      { call: expect.stringMatching(/^set/) },
+    ]);
+    await expect(simulate({ ...random, seed, faults }, script)).rejects.toMatchObject({
+      code: "ERR_ASSERTION",
+    });
+    for (const one of defined(faults)) await simulate({ ...random, seed, faults: [one] }, script);
+  });
+
+  test("is untested if the budget forbids one of its faults", async () => {
+    const faults = ["n2", "n3"].map((machine) => ({
+      call: 'set("k") on n1',
+      kind: "crash",
+      machine,
+      afterMs: machine === "n2" ? 0 : 1,
+      lastsMs: 500,
+    }));
+    await expect(
+      simulate({ ...QUICK, faults }, (sim) => sim.eventually(() => sim.node("n1").set("k", 1))),
+    ).rejects.toThrow(/untested: the crash fault at set\("k"\) on n1 .* did not begin/);
+  });
+});
+
+test("sim.calm() ends the faults of the script and the scenario, and no call or timer is disturbed afterwards", async () => {
+  const scenario = scenarioWith(
+    CRASH,
+    PAUSE,
+    { kind: "pause", at: "200ms", lasts: "8s" },
+    { kind: "crash", at: "2s", lasts: "1s" },
+  );
+  await simulate({ ...QUICK, scenario, seeds: 4 }, async (sim) => {
+    sim.partition(["n1"]);
+    await sim.sleep(500);
+    await sim.calm();
+    for (let round = 0; round < 4; round++)
+      for (const name of sim.nodes) {
+        const startMs = sim.now();
+        await sim.node(name).set(name, round);
+        await delay(300);
+        assert.ok(sim.now() - startMs < 600);
+      }
+  });
+});

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { expect, test } from "vitest";
+import { simulate, type SimulationFailure, type SystemSim } from "../../../sim/cli/entries/index.ts";
+import { createServiceFiles } from "../../support/service-files.ts";
+
+const { fileOf } = createServiceFiles();
+
+fileOf(
+  "shop.mjs",
+  `import { createServer } from "node:http";
+  const charge = () => fetch("http://pay/charges", { method: "POST" }).then(({ ok }) => ok, () => false);
+  createServer(async (_, response) => response.end(String((await charge()) || (await charge())))).listen(80);`,
+);
+const systemWith = (name: string, trouble: string): string =>
+  fileOf(
+    `${name}.sim.mjs`,
+    `import { defineSystem, http, program } from "cache-sim/node";
+    const routes = { "POST /charges": ({ state }) => ({ count: ++state.count }), "GET /count": ({ state }) => state };
+    export const system = defineSystem({
+      machines: { shop: program("./shop.mjs"), pay: http({ state: () => ({ count: 0 }), routes, trouble: ${trouble} }) },
+    });`,
+  );
+
+async function chargesOnce(sim: SystemSim): Promise<void> {
+  await sim.fetch("http://shop/buy", { method: "POST" }).catch(() => {});
+  await sim.calm();
+  const { count } = (await (await sim.fetch("http://pay/count")).json()) as { count: number };
+  assert.ok(count <= 1);
+}
+
+const QUICK = { scenario: "crash-restart", seeds: 1, report: false, onUnchecked() {} } as const;
+
+test("the sweep loses the response to a program's own call, and the printed fault repeats the failure", async () => {
+  const options = { ...QUICK, system: systemWith("lossy", "{ lost: 0.001 }") };
+  const { faults } = (await simulate(options, chargesOnce).catch(
+    (error: unknown) => error,
+  )) as SimulationFailure;
+  expect(faults).toMatchObject([
+    { call: "POST /charges from shop to pay", moment: "response", effect: "lose" },
+  ]);
+  await expect(simulate({ ...options, faults }, chargesOnce)).rejects.toMatchObject({
+    code: "ERR_ASSERTION",
+  });
+});
+
+test("a provider without trouble gets no faults, and the coverage names the program's line", async () => {
+  const { summary, untried } = await simulate(
+    { ...QUICK, system: systemWith("reliable", "{}") },
+    chargesOnce,
+  );
+  expect(summary).toBe("3 of 6 single faults");
+  expect(untried.map(({ source, outcome }) => `${source.replace(/.*\//, "")} ${outcome}`)).toEqual([
+    expect.stringMatching(/^sweep.slow.test.ts:\d+ is late$/),
+    "shop.mjs:2 fails",
+    "shop.mjs:2 is late",
+  ]);
+});
