@@ -1,5 +1,5 @@
 /** Carries the calls of a script to their nodes and the results back, and records both. */
-// oxlint-disable-next-line no-restricted-imports -- It only carries the async context of the script.
+// oxlint-disable-next-line no-restricted-imports -- AsyncResource only carries the script's async context.
 import { AsyncResource } from "node:async_hooks";
 import { CacheError, DEFAULT_LIMITS, IndeterminateError } from "../../../src/index.ts";
 import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
@@ -34,7 +34,7 @@ export interface CallRequest {
 
 export interface RecordedCall {
   readonly namespace: string | null;
-  /** Its kind is always `call`. The accesses say what it has done to each key. */
+  /** The operation's kind is always `call`. `accesses` records what the call did to each key. */
   readonly operation: Mutable<Operation>;
   readonly accesses: Map<string, KeyAccess>;
 }
@@ -60,7 +60,7 @@ export class CacheCalls {
   private readonly loop: ScriptLoop;
   /** A client has one open call at a time, so concurrent calls get different clients. */
   private readonly clients: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
-  /** Makes the reads after the script, so that a counterexample does not pass them off as calls of the script. */
+  /** The final reads use their own client, so that a counterexample does not show them as calls of the script. */
   private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();
   private readonly recorder: Omit<Recorder, "accesses">;

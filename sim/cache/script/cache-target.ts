@@ -1,4 +1,4 @@
-/** The cache under a script: boots the cluster, gives the script its nodes, and reads every written key again at the end. */
+/** Connects a script to the cache: boots the cluster, gives the script its nodes, and reads every written key again at the end. */
 import type { Cache, Policy } from "../../../src/index.ts";
 import { knownNode } from "../../campaign/script/create-sim.ts";
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
@@ -95,7 +95,7 @@ async function boot(run: CacheRun): Promise<void> {
   );
 }
 
-/** Shows lost writes that the script did not look for. @returns the key that stayed unreadable and its last error, if any */
+/** Reads every written key again, to reveal lost writes that the script did not check for. @returns the key that stayed unreadable and its last error, if any */
 async function readWrittenKeys({ simulation, loop, cluster, cacheCalls }: CacheRun): Promise<string | null> {
   const { plan, kernel } = simulation;
   const { machines } = plan.cluster;

@@ -23,7 +23,7 @@ export function copyArguments(
   });
 }
 
-/** Only the serializer knows what belongs to an instance of a class. */
+/** Copies a value through the serializer if there is one, because only the serializer knows how to copy class instances. */
 function copyValue(value: unknown, serializer: Serializer | undefined): unknown {
   if (typeof value !== "object") return value;
   const values = createValues(serializer, ANY_SIZE);

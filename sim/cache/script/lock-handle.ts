@@ -1,4 +1,4 @@
-/** The `Lock` that a script gets. The script outlives a crash of the node, so the lock must end for it. */
+/** The `Lock` object that a script receives. The script survives a crash of the node, so the crash must abort the lock's signal. */
 import type { Cache, Lock } from "../../../src/index.ts";
 import type { CacheRun } from "./cache-run.ts";
 import type { Methods } from "./perform-call.ts";

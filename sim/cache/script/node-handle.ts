@@ -17,7 +17,7 @@ type SyncMethod = {
     : never;
 }[keyof Cache];
 
-/** These return at once, and are not part of the history. */
+/** These methods are synchronous, and are not recorded in the history. */
 const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   namespace: true,
   peek: true,
@@ -82,7 +82,7 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
   );
 }
 
-/** The script runs on while a node is paused. The node gets the result of a callback when it resumes, and never if it has crashed. */
+/** The script keeps running while a node is paused. This delays a callback's result until the node resumes, and drops it if the node has crashed. */
 function returningToNode(callback: Callback, machine: string, { simulation }: CacheRun): Callback {
   const node = simulation.world.machine(machine);
   return (...args) => {

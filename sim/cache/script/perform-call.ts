@@ -10,7 +10,7 @@ import { memoized, type Mutable } from "../../engine/kernel/collections.ts";
 
 export type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
-/** What one call does to one key. Values are JSON texts. */
+/** The effect of one call on one key. Values are stored as JSON strings. */
 export interface KeyAccess {
   readonly commands: KeyCommand[];
   /** Set if this key failed in a call for several keys. */
@@ -24,7 +24,7 @@ export interface KeyAccess {
 export const NEGATIVE_READ: KeyCommand = { type: "read", found: null, isNegative: true };
 
 export interface Recorder {
-  /** Receives writes before they begin, since the call may never return. */
+  /** Writes are recorded here before they begin, because the call may never return. */
   readonly accesses: Map<string, KeyAccess>;
   readonly nowUs: () => number;
   readonly defaultTtlMs: number;
@@ -38,7 +38,7 @@ interface Call extends Recorder {
   readonly invoke: <Result>(...args: unknown[]) => Promise<Result>;
 }
 
-/** A copy as plain data. Functions, and values that JSON cannot represent, become null. */
+/** Returns a copy as plain JSON data. Functions, and values that JSON cannot represent, become null. */
 export function dataOf(value: unknown): Data {
   return JSON.parse(jsonOf(value instanceof Map ? [...value] : value)) as Data;
 }
@@ -51,7 +51,7 @@ function jsonOf(value: unknown, replacer?: (name: string, part: unknown) => unkn
   }
 }
 
-/** The text by which the checks compare values. With a serializer, a value may have parts that JSON lacks. */
+/** Serializes a value so that the checks can compare it. With a custom serializer, values may contain bigints, maps and sets. */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   return jsonOf(value, (_, part) =>
@@ -175,7 +175,7 @@ async function setMany(call: Call): Promise<ManyWrites> {
   const [given, ...rest] = call.args;
   if (typeof given !== "object" || given === null || !(Symbol.iterator in given)) return perform(call);
   const entries = [...(given as Iterable<unknown>)];
-  // The last entry of a key counts.
+  // If a key appears several times, its last entry wins.
   for (const entry of entries)
     if (Array.isArray(entry))
       accessOf(call, entry[0]).commands[0] = { type: "set", ...written(call, entry[1], rest[0]) };
@@ -254,7 +254,7 @@ async function load(call: Call): Promise<unknown> {
     return loaded;
   }
 
-  /** The function does not get the key, so its result counts for every key with that value. */
+  /** The user's TTL function receives only the value, so its result is applied to every loaded key with that value. */
   function watchedTtl(value: unknown): number {
     const computedMs = (ttlMs as (value: unknown) => number)(value);
     const { minMs, maxMs } = ttlOf(call, computedMs);

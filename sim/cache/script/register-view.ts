@@ -1,6 +1,6 @@
 /**
- * The guarantees below linearizability, and the fast check of that one, are defined for a register with unique values. This labels the
- * operations of a script for them. An operation that is no plain read or write of one known value keeps the kind `call`, and so does
+ * The weaker consistency checks, and the fast linearizability check, assume a register with unique values. This file labels a
+ * script's operations to fit that model. An operation that is not a plain read or write of one known value keeps the kind `call`, and so does
  * a read that such an operation can explain. The specification still judges both.
  */
 import { runningBest } from "../../engine/check/register/running-best.ts";
@@ -70,7 +70,7 @@ export function addRegisterView(operations: readonly Mutable<ScriptOperation>[],
   }
 }
 
-/** Whether the script has got a result that the register view leaves out. */
+/** Whether the operation returned a result to the script that the register model cannot check. */
 export function isBeyondRegister({ client, kind, result, commands = [] }: Operation): boolean {
   const hasResult = commands.some(
     (each) => each.type === "exists" || each.type === "list" || foundBy(each) !== undefined,
@@ -106,7 +106,7 @@ function viewAsWrite(operation: Mutable<ScriptOperation>, all: readonly Write[])
   return value;
 }
 
-/** For each write, the time from which it can explain a miss for a reason that the register does not show. */
+/** Returns a function that gives the earliest time at which a write's value may disappear for a reason outside the register model, such as expiry. */
 function createLossTimes(writes: readonly Write[], allowanceUs: number): (write: Write) => number {
   const expiryUs = ({ step, ttl }: Write): number =>
     step.fromUs + Math.floor((ttl?.minMs ?? Infinity) * 1000) - allowanceUs;

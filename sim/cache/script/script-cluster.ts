@@ -1,4 +1,4 @@
-/** The cache as a system under test, with access to the `Cache` objects that it starts. */
+/** Wraps the cache as a system under test, and gives the script access to the `Cache` object of each node. */
 import {
   type Cache,
   type CacheOptions,
@@ -22,7 +22,7 @@ export interface ScriptCluster {
   hasCaughtUp(name: string): boolean;
   /** @throws UnavailableError if the node is down or still reads its disk */
   cacheOn(name: string): Cache;
-  /** The same, but for a node that is down, its last incarnation. */
+  /** Like `cacheOn`, but returns the cache of the last incarnation if the node is down. */
   lastCacheOn(name: string): Cache;
   leader(key: string): string;
   /** The functions to call when the running incarnation of a node ends. Each incarnation has its own set, and a node that is down has none. */
@@ -51,7 +51,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
 
   const withChosen = (options: CacheOptions): CacheOptions => ({
     ...options,
-    // Plans run with a short audit log. Scripts read it, so they get the limits of production.
+    // Scenario runs shorten the audit log. A script can read that log, so it gets the production limits.
     limits: {},
     ...chosen,
     onEvent(event) {

@@ -1,4 +1,4 @@
-/** What the checks could not judge in one run of a script. */
+/** Finds the parts of a script's run on the cache that the checks could not judge. */
 import type { Policy } from "../../../src/index.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import type { Operation } from "../../engine/contract/history.ts";

@@ -1,4 +1,4 @@
-/** The history of a script: one operation for each key that a call concerns, with its commands. */
+/** Builds the history of a script's run. Each call becomes one operation for each key that it accesses. */
 import type { KeyPage, ListOptions } from "../../../src/operations/key-listing.ts";
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -15,7 +15,7 @@ import { addRegisterView, type ScriptOperation } from "./register-view.ts";
 import type { RecordedCall } from "./cache-calls.ts";
 import type { NodeOptions } from "../configuration/deployed-options.ts";
 
-/** The methods that a near copy can answer. */
+/** The methods that can be served from a near copy. */
 const NEAR_READS: ReadonlySet<string> = new Set([
   "get",
   "lookup",
@@ -32,7 +32,7 @@ interface WrittenKey {
   readonly firstUs: number;
   readonly tags: Set<string>;
   readonly loaded: Set<string | null>;
-  /** The loads that found no value. While one lasts, calls on its node can share its result without reading the cache. */
+  /** The loads that found no value. While such a load is in progress, calls on its node can share its result without reading the cache. */
   readonly emptyLoads: Pick<Operation, "machine" | "callUs" | "returnUs">[];
 }
 
@@ -126,7 +126,7 @@ function mayShareEmptyLoad({ machine, callUs, returnUs }: Operation, key: Writte
   );
 }
 
-/** The commands of a call that does not name its keys. `importFrom` has none, because it must not change a key that the cluster knows. */
+/** Returns the per-key commands of a bulk call, such as `clear`. `importFrom` yields none, because it must not change a key that the cluster already knows. */
 function bulkCommands(
   { namespace, operation }: RecordedCall,
   written: ReadonlyMap<string, WrittenKey>,
@@ -158,7 +158,7 @@ function bulkCommands(
   ];
 }
 
-/** A listing guarantees nothing for a key that is being changed. A near copy of a key that has not changed lately is up to date. */
+/** Adjusts the checks of one key: `listKeys` is not checked while the key is being written, and a near copy must be current if the key has not changed recently. */
 function allowForConcurrentWrites(operations: readonly Mutable<ScriptOperation>[]): void {
   const changes = operations.flatMap((each) => stepsOf(each, each.commands)).filter((step) => !isRead(step));
   const lastToEnd = runningBest(

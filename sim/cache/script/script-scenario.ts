@@ -1,4 +1,4 @@
-/** Combines the options of `simulate()`, a deployed configuration and a background scenario. Each overrides the ones after it. */
+/** Combines the options of `simulate()`, a deployed configuration and a background scenario. Options override the configuration, which overrides the scenario. */
 import { scenarioOf } from "../../campaign/testing/scenario-of.ts";
 import type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -52,7 +52,7 @@ export function scriptScenario(
     changes: [],
     releases: undefined,
     worlds: "usual",
-    // A guided search needs a campaign.
+    // The guided strategy learns from earlier seeds of a campaign, so a script cannot use it.
     strategy: base === undefined || base.strategy === "guided" ? own.strategy : base.strategy,
   };
 }
@@ -96,7 +96,7 @@ function ownScenario(
     durability: durability ?? deployed.durability ?? base?.cluster.durability,
     transport: transport ?? base?.cluster.transport,
   };
-  // A journal needs wall clocks, so asking for one overrides the scenario's ttlMode.
+  // A write-ahead log needs wall-clock expiry times, so `durability: "journal"` overrides the scenario's ttlMode.
   const ttlMode = deployed.ttlMode ?? (cluster.durability === "journal" ? undefined : base?.cluster.ttlMode);
   try {
     return scenarioOf(

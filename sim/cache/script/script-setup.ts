@@ -63,7 +63,7 @@ const OPTIONS = {
   cache: true,
 } as const;
 
-/** The invariants that need only the calls and the policy's reports. The others rely on a plan's workload, or on knowing its faults in advance. */
+/** Scripts check the invariants that need only the recorded calls and the policy's reports. Other invariants need a plan's workload, or must know its faults in advance. */
 const CHECKED = [
   "linearizable",
   "regular",

@@ -17,7 +17,7 @@ export interface WriteIndex {
   add(write: Operation, text: string): string;
   /** The label of the write that a read has seen, or undefined if several are possible. */
   sourceOf(read: Operation, text: string): string | undefined;
-  /** A write that has taken effect before this time was overwritten before the read began. */
+  /** Returns a time such that every write that took effect before it had been overwritten when the read began. */
   overwrittenUs(read: Operation): number;
 }
 
@@ -30,7 +30,7 @@ const effectEndUs = (write: Operation): number =>
 interface SameWrites {
   readonly writes: Operation[];
   readonly callsUs: number[];
-  /** For each write, the time by which it and all before it have taken effect. */
+  /** For each write, the time by which that write and all earlier ones had taken effect. */
   readonly endsUs: number[];
 }
 

@@ -1,4 +1,4 @@
-/** What a sweep has covered, as the result of `simulate()` and as warnings. */
+/** Reports the coverage of a sweep, as the result of `simulate()` and as warnings. */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { outputText } from "../../engine/files/output.ts";
 
@@ -11,13 +11,13 @@ export interface UntriedFault {
   readonly reason: string;
 }
 
-/** What `simulate()` resolves with if it has a scenario. */
+/** The result of `simulate()` when it has a scenario. */
 export interface SimulationCoverage {
-  /** Such as "31 of 33 single faults". */
+  /** A phrase such as "31 of 33 single faults". */
   readonly summary: string;
   /** How many single faults had their intended outcome in a run that passed. */
   readonly covered: number;
-  /** Three for each call and query, and one for each timer, whether or not they could be set up. */
+  /** The number of single faults: three for each call and query, and one for each timer, whether or not they could be set up. */
   readonly total: number;
   readonly untried: readonly UntriedFault[];
 }

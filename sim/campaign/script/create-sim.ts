@@ -202,7 +202,7 @@ function duration(method: string, ms: number): number {
   throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
 }
 
-/** `impairsNetwork` is also true of the faults of disks and processors that keep a node from catching up. */
+/** `impairsNetwork` alone is not enough, because it is also true for disk and CPU faults that keep a node from catching up. */
 function isNetworkFault(fault: Fault): boolean {
   const kind = kindOfFault(fault);
   const isOfProcessor = ["pause", "slow-cpu", "kill-process"].includes(fault.kind);

@@ -10,7 +10,7 @@ import { ANYWHERE } from "../../engine/world/network/places.ts";
 import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
 
-/** The budget's estimate is quadratic, so it skips faults that ended this long before a machine had to catch up. */
+/** Checking the fault budget takes quadratic time, so it ignores faults whose catch-up period ended more than this long ago. */
 const RECENT_MS = 60_000;
 
 const downBy = (fault: Fault, plan: Plan): string[] =>
@@ -68,7 +68,7 @@ export function redirected(fault: Fault, machine: string, { faults }: Scenario):
     : withLeader({ ...fault, leader: { key: "", placeholder } }, machine);
 }
 
-/** Applies the rules by which plans are drawn, and also checks which machines really lack their data now. */
+/** Whether the fault budget allows this fault now. Uses the same rules as drawing a plan, and also counts the machines that currently lack their data. */
 export function fitsBudget(
   fault: Fault,
   others: readonly Fault[],
@@ -80,7 +80,7 @@ export function fitsBudget(
   const victims = budget.victimsOf(fault);
   const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
   const lacking = isKnown && victims.length > 0 ? budget.lacking() : [];
-  // A rolling restart has more victims than the budget allows at once, so it needs a cluster that lacks nothing.
+  // A rolling restart has more victims than the budget allows at once, so it may only begin while every machine has its data.
   if (lacking.length > 0 && new Set([...lacking, ...victims]).size > forgetting) return false;
   const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
   const allowedCount = (faults: readonly Fault[]): number =>

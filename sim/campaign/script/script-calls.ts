@@ -26,7 +26,7 @@ export interface ScriptCall {
   readonly isRead: boolean;
   /** Sends the call and records it in the history. */
   send(done: (settled: Settled) => void, progress: CallProgress): void;
-  /** Whether the system made this error, as opposed to a callback of the script. */
+  /** Whether the system under test threw this error, as opposed to a callback of the script. */
   isSystemError(error: unknown): error is Error;
   /** Whether this error guarantees that the call had no effect. Default: no error does. */
   isRejection?(error: unknown): boolean;
@@ -79,7 +79,7 @@ export class ScriptCalls {
       throw new Error(`${what} was called after its simulation had ended: use it inside the script`);
   }
 
-  /** A call of the script. Code that the script leaves running when it ends gets no more responses. */
+  /** Sends a call for the script. Once the script has ended, the returned promise never settles. */
   call(request: ScriptCall, callee: (...args: never[]) => unknown): Promise<unknown> {
     const { loop } = this;
     const { what, details = what, machine, isRead } = request;

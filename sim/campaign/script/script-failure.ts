@@ -16,7 +16,7 @@ import { faultListText, type PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
 
-/** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
+/** The error that `simulate()` rejects with. If the script has thrown an error, this is the same object. */
 export interface SimulationFailure extends Error {
   readonly seed: number;
   /** A short list of faults that causes the failure under this seed. Pass it as the option `faults`. */
@@ -81,7 +81,7 @@ function regressionText(seed: number, faults: readonly PlacedFault[]): string {
   return `${subject} the failure. To replay it, or to keep it as a regression test, add these options:\nseed: ${seed}, faults: ${faultListText(faults)},`;
 }
 
-/** Runs record no trace, so this repeats the failing one. @returns the path of the report */
+/** Runs record no trace by default, so this repeats the failing run with tracing on. @returns the path of the report */
 async function writeReport<Api>(
   runner: ScriptRunner<Api>,
   { request, outcome: first, notes: { failure, timeline } }: FinishedRun,

@@ -1,4 +1,4 @@
-/** What the checks could not judge in one run of a script, whichever system it tests. */
+/** Finds the parts of a script's run that the checks could not judge, for any system under test. */
 import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { Timeline } from "./timeline.ts";
 import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
@@ -13,10 +13,10 @@ export interface Gap {
 export const untested = (reason: string): string =>
   `The script is untested: ${reason}\nIf this is intended, handle it with the option onUnchecked.`;
 
-/** What a driver finds out besides the outcome of its run. */
+/** The observations that the script driver records in addition to the run's outcome. */
 export interface ScriptNotes {
   failure: ScriptFailure | null;
-  /** What the script left running because of a missing `await`. */
+  /** Describes the work that the script left running because of a missing `await`. */
   unawaited?: string | null;
   hasReturnedFalse?: boolean;
   timeline?: Timeline;

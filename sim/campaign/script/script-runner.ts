@@ -30,7 +30,7 @@ export interface FinishedRun {
   readonly hasFailed: boolean;
 }
 
-/** The name under which a report lists the script's own error. */
+/** The invariant name under which a report lists the script's own error. */
 export const SCRIPT = "script";
 /** The script gets a response one microsecond after the message that completed its call has arrived. */
 const LAST_MESSAGE_LEAD_US = 2;
@@ -86,7 +86,7 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /**
-   * Nothing announces a call's last message, so each fault at that moment needs a rehearsal: a run without it shows when the call
+   * A run cannot know in advance which message completes a call, so each fault at that moment needs a rehearsal: a run without it shows when the call
    * ends. Storing that time instead would not survive an edit that changes the network's delays.
    */
   async withExactTimes(request: RunRequest): Promise<RunRequest> {

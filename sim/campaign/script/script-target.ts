@@ -1,4 +1,4 @@
-/** What the script runner needs from a system under test. */
+/** The interfaces that connect the script runner to a system under test. */
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -24,7 +24,7 @@ export interface RunRequest {
   readonly isSweep?: boolean;
 }
 
-/** A system that is ready for the seeds of one script. `Api` is what it adds to `sim`. */
+/** A system that is ready for the runs of one script. `Api` has the members that it adds to `sim`. */
 export interface ScriptSetup<Api = unknown> {
   readonly options: ScriptOptions;
   readonly registry: Registry;
@@ -42,7 +42,7 @@ export interface ScriptSetup<Api = unknown> {
   planFor(seed: number): Plan;
   /** Called once for each run. */
   instantiate(request: RunRequest): ScriptSystem<Api>;
-  /** What no seed has tested. Called after all seeds have passed. */
+  /** Lists the things that no run has tested. Called after all runs have passed. */
   gaps?(): Gap[];
 }
 
@@ -55,7 +55,7 @@ export interface ScriptSystem<Api> {
   gaps(outcome: Outcome): Gap[];
   /** Messages for failures that no invariant reports. */
   problems?(outcome: Outcome): string[];
-  /** Fits an invariant that was written for scenarios to the record of a script. */
+  /** Adapts an invariant that was written for scenario runs, so that it can check the record of a script's run. */
   adaptInvariant?(invariant: Invariant): Invariant;
 }
 

@@ -40,7 +40,7 @@ export async function shrinkFaults<Api>(
       };
       return true;
     } catch {
-      // A run that cannot be judged is another failure than the one to shrink.
+      // A run that throws is a different failure from the one being shrunk.
       runner.setup.options.signal?.throwIfAborted();
       return false;
     }

@@ -49,7 +49,7 @@ const AIMED: Readonly<Record<string, object>> = {
   clog: { kind: "clog" },
 };
 
-/** As long as a slow provider takes to respond. */
+/** The range of delays of a slow provider's response, in milliseconds. */
 const PROVIDER_DELAY: Range = { min: 2000, max: 20_000 };
 const NO_STEPS = { sends: [], receives: [], reaches: [] };
 

@@ -65,11 +65,11 @@ export class Sweep {
   private readonly cases: Case[] = [];
   /** The first call from each place in the code with each kind of result. */
   private readonly firstCalls: Attempt[] = [];
-  /** The same for the places that only a fault leads to. */
+  /** The first call from each place in the code that runs only after a fault. */
   private readonly recoveryCalls: Attempt[] = [];
   /** The other calls of the run without faults, in random order. */
   private readonly repeatedCalls: Attempt[] = [];
-  /** Late calls that have been covered, with delays that end between the steps of concurrent code. */
+  /** Repeats of late calls with shorter delays, which end between the steps of concurrent code. */
   private readonly shorterDelays: Attempt[] = [];
   private turns = [this.recoveryCalls, this.shorterDelays, this.repeatedCalls];
   private readonly knownPaths = new Set<string>();
@@ -127,7 +127,7 @@ export class Sweep {
     }
   }
 
-  /** A call that fails without a further fault has no effect or response that one could take away. */
+  /** Only successful calls are swept, because a call that already fails has no effect or response to lose. */
   private isListed({ kind, end, isTrackedOnWire }: TrackedCall): boolean {
     return end?.result === "ok" && isTrackedOnWire !== true && (kind !== "timer" || this.faults.delaysTimers);
   }
@@ -148,7 +148,7 @@ export class Sweep {
         .filter((each) => each.length > 0);
       const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : outcome];
       const of: Case = { ...fields, outcome, reason };
-      // To save runs, a retry gets a further variant only if the one before has missed the outcome.
+      // To save runs, a retry is tried in a second variant only if the first variant did not produce the outcome.
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
       return of;
     });

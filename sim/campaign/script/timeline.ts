@@ -12,7 +12,7 @@ import type { TimelineRow } from "../report/run/script-timeline.ts";
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
-/** Formatting a stack is slow, so an entry keeps the object that has it until a run fails. */
+/** Formatting a stack trace is slow, so an entry stores the object that carries the trace, and formats it only on failure. */
 type Entry = Omit<TimelineRow, "source"> & {
   readonly at?: { readonly stack?: string | undefined } | undefined;
 };
@@ -97,7 +97,7 @@ export function userLines(at: Entry["at"]): string[] {
   });
 }
 
-/** Describes a value at once, because the script may change it later. Strings stay whole, so that secrets in them can be found. */
+/** Formats a value immediately, because the script may change it later. Strings are not truncated, so that secrets in them can still be redacted. */
 export function valueText(value: unknown): string {
   if (typeof value === "string") return `"${value}"`;
   if (typeof value === "function") return "function";

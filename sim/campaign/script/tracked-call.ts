@@ -24,9 +24,9 @@ export interface CallDescription {
   readonly isRead?: boolean;
   /** Whether the simulator can make the receiver respond with an error. */
   readonly canBeRejected?: boolean;
-  /** Only for a call to an external provider, whose machine has no faults: what its settings allow to go wrong. */
+  /** The faults that an external provider's `trouble` settings allow. Only set for a call to a provider, whose machine never crashes. */
   readonly providerEffects?: { readonly request: MessageEffect[]; readonly response: MessageEffect[] };
-  /** Has the stack of the script's code that made the call. */
+  /** Carries the stack trace of the script's code that made the call. */
   readonly at?: { readonly stack?: string | undefined } | undefined;
 }
 

@@ -13,7 +13,7 @@ export function isFetchStubbed(): boolean {
   return !Function.prototype.toString.call(originalOf(found)).includes("internal/deps/undici");
 }
 
-/** A stub may pass a request on to the real `fetch`, as a spy does. @returns a function that ends the blocking */
+/** A stub may pass a request on to the real `fetch`, as a spy does. This blocks such requests. @returns a function that unblocks them */
 export function blockRealRequests(loop: ScriptLoop): () => void {
   // Node.js creates the dispatcher of `fetch` when one of its classes is first used.
   void new Headers();

@@ -2,12 +2,12 @@
  * Notices random ids that do not depend on the seed alone. A script's modules are loaded only once, before the guards. So the state
  * and the functions that they keep cannot be replaced, and the user is warned instead.
  */
-// oxlint-disable-next-line no-restricted-imports -- Its bytes are not used.
+// oxlint-disable-next-line no-restricted-imports -- The real random bytes are never used.
 import { randomFill } from "node:crypto";
 import { callSubstitute, FORBIDDEN } from "../../kernel/guard.ts";
 import { placeOf, type ScriptLoop } from "./script-loop.ts";
 
-/** More than any single id or key needs. */
+/** A buffer of this size is taken to be a pool, because no single id or key needs that many bytes. */
 const POOL_BYTES_MIN = 128;
 
 /** The run that first filled each buffer. */
@@ -33,7 +33,7 @@ export function watchRandomState(loop: ScriptLoop, fill: Fill): Fill {
   };
 }
 
-/** The substitute for `run` of the native job. It warns, and leaves the call to the original. */
+/** Replaces the `run` method of Node's native random-bytes job. It adds a warning, and then lets the original method run. */
 export function warnOfRealBytes(loop: ScriptLoop): typeof FORBIDDEN {
   loop.warnings.add(
     `the code ${callerPlace()} stored a function of node:crypto before the script, so its random bytes do not come from the seed, ` +
@@ -50,7 +50,7 @@ function callerPlace(): string {
 
 let randomJob: Promise<object | null> | undefined;
 
-/** One of the native jobs with which Node.js makes real random bytes. Only a callback of such a job can see it. */
+/** Finds an instance of the native job that Node.js uses to generate random bytes. The job is only visible from inside its own callback. */
 export function findRandomJob(): Promise<object | null> {
   return (randomJob ??= new Promise((resolve) => {
     randomFill(new Uint8Array(1), function filled(this: object | undefined) {

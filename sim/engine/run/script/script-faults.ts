@@ -1,4 +1,4 @@
-/** Starts and stops faults at the moment when a script asks. They are the same faults that plans have. */
+/** Starts and stops faults on a script's request. These are the same kinds of faults as in plans. */
 import type { Scheduled } from "../../kernel/kernel.ts";
 import { findingsOf } from "../../plan/load/load-issues.ts";
 import { checkFault } from "../../plan/load/load-plan-check.ts";

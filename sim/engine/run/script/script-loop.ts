@@ -1,5 +1,5 @@
-/** The timers and open calls of a script. They show what it waits for when it cannot finish. */
-// oxlint-disable-next-line no-restricted-imports -- It only carries the async context of the script.
+/** The event loop of a script. It tracks timers and open calls, so that it can report what a stuck script is waiting for. */
+// oxlint-disable-next-line no-restricted-imports -- AsyncResource only carries the script's async context.
 import { AsyncResource } from "node:async_hooks";
 import { OWN_FRAME } from "../../kernel/caller.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
@@ -24,7 +24,7 @@ export interface ScriptStep {
   /** When a timer fires. */
   dueUs?: number;
   isRepeating?: boolean;
-  /** Whether it would let a real process exit, as a timer does after `unref()`. */
+  /** Whether the step would let a real process exit, as a timer does after `unref()`. */
   isBackground?: () => boolean;
   /** A sleep in `Promise.race` is a timeout, and is meant to be left behind. */
   isRaced?: boolean;
@@ -51,10 +51,10 @@ const IDLE_MINUTES_MAX = 10;
 const STEPS_SHOWN = 5;
 /** How long open work may go on after the script has returned. Background loops always reach one of these limits. */
 const SETTLING = { ms: 5000, steps: 100 };
-/** Enough for a repeated assertion to reach its default timeout. */
+/** The limits while a `sim.eventually` is still open. They let it reach its default timeout. */
 const SETTLING_ASSERTIONS = { ms: 65_000, steps: 3000 };
 const SETTLING_STEPS_PER_OPEN_STEP = 10;
-/** Frames of Node.js, and of the setter in `adopt-timers.ts`. */
+/** Matches the stack frames of Node.js itself, and of the setter in `adopt-timers.ts`. */
 const INTERNAL_FRAME = /[( ]node:|\(<anonymous>\)|at (?:Timeout|Immediate)\.set /;
 const RANDOM = site("random/script");
 
@@ -79,18 +79,18 @@ export class ScriptLoop {
   isOver = false;
   /** When the script ended. The kernel runs in slices, so `run` may return later. */
   endUs = Infinity;
-  /** Called at the start of each event of the script, if the machines need a runtime that the script must not share. */
+  /** Switches from the programs' runtime to the script's, at the start of each script event. Only set when the machines run programs. */
   beginTurn: (() => void) | undefined;
-  /** Tells how many microseconds a timer that is due must still wait. */
+  /** Returns how many more microseconds a due timer must wait before it fires. */
   latenessUs: ((timer: DueTimer) => number) | undefined;
-  /** How many repeated assertions have neither passed nor failed yet. */
+  /** How many calls of `sim.eventually` have neither passed nor failed yet. */
   openAssertions = 0;
   /** Describes what the script evidently forgot to await, if its open work did not settle. */
   unawaited: string | null = null;
   /** Describes the calls and timers that were still open at the end. */
   unsettled: string[] = [];
   readonly warnings = new Set<string>();
-  /** Each is called before the script starts, and returns a function that undoes it at the end. */
+  /** Setup functions that run before the script starts. Each returns its teardown function. */
   readonly setups: (() => () => void)[] = [];
   /** Set once the script has returned. */
   private settling: {
@@ -98,7 +98,7 @@ export class ScriptLoop {
     readonly stepsMax: number;
     readonly forgotten: ScriptStep[];
   } | null = null;
-  /** Steps that are useless unless awaited, started since the script last woke up. Older ones may be deliberate background work. */
+  /** The reads and sleeps started since the script last resumed, which suggest a missing `await` if it returns now. Older ones may be deliberate background work. */
   private readonly toAwait = new Set<ScriptStep>();
   private readonly limits: ScriptLimits;
   private readonly cause = backgroundCause("script");
@@ -126,7 +126,7 @@ export class ScriptLoop {
         this.fail(error);
       }
     };
-    // An async test runs in a promise job, which decides the order of its ticks.
+    // Start the script in a promise job, like an async test, so that `nextTick` callbacks and promises run in the same order as there.
     this.schedule(0, () => void Promise.resolve().then(main));
     const hasEnded = (): boolean => {
       if (!this.isOver && this.settling === null) this.checkProgress(startUs);
@@ -154,7 +154,7 @@ export class ScriptLoop {
     });
   }
 
-  /** Runs work that may run the code of machines: at once if they share the script's runtime, and otherwise right after its turn. */
+  /** Runs work that may execute machine code. If the machines have their own runtime, the work is deferred until the script's current event has ended. */
   outside(work: () => void): void {
     if (this.beginTurn === undefined) work();
     else this.kernel.schedule(this.kernel.nowUs, NEXT, WORLD_LANE, this.cause, work);
@@ -167,7 +167,7 @@ export class ScriptLoop {
     return this.reopen(step);
   }
 
-  /** Counts a step once more, as for each period of an interval. */
+  /** Marks a step as open and counts it towards `stepsMax`. An interval does this again for each period. */
   reopen(step: ScriptStep): ScriptStep {
     this.open.add(step);
     const { stepsMax = STEPS_MAX } = this.limits;
@@ -232,7 +232,7 @@ export class ScriptLoop {
     });
   }
 
-  /** Runs a callback of the script, whose error fails the script. */
+  /** Runs a callback of the script. If it throws, the script fails. */
   attempt(callback: () => unknown): void {
     try {
       callback();

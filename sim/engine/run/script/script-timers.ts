@@ -1,15 +1,15 @@
-/** Runs the timers and ticks of Node.js on the loop of a script. */
+/** Implements Node's timers and `process.nextTick` on a script's event loop. */
 import { callSubstitute, guardUse } from "../../kernel/guard.ts";
 import { queueTick } from "../../kernel/quiescence.ts";
 import type { Callback, Timeout } from "../../nodejs/timeout.ts";
 import { createTimers, type Timers } from "../../nodejs/timers.ts";
 import type { ScriptLoop, ScriptStep } from "./script-loop.ts";
 
-/** A script may also clear a real timer by its number, so the two ranges must not overlap. */
+/** A script may also clear a real timer by its id, so virtual timer ids start far above the real ones. */
 const FIRST_ID = 2_000_000_000;
-/** Time passes with each immediate, so that a loop of them can wait for something. */
+/** Each `setImmediate` advances virtual time, so that a polling loop built on it makes progress. */
 const IMMEDIATE_MS = 0.001;
-/** After this many, each takes longer, so that such a loop does not use up the steps of the script. */
+/** After this many immediates, each one takes longer, so that a polling loop does not exhaust `stepsMax`. */
 const BUSY = { immediates: 1000, immediateMs: 0.1 };
 
 export function scriptTimers(loop: ScriptLoop): Timers {

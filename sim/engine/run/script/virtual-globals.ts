@@ -23,11 +23,11 @@ import { pinNextTick, scriptNextTick, scriptTimers } from "./script-timers.ts";
 type Functions = Substitutes["functions"];
 
 const [RealDate, clearRealTimeout, clearRealImmediate] = [Date, clearTimeout, clearImmediate];
-/** These do no I/O, though some depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
+/** These functions do no I/O, though some depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
 const ALLOWED =
   /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|RandomBytesJob#|Request\b|Response\b|process\.p?pid|os\.hostname)/;
 const ALLOWED_WITH_FETCH = new RegExp(`${ALLOWED.source}|^fetch\\b`);
-/** Only scripts need guards for these methods of `performance`, since nothing else can make entries. */
+/** Only scripts need guards for these methods of `performance`, because no other simulated code can create performance entries. */
 const TIMELINE = ["clearMarks", "clearMeasures", "getEntries", "getEntriesByName", "getEntriesByType"];
 
 /** @param fetch replaces the global `fetch`, unless the test has stubbed that */
@@ -74,7 +74,7 @@ export async function virtualGlobals(
   };
 }
 
-/** The functions of an object, by the names that their guards have. */
+/** Returns an object's methods, keyed by the names of their guards. */
 function methodsOf(prefix: string, owner: object): Functions {
   const entries = Object.getOwnPropertyNames(owner).map((name): [string, unknown] => [
     `${prefix}.${name}`,
