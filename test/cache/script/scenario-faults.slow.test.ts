@@ -14,7 +14,7 @@ import { defined } from "../../support/defined.ts";
 
 const scenarioWith = (fault: object) =>
   ({ name: "own", story: "One kind of fault.", faults: [fault] }) as SimulateOptions["scenario"];
-const failureOf = (run: Promise<void>) =>
+const failureOf = (run: Promise<unknown>) =>
   run.then(
     () => assert.fail("the script passed"),
     (error: SimulationFailure) => error,

@@ -307,8 +307,9 @@ describe("checks of calls", () => {
   test.each(SOUND)("%s raises no false alarm for random calls under a scenario's faults", async (policy) => {
     const errors: unknown[] = [];
     for (const scenario of ["partition-heal", "crash-restart"]) {
-      await simulate({ policy, scenario, seeds: amount(1, 30), sweepRunsMax: amount(0, 150), onUnchecked() {} }, (sim) =>
-        Promise.all([1, 2, 3].map(() => randomClient(sim, errors))),
+      await simulate(
+        { policy, scenario, seeds: amount(1, 30), sweepRunsMax: amount(0, 150), onUnchecked() {} },
+        (sim) => Promise.all([1, 2, 3].map(() => randomClient(sim, errors))),
       );
     }
     expect(errors.filter((error) => !(error instanceof CacheError))).toEqual([]);

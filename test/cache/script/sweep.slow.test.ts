@@ -253,3 +253,15 @@ test("sim.calm() ends the faults of the script and the scenario, and no call or 
       }
   });
 });
+
+test("a lock that expires while its node is paused before the response violates no guarantee", async () => {
+  const faults = [
+    { call: 'lock("job") on n1', moment: "response", kind: "pause", machine: "n1", lastsMs: 2000 },
+  ] as const;
+  await simulate({ ...QUICK, faults }, async (sim) => {
+    const late = sim.node("n1").lock("job", { ttlMs: 500 });
+    await sim.sleep(100);
+    await sim.eventually(async () => assert.ok(await sim.node("n2").lock("job", { ttlMs: 500 })));
+    assert.equal(defined(await late).isHeld(), false);
+  });
+});
