@@ -5,9 +5,9 @@ import type { RecordMap } from "../base/records/record-map.ts";
 import { onlyDeletes } from "../policies/multi-paxos/entries.ts";
 import type { AppendPurpose } from "../storage/wal/disk.ts";
 
-/** Why these records may use the reserve of a full disk; null if they add data. */
+/** Returns why appending these records may use the reserve of a full disk, or null if they add data and so may not. */
 export function purposeOf(records: readonly CacheRecord[], held: RecordMap): AppendPurpose | null {
-  // No deletion can pass a transaction of `multi-paxos` that has begun, so finishing it is just as urgent.
+  // An unfinished `multi-paxos` transaction blocks all later deletions, so its records get the priority of a deletion.
   const entry = held.get(LOG_KEY);
   if (
     entry !== undefined &&

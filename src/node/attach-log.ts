@@ -11,8 +11,8 @@ import type { Knowledge } from "./knowledge.ts";
 import { recordsOf } from "../base/state.ts";
 
 /**
- * Makes the running node the source of what the log writes, and the receiver of its disk events.
- * @returns a function that stops the writes which the node's own changes trigger
+ * Connects the write-ahead log to the running node, which supplies the data for rewrites and receives disk events.
+ * @returns a function that stops the log writes triggered by the node's state changes
  */
 export function attachLog(
   log: RecordLog,
@@ -25,7 +25,7 @@ export function attachLog(
   clusterStamp?: () => ClusterStamp | undefined,
 ): () => void {
   let promisedUpTo = 0;
-  /** Includes the promises taken over from peers, unless `forgotten` implies them. Never decreases. */
+  /** The highest Paxos promise to persist, including those inherited from peers unless `forgotten` covers them. Never decreases. */
   function promised(): number | undefined {
     const current = state.deref();
     const takenOver = current.promisedUpTo > current.forgotten ? current.promisedUpTo : 0;
@@ -36,7 +36,7 @@ export function attachLog(
   log.follow({
     life: () => ({
       node: self,
-      // It may have taken another number since it started, and its next incarnation must begin above that.
+      // Use the current incarnation, which may have risen since the start, because the next one must be higher still.
       incarnation: rpc.incarnation,
       isWhole: catchUp.isDone(),
       known: incarnations.restarted,

@@ -15,15 +15,15 @@ import type { DropAll } from "./drop-all.ts";
 
 export type ReplacedListener = (held: CacheRecord, next: CacheRecord) => void;
 
-/** One node of the cluster, put together. */
+/** A fully assembled node, as the public API and the cluster layer see it. */
 export interface CacheNode extends OperationHost {
   readonly journal: Journal<CacheEvent>;
   readonly promises: readonly PolicyPromise[];
   readonly hints: Hints;
   readonly followChanges: FollowChanges;
-  /** Sets the one listener that hears of each record that takes the place of another. */
+  /** Sets the single listener that is called whenever a stored record is replaced. */
   readonly onReplaced: (listener: ReplacedListener | null) => void;
-  /** How many requests to other nodes have no answer yet. */
+  /** How many requests to other nodes are waiting for a response. */
   readonly unanswered: () => number;
   readonly guarantees: PolicyCard;
   readonly reconfiguration: Reconfiguration;
@@ -31,13 +31,13 @@ export interface CacheNode extends OperationHost {
   readonly background: Background;
   readonly failStop: FailStop;
   readonly subscriptions: Subscriptions;
-  /** How many records peers have fetched from it so far. */
+  /** How many records peers have fetched from this node so far. */
   readonly fetched: () => number;
-  /** From now on it gives what it holds to others, and votes on nothing: so nothing is confirmed that they could miss. */
+  /** Prepares for shutdown: the node still serves its records to peers but stops voting, so it acknowledges nothing that they miss. */
   readonly retire: () => void;
-  /** Takes over whatever the peer holds that is newer there, and calls back when that is here too. Returns how to give up. */
+  /** Copies all newer records from a peer, and calls back when they are stored. Returns a function that cancels the transfer. */
   readonly takeFrom: (peer: string, onTaken: () => void) => () => void;
-  /** Interrupts all operations, stops background work, and is deaf from then on. */
+  /** Interrupts all operations, stops background work, and ignores all further messages. */
   readonly stop: () => Promise<void>;
   readonly dropAll: DropAll;
   readonly flusher: Flusher | null;

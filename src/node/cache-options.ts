@@ -15,7 +15,7 @@ import type { Durability, Limits, NearCopiesOptions, Timing } from "../base/opti
 import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 
 export interface CacheOptions {
-  /** Connects this node to the others, and knows its name. */
+  /** Connects this node to its peers. The transport also provides this node's name. */
   readonly transport: Transport;
   readonly clock: Clock;
   /** The replication policy. Default: `abd`. */
@@ -60,7 +60,7 @@ export interface CacheOptions {
   readonly random?: (() => number) | undefined;
   readonly limits?: Partial<Limits> | undefined;
   readonly timing?: Partial<Timing> | undefined;
-  /** How many pings, answered or not, make another node degraded, unhealthy, gone or healthy. */
+  /** How many successful or failed pings it takes to mark a peer as degraded, unhealthy, gone or healthy. */
   readonly health?: Partial<HealthThresholds> | undefined;
   /**
    * Which clocks decide that a value has expired. All nodes need the same value. `absolute`, the default:
@@ -70,15 +70,14 @@ export interface CacheOptions {
    */
   readonly ttlMode?: TtlMode | undefined;
   /**
-   * How wrong wall clocks may be, in milliseconds: the errors of all nodes' clocks, at all times, lie in a
-   * band of this width. A node then treats values as expired this much earlier. So it never returns a value
-   * too late, and values may end up to twice this time too early. With `ttlMode: "relative"`, only the
-   * timestamps of the policy `quorum` depend on it. Default: 0.
+   * The maximum clock skew in milliseconds: the errors of all nodes' wall clocks always lie in a band of this width. A node
+   * treats values as expired this much earlier. So it never returns a value too late, and values may expire up to twice this time
+   * too early. With `ttlMode: "relative"`, only the timestamps of the policy `quorum` depend on it. Default: 0.
    */
   readonly clockSkewMs?: number | undefined;
   /**
-   * The largest error of the rate of a monotonic clock, in millionths. Only with `ttlMode: "relative"`.
-   * Default: 1000, which is more than the errors of a bad quartz and of a time service that corrects it.
+   * The maximum drift of a monotonic clock, in parts per million. Only used with `ttlMode: "relative"`. Default: 1000, which
+   * exceeds the error of a poor quartz oscillator plus a time service's corrections.
    */
   readonly clockDriftPpm?: number | undefined;
   /**
@@ -95,8 +94,8 @@ export interface CacheOptions {
   /** The time to live of values that are set without one, in milliseconds. Default: five minutes. */
   readonly defaultTtlMs?: number | undefined;
   /**
-   * By which share of itself a time to live is shortened at most, at random. It prevents values that were
-   * written together from expiring together. From 0 (the default) to 1.
+   * Shortens each time to live by a random share of up to this much, so that values written together do not expire together. From
+   * 0 (the default) to 1.
    */
   readonly ttlJitter?: number | undefined;
   /**
@@ -106,6 +105,6 @@ export interface CacheOptions {
   readonly serializer?: Serializer | undefined;
   /** Called with every event of the audit log when it is written. Errors that it throws are ignored. */
   readonly onEvent?: ((event: CacheEvent) => void) | undefined;
-  /** For simulations only. */
+  /** Hooks through which the simulator injects faults and inspects the node. Not for production use. */
   readonly hooks?: SimulationHooks | undefined;
 }

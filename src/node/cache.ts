@@ -52,10 +52,9 @@ import { invalid, requireDurability, type ResolvedOptions, resolveOptions } from
 import { type CacheSetup, completeOptions } from "./setup.ts";
 import { type Usage, usageOf } from "./usage.ts";
 
-/** The default time limit of `changeMembers`: a minute. */
 const CHANGE_DEADLINE_MS = 60_000;
 
-/** The statistics, with the durations of operations. */
+/** The node's counters, together with the latencies of its operations. */
 export interface CacheStatistics extends StatisticsReport {
   readonly latencies: LatencyReports;
   /** Present only if near copies are enabled. */
@@ -73,8 +72,8 @@ export interface Cache extends KeyedOperations {
    */
   readonly lock: TakeLock;
   /**
-   * Returns a part of the cache with keys of its own and statistics of its own. Keep the object: another call
-   * with the same name returns the same keys, but statistics that start from 0.
+   * Returns a separate key space within the cache, with its own statistics. Keep the object: another call with the same name
+   * returns the same keys, but statistics that start from 0.
    *
    * @throws InvalidArgumentError
    */

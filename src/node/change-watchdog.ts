@@ -1,10 +1,10 @@
 import type { Reconfiguration } from "../replication/membership/reconfiguration.ts";
 import type { Operations } from "../operations/operations.ts";
 
-/** For how many rounds of repair a change may seem to stand still. */
+/** How many repair rounds a membership change may stay pending before this node steps in to finish it. */
 export const PATIENCE_ROUNDS = 3;
 
-/** Completes a change of members when whoever began it does not get on. Call it every round of repair. */
+/** Finishes a membership change whose coordinator has stalled. Call the returned function in every repair round. */
 export function createChangeWatchdog(operations: Operations, reconfiguration: Reconfiguration): () => void {
   let pendingRounds = 0;
   let isFinishing = false;

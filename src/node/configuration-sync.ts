@@ -2,10 +2,10 @@ import type { Clock } from "@phyxius/clock";
 import type { Membership } from "../replication/membership/membership.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 
-/** A node that is behind asks no more often than this. */
+/** The minimum interval between two requests for a newer configuration. */
 const LEARN_EVERY_MS = 20;
 
-/** Asks a node that is in a newer configuration which one that is; once in a while, whoever it is. */
+/** Returns a function that requests the current configuration from a peer in a newer epoch. One rate limit covers all peers. */
 export function createConfigurationSync(
   clock: Clock,
   membership: Membership,

@@ -41,7 +41,7 @@ export interface NodeContext {
 /** Called when the store adds, replaces or removes the record of a key. */
 export type RecordListener = (before: CacheRecord | undefined, after: CacheRecord | undefined) => void;
 
-/** Each part that is called by a part created before it. `createNode` binds them all. */
+/** Late bindings for the parts that are called by a part created before them. `createNode` binds them all. */
 export class Cycles {
   /** RPC passes requests to handlers, which send delayed responses and invalidations through RPC. */
   readonly rpc = new Late<Rpc>("RPC endpoint");

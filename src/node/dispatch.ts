@@ -26,7 +26,7 @@ export interface AnswersOptions {
   readonly incarnation: number;
   readonly incarnations: Incarnations;
   readonly membership: Membership;
-  /** See the option of this name of a policy. */
+  /** The policy's `hasFixedOwners`: whether each key has a fixed set of replicas. */
   readonly hasFixedOwners: boolean;
   readonly policy: PolicyNode;
   readonly loadTurns: LoadTurns;
@@ -37,11 +37,11 @@ export interface AnswersOptions {
   readonly near: NearCopies | null;
   readonly onForget: (message: ForgetMessage) => void;
   readonly answerOnMembers: (request: MembershipRequest) => MembershipReply | null;
-  /** The node is about to end: it gives what it has to others, and votes on nothing. */
+  /** Whether the node is shutting down. It then still serves its records to peers, but no longer votes. */
   readonly isRetired: () => boolean;
 }
 
-/** By a node that is about to end. */
+/** The request types that a retired node (one that is shutting down) still responds to. */
 const STILL_ANSWERED: ReadonlySet<RequestMessage["type"]> = new Set([
   "ping",
   "pull",
@@ -50,10 +50,10 @@ const STILL_ANSWERED: ReadonlySet<RequestMessage["type"]> = new Set([
   "inform",
 ]);
 
-/** Answers one request. */
+/** Handles one request, and returns its response, or null if there is no immediate response. */
 export type RequestDispatcher = (from: string, request: RequestMessage) => ReplyMessage | null;
 
-/** Whom each kind of request is for. What it gives may be null: then nothing is said, or later. */
+/** Routes each type of request to the part of the node that handles it. */
 export function createAnswers(options: AnswersOptions): RequestDispatcher {
   const { self, incarnation, incarnations, membership, hasFixedOwners } = options;
   const { policy, loadTurns, onBarrier, questions, repair, watches, near, onForget } = options;
@@ -73,7 +73,7 @@ export function createAnswers(options: AnswersOptions): RequestDispatcher {
     if (isRetired() && !isStillAnswered(request)) return null;
     switch (request.type) {
       case "store":
-        // Given up by somebody else in the meantime: a hint, or a store that waited for the disk.
+        // The key has moved to other replicas since this write was sent, for example as a hint, or while it waited for the disk.
         if (membership.epoch > 1 && hasFixedOwners && !isReplicaHere(request.record.key)) return null;
         return policy.answer(from, request);
       case "policy":

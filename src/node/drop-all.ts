@@ -1,20 +1,20 @@
 /**
- * Empties a large node that has no peers, in O(1). It needs no tombstones: once nothing is under way, no older record can arrive.
- * Among peers it could, so they agree on a flush (`flush.ts`).
+ * Empties a large node that has no peers, in O(1). It needs no tombstones, because no older record can arrive once all operations
+ * have ended. A node with peers could receive one, so a cluster agrees on a flush instead (`flush.ts`).
  */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError } from "../base/errors.ts";
 import type { OperationHost } from "../operations/host.ts";
 
 /**
- * Deletes all keys of these namespaces, where `undefined` stands for keys in none. Resolves to false, and does nothing, if the node has
- * peers, few records, or values in other namespaces, or stays busy.
+ * Deletes all keys of these namespaces (`undefined` selects the keys outside any namespace). Resolves to false, and does nothing,
+ * if the node has peers, few records or values in other namespaces, or if it stays busy.
  *
  * @throws IndeterminateError if the write-ahead log fails
  */
 export type DropAll = (namespaces: readonly (string | undefined)[]) => Promise<boolean>;
 
-/** Under this key a cache has it for the server. It is no part of the public interface. */
+/** The private property through which the Redis server reaches a cache's `DropAll`. */
 export const DROP_ALL = Symbol.for("cache-sim.drop-all");
 
 export function dropAllOf(cache: object): DropAll | undefined {
@@ -22,11 +22,11 @@ export function dropAllOf(cache: object): DropAll | undefined {
 }
 
 interface Parts extends Pick<OperationHost, "state" | "store" | "counts" | "operations" | "clock"> {
-  /** For how long new operations may have to wait. */
+  /** The longest time for which new operations are held back while running ones finish. */
   readonly patienceMs: number;
-  /** Whether no operation is running, and no record is on its way to the disk. */
+  /** Whether no operation is running, and no record is waiting for the disk. */
   readonly isIdle: () => boolean;
-  /** Resolves to whether the records stay gone after a crash. */
+  /** Called after the records are dropped. Resolves to whether the deletion is durable. */
   readonly onDropped: () => Promise<boolean>;
 }
 

@@ -1,4 +1,4 @@
-/** Decides when to fence absent nodes, and gets the present ones to do it together. `Fence` explains why that is safe. */
+/** Decides when to fence off absent nodes, and coordinates the reachable nodes in doing so. `Fence` explains why that is safe. */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { type Configuration, epochsBetween, FLUSH_EPOCHS } from "../base/configuration.ts";
 import { CacheError } from "../base/errors.ts";
@@ -22,14 +22,14 @@ interface FencingParts extends Pick<OperationHost, "operations" | "questions"> {
 
 const TOPIC = "cache.fence";
 const STATUS_TOPIC = "cache.fence.status";
-/** A fenced node has to copy everything again, so it is spared until stubs and tombstones take this share of their capacity. */
+/** A fenced node has to copy all data again, so fencing waits until stubs and tombstones use this share of their capacity. */
 const STUB_SHARE = 2 / 3;
 /**
- * In units of `healthMs`. Without eviction, a nearly full store reaches that share with a few tombstones, so a node also gets this long
- * to restart.
+ * How long a node may be absent before it is fenced, in units of `healthMs`. Without eviction, a few tombstones in a nearly full
+ * store already reach `STUB_SHARE`, and a node should have time to restart.
  */
 const PATIENCE = 5;
-/** After this time, the change watchdog completes the change. */
+/** The time limit for a fence's membership change. After it, the change watchdog completes the change. */
 const CHANGE_MS = 10_000;
 
 /** How many members may be fenced. They discard their records, which must not cost a write that the policy guarantees to keep. */
@@ -50,7 +50,7 @@ function reportIfDiscarding(kit: BackgroundKit, next: Configuration): void {
   reportDiscard(kit, { reason: "fenced", records, detail });
 }
 
-/** Call the result in every repair round. */
+/** Returns a function that raises or lifts the fence as needed. Call it in every repair round. */
 export function createFencing(kit: BackgroundKit, parts: FencingParts): () => void {
   const { self, state, store, clock, timing, membership, handover, incarnations, catchUp, hints } = kit;
   const { fence, operations, questions, reconfiguration, policy } = parts;
@@ -61,15 +61,15 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
   let isRunning = false;
   let notBeforeMs = -Infinity;
 
-  // A node that is back stays suspected until a whole health round has seen it.
+  // A returning node stays suspected until a full health round has seen it, so do not fence it again before then.
   fence.onLift(() => (notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
   membership.onLeave((next) => {
     if (!membership.mayBeFencedIn(next)) return;
-    // The others may have forgotten the records that replaced these hints.
+    // Drop all hints, because the other nodes may have dropped the records that superseded them.
     hints.keepFor(() => false);
     reportIfDiscarding(kit, next);
   });
-  // Nodes must agree only on who is present. The proposer may be the only one that remembers an absent non-member.
+  // Nodes need to agree only on which of them are present, because only the proposer may remember an absent non-member.
   questions.onAsk(TOPIC, (proposed): Json => {
     const group = presentGroup();
     if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
@@ -86,7 +86,7 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
   const awaitedNodes = (): readonly string[] => barrierNodesOf(kit);
   const isAnyAbsent = (): boolean => !awaitedNodes().every(responds);
 
-  /** The nodes that respond, if they can write and change members by themselves. */
+  /** Returns the responsive nodes if they can write and change the membership without the others, and otherwise null. */
   function presentGroup(): readonly string[] | null {
     if (!catchUp.isDone() || clock.now().monoMs < notBeforeMs) return null;
     const group = [self, ...awaitedNodes().filter(responds)].sort();
@@ -105,7 +105,7 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
       if (responses.includes("declined") || !responses.includes("raised")) return;
-      // Another node is making the changes.
+      // Another node is already making the membership change for this fence.
       if (membership.epoch !== epoch || reconfiguration.isPending()) return;
       await operations.aside(CHANGE_MS, (context) =>
         reconfiguration.change(context, { from: members, to: members, drained: [] }),
@@ -115,8 +115,8 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
   }
 
   /**
-   * This node misses nobody, so it keeps its fence only for a node that does. Otherwise its barriers could wait for a fence that
-   * restarted nodes have no reason to raise.
+   * Called when all nodes respond to this one. Lifts the fence unless another node of the group still needs it. Otherwise this
+   * node's barriers could wait for a fence that restarted nodes have no reason to raise.
    */
   async function liftUnlessNeeded(group: readonly string[]): Promise<void> {
     const wasSealed = fence.seal() !== null;
@@ -134,7 +134,7 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
     absentSinceMs ??= monoMs;
     if (monoMs < absentSinceMs + patienceMs) return false;
     if (store.stubShare() >= STUB_SHARE) return true;
-    // A non-member has nothing to copy again, so there is no reason to spare it.
+    // If only non-members are absent, fence them as soon as a barrier waits, since they have no data to copy again.
     return fence.hasWaitingBarrier && membership.others.every(responds);
   }
 
@@ -142,7 +142,8 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
     isRunning = true;
     void task
       .catch((error: unknown) => {
-        // A node is silent, runs an earlier release, or stops. The next round tries again.
+        // These errors mean that a peer is unresponsive or runs an earlier release, or that this node is stopping. The next round
+        // retries.
         if (![CacheError, EffectTimeoutError, EffectInterruptedError].some((kind) => error instanceof kind))
           throw error;
       })

@@ -1,9 +1,10 @@
 /**
- * Deletes all keys of a cluster that are in no namespace, at a cost that does not depend on their number. The members agree on it as on
- * a change of members, and each node drops those keys when it enters the new epoch: see `docs/decisions/0032-flush.md`.
+ * Deletes all of a cluster's keys outside of namespaces, at a cost that does not depend on their number. The members agree on a
+ * flush as on a membership change, and each node drops those keys when it enters the new epoch: see
+ * `docs/decisions/0032-flush.md`.
  *
- * This file has what comes before the vote. It finds out whether all nodes run a release that knows flushes. And it lets their
- * operations end first, since the flush would cut them off. That spares clients an error; no guarantee depends on it.
+ * This file has the steps before the vote. It checks that all nodes run a release that supports flushes. It also lets running
+ * operations finish, since the flush would abort them. That only spares clients an error, and no guarantee depends on it.
  */
 import { inBackground, ms } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
@@ -18,28 +19,28 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 /** The private key under which the server finds a cache's `Flusher`. */
 export const FLUSH = Symbol.for("cache-sim.flush");
 
-/** Null if the policy does not support it. */
+/** Returns the cache's `Flusher`, or null if its policy does not support flushes. */
 export function flusherOf(cache: object): Flusher | null {
   return (cache as { readonly [FLUSH]?: Flusher | null })[FLUSH] ?? null;
 }
 
 interface Parts extends Pick<OperationHost, "counts" | "steps" | "operations" | "questions"> {
   readonly reconfiguration: Reconfiguration;
-  /** See `PolicyNode.leaseMs`. */
+  /** The policy's lease duration (`PolicyNode.leaseMs`). A flush waits this long after it is decided. */
   readonly leaseMs: number;
 }
 
 const TOPIC = "cache.flush";
-/** In deadlines of an operation. */
+/** The time limits for the steps of a flush, as multiples of `timing.deadlineMs`. */
 const PATIENCE = {
-  /** For the operations of a node to end. */
+  /** The wait for a node's running operations to finish. */
   drain: 1 / 8,
-  /** For a node to say so. */
+  /** The wait for a node to report that it is ready. */
   answer: 1 / 4,
-  /** Of new operations, for the flush. */
+  /** The longest time that new operations are held back for the flush. */
   hold: 1 / 2,
   flush: 5,
-  /** The same if a change of members has to end first. */
+  /** The limit for the whole flush if a membership change has to finish first. */
   change: 60,
 };
 
@@ -61,7 +62,7 @@ export class Flusher {
     kit.membership.onFlush(() => this.endHold?.());
   }
 
-  /** Whether this node holds too many such keys to delete each. */
+  /** Whether this node holds so many keys outside of namespaces that a flush is cheaper than deleting each. */
   isWorthwhile(): boolean {
     const { counts, steps } = this.parts;
     if (this.kit.state.deref().records.size <= steps.recordsMax) return false;
@@ -69,7 +70,7 @@ export class Flusher {
     return groups === undefined || [...groups].reduce((sum, [, count]) => sum + count, 0) > steps.recordsMax;
   }
 
-  /** Call it now and then: a node that is away during a flush cannot be asked for its release. */
+  /** Asks peers in advance whether they support flushes, since a node may be down during one. Call this periodically. */
   tend(): void {
     if (this.isWorthwhile()) void this.ask(this.doubted(), false);
   }
@@ -90,7 +91,8 @@ export class Flusher {
           reconfiguration.flush(context, {
             prepare: async () => {
               const isReady = await this.prepare();
-              // This never ends once the caller has been told that nothing happened.
+              // After a timeout this pause never resolves, so nothing is proposed once the caller has been told that nothing
+              // happened.
               await pause(this.kit.clock, context, 0);
               return isReady;
             },
@@ -126,11 +128,14 @@ export class Flusher {
     if (this.doubted().length > 0) await this.ask(peers, false);
     if (this.doubted().length > 0) return false;
     await this.ask([self, ...peers], true);
-    // The answers may have reported a restart.
+    // Check again, because the responses may have revealed that a node restarted.
     return this.doubted().length === 0;
   }
 
-  /** The nodes that may run an earlier release. One that is no member and gone has nothing to bring back. */
+  /**
+   * Returns the peers that are not known to support flushes. Non-members that are down are ignored, since they cannot restore
+   * keys.
+   */
   private doubted(): string[] {
     const { state, membership, incarnations } = this.kit;
     const running = [...state.deref().nodes.keys()].filter((peer) => !incarnations.isDown(peer));
@@ -162,7 +167,7 @@ export class Flusher {
     }
   }
 
-  /** New operations wait for the flush. Resolves when the others have ended, or take long. */
+  /** Holds back new operations until the flush. Resolves when the running operations have finished, or after a time limit. */
   private async hold(): Promise<void> {
     const { clock } = this.kit;
     const { operations } = this.parts;

@@ -2,8 +2,8 @@ import type { CacheOptions } from "./cache-options.ts";
 import type { PolicyPromise } from "../policies/policy.ts";
 
 /**
- * What evicting takes away: a value may be gone at any time, at one replica before another, so a miss tells nothing
- * of the past. What is hit is still never older than the last acknowledged write.
+ * The guarantees that eviction voids. A value may disappear at any time, and from one replica before another, so a miss says
+ * nothing about earlier writes. A hit is still never older than the last acknowledged write.
  */
 const LOST_BY_EVICTION: readonly PolicyPromise[] = [
   "linearizable",
@@ -17,8 +17,8 @@ const LOST_BY_EVICTION: readonly PolicyPromise[] = [
 ];
 
 /**
- * What a near copy takes away: it may have been replaced or deleted, for no longer than its bound. A client that stays
- * with one node keeps reading its own writes, and nothing older than it has read; one that moves does not.
+ * The guarantees that near copies void, since a copy may be outdated for up to `staleMsMax`. A client that stays with one node
+ * still reads its own writes and reads monotonically, but a client that switches nodes does not.
  */
 const LOST_BY_NEAR_COPIES: readonly PolicyPromise[] = [
   "linearizable",
@@ -27,11 +27,11 @@ const LOST_BY_NEAR_COPIES: readonly PolicyPromise[] = [
   "monotonic-reads",
   "writes-follow-reads",
   "no-resurrection",
-  // The write does survive; but what is read right after it may be older, and then who reads it cannot know that.
+  // The write does survive, but a client cannot verify that, because a read right after it may return an older value.
   "acknowledged-writes-survive",
 ];
 
-/** What is left of the policy's promises with these options. */
+/** Returns the policy's guarantees that still hold with these options. */
 export function promisesOf(
   promises: readonly PolicyPromise[],
   { eviction, nearCopies }: Pick<CacheOptions, "eviction" | "nearCopies">,

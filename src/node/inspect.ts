@@ -1,4 +1,4 @@
-/** What a simulation may ask a node at any time. Asking changes nothing. */
+/** The parts of a node that the simulator may inspect at any time, without side effects. */
 import type { Insight } from "../base/witness.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";

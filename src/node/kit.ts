@@ -20,7 +20,7 @@ import type { StoreListeners } from "./store-listeners.ts";
 
 /** The policy's own data in the write-ahead log. Without a log, the data stays in memory. */
 export interface PolicyStorage {
-  /** Paxos promises. */
+  /** The durable record of this node's Paxos promises. */
   readonly promises: PromiseLog;
   readonly votes: VoteLog | null;
   readonly durable: LoggedState;

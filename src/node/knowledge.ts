@@ -18,16 +18,16 @@ import { Steps } from "../base/steps.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { createKeyCounts, type KeyCounts } from "../replication/key-counts.ts";
 
-/** A reader whose clock is a little behind, or whose read is under way, still finds the value. */
+/** An expired value is freed only after this delay, so that slow reads and readers with a lagging clock still find it. */
 const FREE_AFTER_MS = 1000;
 
-/** What a node knows by itself: its records, who belongs to the cluster, who has restarted, and what it may vote on. */
+/** A node's local state: its records, the cluster's members, which nodes have restarted, and which keys it may vote on. */
 export interface Knowledge {
   readonly self: string;
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
-  /** Only under policies that can forget tombstones early. */
+  /** The fence against absent nodes. It exists only under policies that can drop tombstones early. */
   readonly fence: Fence | undefined;
   readonly steps: Steps;
   readonly trees: SharedTrees;
@@ -39,7 +39,7 @@ export interface Knowledge {
   readonly handover: HandoverWatch;
 }
 
-/** The parts of a node that its knowledge is made of. */
+/** The factories for the parts of `Knowledge`. */
 export interface KnowledgeParts {
   readonly createMembership: typeof createMembership;
   readonly createSharedTrees: typeof createSharedTrees;
@@ -50,7 +50,7 @@ export interface KnowledgeParts {
   readonly createHandover: typeof createHandover;
 }
 
-/** @param onChange notified of each key of which the node holds another record from now on, or none, before anybody else hears of it */
+/** @param onChange called whenever a key's record is added, replaced or removed, before any other node can learn of it */
 export function createKnowledge(
   parts: KnowledgeParts,
   state: Atom<CacheState>,

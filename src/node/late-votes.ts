@@ -8,7 +8,7 @@ import type { RequestDispatcher } from "./dispatch.ts";
 
 export interface LateVotes {
   readonly answer: RequestDispatcher;
-  /** Answers those who wait and may be answered by now. */
+  /** Responds to the deferred requests that this node may now vote on. */
   readonly settle: () => void;
 }
 
@@ -18,23 +18,23 @@ export interface LateVotesOptions {
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly answer: RequestDispatcher;
-  /** Whether it is open if this node has forgotten anything. */
+  /** Whether the node does not yet know if it has lost data in a restart. */
   readonly isOpen: boolean;
-  /** After so long the question was repeated. */
+  /** How long a deferred request is kept. By then its sender has retried it. */
   readonly patienceMs: number;
   readonly reply: (to: string, reply: ReplyMessage) => void;
-  /** Somebody waits for this node's vote. */
+  /** Called when a request is deferred because this node may not vote yet. */
   readonly onAwaited: () => void;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
 
 /**
- * A node that may not vote yet is silent. When it may vote a moment later, as all do when a cluster starts, nobody should
- * have to wait for the next time that it is asked: what came meanwhile is handled as if it had taken a little longer.
+ * Defers the requests that arrive while this node may not vote yet, and handles them as soon as it may. When a cluster starts,
+ * that is only a moment later, and senders should not have to wait for their next retry.
  */
 export function createLateVotes(options: LateVotesOptions): LateVotes {
   const { clock, membership, incarnations, catchUp, answer, patienceMs, reply, onAwaited } = options;
-  /** Who finds no place is heard when it asks again. */
+  /** The maximum number of deferred requests. Further ones are dropped, and their senders retry. */
   const waitingMax = sizeOf(options.hooks, "requestsWaiting");
   let waiting: {
     readonly from: string;
@@ -50,7 +50,7 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
   const openUntilMs = options.isOpen ? clock.now().monoMs + patienceMs : Number.NEGATIVE_INFINITY;
 
   function wait(from: string, request: RequestMessage): ReplyMessage | null {
-    // Nobody repeats a question.
+    // Questions are never retried, so if the queue is full they are handled at once instead of dropped.
     const isOnce = request.type === "policy" && isQuestion(request);
     if (isOnce && waiting.length >= waitingMax) return answer(from, request);
     const untilMs = clock.now().monoMs + patienceMs;
@@ -61,7 +61,7 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
 
   function answerOrWait(from: string, request: RequestMessage): ReplyMessage | null {
     if (catchUp.isDone()) return answer(from, request);
-    // What a policy does of its own depends on whether it starts from nothing. That is known soon, or not for long.
+    // A policy's own protocol depends on whether the node has lost data, so its messages wait briefly until that is known.
     if (request.type === "policy" && clock.now().monoMs < openUntilMs) return wait(from, request);
     const now = answer(from, request);
     if (now !== null || (request.type !== "read" && request.type !== "store")) return now;

@@ -1,11 +1,13 @@
 /**
  * Announces values that have expired or were evicted.
  *
- * That a replica has lost a value says little: it may have missed a renewal, others may still serve the value, and its own log may bring
- * it back. So the replica asks the policy to replace just that write by a tombstone (`PolicyNode.bury`), and announces it only if it did.
- * The tombstone makes the event true and final, and no second replica finds the write any more.
+ * One replica's loss of a value proves little: it may have missed a renewal, other replicas may still serve the value, and its
+ * own log may restore it. So the replica makes a claim: it asks the policy to replace exactly that write by a tombstone
+ * (`PolicyNode.bury`), and announces the loss only if that succeeds. The tombstone makes the event true and final, and keeps
+ * other replicas from repeating it.
  *
- * Every replica tries, so a failure loses no event. Each leaves those before it some time, and mostly finds their tombstone then.
+ * Every replica makes the claim, so a node failure loses no event. They start in replica order, so later ones usually find the
+ * tombstone.
  */
 import { inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashText } from "../base/hash.ts";
@@ -27,19 +29,19 @@ export type LossCause = "expired" | "evicted";
 export interface Loss {
   readonly cause: LossCause;
   readonly named: NamedKey;
-  /** Without its value. */
+  /** The lost record, with a null value. */
   readonly record: CacheRecord;
 }
 
 export interface LossListener {
-  /** This node has lost the value. Called in the middle of that change. Returns whether to announce it, which costs a write. */
+  /** Called synchronously during the store change that removes a value. Returns whether to announce the loss, which costs a write. */
   readonly onLoss: (loss: Loss) => boolean;
-  /** The cluster has lost it. */
+  /** Called when the value is confirmed to be gone from the whole cluster. */
   readonly announce: (loss: Loss) => void;
 }
 
 export interface LossParts extends Pick<OperationSettings, "eviction" | "timing"> {
-  /** What the keys of a namespace begin with in its present generation. */
+  /** Returns the key prefix of a namespace's current generation. */
   readonly prefixFor: (namespace: string | undefined) => Promise<string>;
 }
 
@@ -47,25 +49,28 @@ interface Claim extends Loss {
   attempts: number;
 }
 
-/** For each replica before this one, and before another attempt. */
+/** The delay of a claim for each replica that precedes this node, and the delay before a retry. */
 const TURN_MS = 500;
-/** By then the others have evicted the value too. Otherwise the claim would count as a use there, and a newer value would go. */
+/**
+ * Delays a claim until other replicas have evicted the value too. Otherwise it would count as a use there, and displace a newer
+ * value.
+ */
 const EVICTED_MS = 100;
 const ATTEMPTS_MAX = 20;
 const RUNNING_MAX = 64;
 /** A claim takes about 200 bytes, so all of them take up to a tenth of the heap. */
 const CLAIMS_MAX = HEAP_BYTES / 2048;
-/** Another node may find a value expired so much earlier. */
+/** The tolerance for clock skew: a peer may consider a value expired this much earlier. */
 const CLOCKS_APART_MS = 1000;
 
 const isSameWrite = (earlier: CacheRecord, later: CacheRecord): boolean =>
   compareVersions(lastChange(earlier), lastChange(later)) === 0 || isMissOf(later.version, earlier.version);
 
-/** Returns how to end it. A node has one listener at most. */
+/** Starts to report losses to the listener, and returns a function that stops. A node has at most one listener. */
 export function watchLosses(node: CacheNode, parts: LossParts, listener: LossListener): () => void {
   const { self, state, membership, operations, policy, store, ttl } = node;
   const clock = inBackground(node.clock);
-  /** Those of this turn of the event loop, by how long they wait. */
+  /** The claims made in this turn of the event loop, grouped by their delay so that they can share timers. */
   const arrived = new Map<number, Claim[]>();
   const timers = new Set<TimerHandle>();
   const due: Claim[] = [];
@@ -76,13 +81,13 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const leftMs = ttl.remainingMs(held);
     if (!isSameWrite(held, next)) return leftMs <= 0 ? "expired" : null;
     if (next.value !== null) return null;
-    // Under another version, a peer has found it gone.
+    // A tombstone with a different version was written by a peer that found the value gone.
     const isOwn = compareVersions(held.version, next.version) === 0;
     if (leftMs <= (isOwn ? 0 : CLOCKS_APART_MS)) return "expired";
     return parts.eviction === "lru" ? "evicted" : null;
   }
 
-  /** Whether the write that replaces an expired value began after its end, and so is no renewal. Only a node without peers knows. */
+  /** Whether the write that replaces an expired value began after the expiry, and so is not a renewal. Only known without peers. */
   function beganAfter(held: CacheRecord): boolean {
     const longestMs = Math.max(0, clock.now().monoMs - node.underWay.oldestMs());
     return membership.others.length === 0 && longestMs + 1 < -ttl.remainingMs(held);
@@ -95,7 +100,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const claim: Claim = { cause, named, record: { ...held, value: null }, attempts: 0 };
     if (!listener.onLoss(claim)) return;
     if (!isSameWrite(held, next)) {
-      // It fails only if the node stops meanwhile.
+      // The announcement can only fail if the node is stopping.
       if (beganAfter(held)) announceIf(claim, async () => true).catch(() => {});
     } else if (claims < CLAIMS_MAX) {
       claims++;
@@ -104,7 +109,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     }
   }
 
-  /** How many replicas that seem to be up come before this one; -1 if it is none. */
+  /** Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica. */
   function placeFor(key: string): number {
     const { nodes } = state.deref();
     const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);
@@ -155,7 +160,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     running--;
   }
 
-  /** Replicas with a backlog take it in different orders, so they share the work and do not compete for a key. */
+  /** Takes a pseudo-random claim from the backlog, so that replicas share the work instead of competing for the same key. */
   function takeDue(): Claim | undefined {
     const last = due.pop();
     if (last === undefined || due.length === 0) return last;
@@ -178,13 +183,13 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     );
   }
 
-  /** For a policy that cannot bury. */
+  /** The fallback for a policy without `bury`: the first replica confirms the loss with a read. */
   async function isMissing(operation: Operation): Promise<boolean> {
     return placeFor(operation.key) === 0 && (await policy.get(operation)) === null;
   }
 
   async function announceIf(loss: Loss, confirm: () => Promise<boolean>): Promise<void> {
-    // The values of a cleared namespace are gone already.
+    // Do not announce values of a cleared namespace, which were already deleted.
     const isPresent = loss.record.key.startsWith(await parts.prefixFor(loss.named.namespace));
     if (isPresent && (await confirm()) && !isOver) listener.announce(loss);
   }

@@ -13,9 +13,9 @@ export function createMayAnswer(
   return (node, { kind, key }) => {
     if (node !== self) return isThere(node);
     if (!catchUp.mayVote(key)) return false;
-    // A store may be on its way to the disk.
+    // This node's own response to a write may still be waiting for the disk.
     if (kind !== "get") return true;
-    // A read waits for the other replicas. Where there are none, it waits for a vote that goes to the disk.
+    // A read can only be waiting for other replicas or, if there are none, for this node's vote to reach the disk.
     const others = membership.ownersOf(key).filter((replica) => replica !== self);
     return others.length === 0 || others.some(isThere);
   };

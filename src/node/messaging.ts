@@ -21,7 +21,7 @@ import { createRejectedFrames } from "./rejected-frames.ts";
 export interface Messaging {
   readonly rpc: Rpc;
   readonly failStop: FailStop;
-  /** Null for a node that keeps everything in memory. */
+  /** Delays requests until their state is durable. Null for a node that keeps everything in memory. */
   readonly writeAhead: WriteAhead | null;
   /** Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions: EvictionLog | undefined;
@@ -118,7 +118,7 @@ function connect(
       clock,
       charactersMax: LONG_VALUES_CHARACTERS,
       retryMs: timing.retryMs / 2,
-      // A small part of the time for which a message may be in flight: see `IN_FLIGHT`.
+      // Hold a long value for only a small part of the time that a message may be in flight: see `IN_FLIGHT`.
       heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
     },
     slotsMax: sizeOf(hooks, "callSlots"),
@@ -149,7 +149,7 @@ export function exchangeClocks(
   });
 }
 
-/** Tells a peer this node's clock and wire format, as any message does. Nothing waits for the response. */
+/** Sends a ping so that the peer learns this node's clock and wire format. Nothing waits for the response. */
 function ping(rpc: Rpc, incarnation: number, peer: string): void {
   rpc.send(peer, rpc.encode({ type: "ping", incarnation, request: rpc.nextRequest() }));
 }

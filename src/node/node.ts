@@ -281,7 +281,7 @@ function registerCleanup(
   operations.onEnd(() => near?.stop());
 }
 
-/** Lets the simulator inspect the node's state. In production there is no witness. */
+/** Lets the simulator inspect the node's state. This does nothing in production, where `hooks.witness` is unset. */
 function exposeToSimulator(
   { hooks }: NodeContext,
   knowledge: Knowledge,
@@ -292,7 +292,7 @@ function exposeToSimulator(
   hooks.witness?.meet(inspect({ knowledge, rpc, near, isRetired }));
 }
 
-/** The store evicts recovered values that exceed its limits, and does so before the eviction log exists. */
+/** Logs the evictions made at startup, when the store dropped recovered values over its limits before the eviction log existed. */
 function logStartupEvictions(
   { state, store }: Knowledge,
   { evictions }: Messaging,
@@ -321,7 +321,7 @@ interface RunningParts extends Pick<CacheNode, "operations" | "background" | "st
   readonly dispatcher: Dispatcher;
 }
 
-/** Selects the members that the public API and the cluster layer use. */
+/** Selects the parts and methods that the public API and the cluster layer use. */
 function toCacheNode(
   context: NodeContext,
   knowledge: Knowledge,

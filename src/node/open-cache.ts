@@ -28,29 +28,28 @@ import { type RecordMap, VALUES } from "../base/records/record-map.ts";
 import { HEAP_BYTES } from "../storage/store/heap-room.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
 
-/** To mend a log is to write it anew: that is tried so much more seldom, in the end, than a replica is asked again. */
+/** Repairing a log rewrites all of it, so its maximum retry delay is this many times that of a request to a replica. */
 const MENDING_FACTOR = 4;
-/** More than a running node may fill, so that it can always read its own log. */
+/** The share of the heap that replaying a log may use. It exceeds what a running node may fill, so a node can read its own log. */
 const READ_HEAP_SHARE = 0.7;
 
 /**
- * Starts a node that may keep a journal: what it confirmed survives its crash, on `disk`.
+ * Starts a node that may have a write-ahead log on `disk`, so that its acknowledged writes survive a crash.
  *
- * It resolves when the node has read what it had and may be asked, and rejects when the disk has no room or cannot
- * be written: nothing has been said to anybody then, so it may be tried again. Frames that arrive before are
- * dropped, as if nobody were there.
+ * It resolves when the node has replayed its log and can serve requests. It rejects if the disk is full or cannot be written. The
+ * node has sent no messages then, so the call can be retried. Frames that arrive before it resolves are dropped.
  *
- * A node whose journal is damaged, or gone though `start` says that there was one, catches up from the others
- * before it votes, as one that keeps nothing does. It uses no value of a damaged journal, so without peers it starts empty.
+ * If the log is damaged, or is missing although `start` is `rejoin`, the node catches up from its peers before it votes, like a
+ * node without a log. It uses no value from a damaged log, so without peers it starts empty.
  *
  * @throws InvalidArgumentError
- * @throws DiskError, or what else the disk rejects with
+ * @throws DiskError, or any other error that the disk rejects with
  */
 export async function openCache(options?: CacheSetup): Promise<Cache> {
   return openCacheOf(PARTS, completeOptions(options));
 }
 
-/** The same of other parts. */
+/** Like `openCache`, with other factories for the node's parts. */
 export async function openCacheOf(parts: NodeParts, options: CacheOptions): Promise<Cache> {
   if (requireDurability(options) === "memory") return createCacheOf(parts, options);
   requireStart(options.start);
@@ -63,7 +62,7 @@ export async function openCacheOf(parts: NodeParts, options: CacheOptions): Prom
   return cacheOf(parts, node, resolved);
 }
 
-/** What the disk holds of earlier incarnations. */
+/** Reads and replays the write-ahead log that earlier incarnations left on the disk. */
 export async function readJournal(
   disk: Disk,
   replication: number,
@@ -83,7 +82,7 @@ export async function readJournal(
   return found;
 }
 
-/** @param endMs values that expire by then may be freed */
+/** Frees values until the replayed records fit into the heap. @param endMs only values that expire by this time may be freed */
 function withinHeap(found: RecordMap, endMs: () => number): RecordMap {
   let records = found;
   while (records.heapBytes > READ_HEAP_SHARE * HEAP_BYTES) {
@@ -117,12 +116,12 @@ export function requireOwnLog({ node }: IncarnationState, self: string): void {
   );
 }
 
-/** A closure inside `openNode` would keep all records of the found log alive. */
+/** This is a separate function because a closure inside `openNode` would keep all replayed records from being garbage collected. */
 function constantStamp(stamp: ClusterStamp | undefined): () => ClusterStamp | undefined {
   return () => stamp;
 }
 
-/** A node that goes on with what was found on its disk. */
+/** Starts a node from the replayed contents of its write-ahead log. */
 export async function openNode(
   parts: NodeParts,
   options: CacheOptions,
@@ -140,8 +139,8 @@ export async function openNode(
   const membership = life?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
   const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
-  // In a change of members the node has dropped what it need not keep, and the log may have kept it. What is past its
-  // grace is not left out: only together may replicas forget it.
+  // The log may still have keys that the node gave up in a membership change, so drop those again. Records past their grace
+  // period stay, because replicas may only drop them together.
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
@@ -179,7 +178,7 @@ export async function openNode(
     records.isVoted.bind(records),
   );
   const log = options.hooks?.journal?.watch(started, ownIncarnation) ?? started;
-  // A log of the release before does not tell them apart.
+  // Logs of earlier releases store promises in `forgotten`, so take the higher of the two counters.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
   const policyLog = new PolicyLog(started, policyEntries);
@@ -200,7 +199,10 @@ export async function openNode(
   return { node, resolved, log: started };
 }
 
-/** Resolves to whether the log ends with a whole entry now, so that it can go on if the disk has no space for a new one. */
+/**
+ * Truncates an incomplete last entry, so that the log can be appended to if there is no space to rewrite it. Resolves to whether
+ * it did.
+ */
 async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean> {
   if (disk.truncate === undefined || droppedAt === undefined) return false;
   await disk.truncate(droppedAt);
@@ -208,8 +210,8 @@ async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean
 }
 
 /**
- * The number of the incarnation that begins, and whether it must catch up. A journal that is whole speaks for itself;
- * where there is none, `start` says whether there should be.
+ * Chooses the new incarnation number, and whether the node must catch up. An intact log decides both. If there is no log, the
+ * `start` option says whether one was lost.
  */
 function nextIncarnation(
   { status, life, discarded }: FoundLog,
@@ -224,11 +226,11 @@ function nextIncarnation(
       `no value, or more than ${last} (the last incarnation in the write-ahead log)`,
     );
   }
-  // Whoever rejoins is given a number above all that were counted.
+  // A rejoining node gets a time-based number from `resolveOptions`, which exceeds any counted one.
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && life?.isWhole === true;
-  // Incarnations are counted from 1, so the time is above every incarnation before, if the journal may have lost their number.
+  // If the log may have lost the last number, use the wall time, which exceeds every incarnation counted from 1.
   const next = life === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };
 }

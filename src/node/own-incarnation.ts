@@ -19,12 +19,15 @@ const DISCARDS = {
 };
 
 /**
- * In rounds of repair. The first is longer than operations last that began before too many had forgotten; the second leaves
- * the time to start a node with `start: "new"`, and keep what is left.
+ * How many repair rounds to wait before starting over after too many replicas lost their data. `blank` outlasts the operations
+ * that began before the loss. `partial` gives an operator time to start a node with `start: "new"`, and keep the remaining data.
  */
 const PATIENCE = { blank: 3, partial: 30 };
 
-/** In deadlines of operations, and twice: so who asks while a cluster starts is still answered. */
+/**
+ * How long a starting cluster waits (twice) for an unresponsive node, as a share of `deadlineMs`, so that early requests still
+ * succeed.
+ */
 const SILENCE = 1 / 4;
 
 export interface OwnIncarnationOptions {
@@ -41,9 +44,9 @@ export interface OwnIncarnationOptions {
 }
 
 /**
- * What becomes of this node's own incarnation: how it gets its votes, and that it goes on in another one when others know of a
- * later incarnation than this. Then its number was too low, by a clock that was set back, or it was declared over while it was cut
- * off. Nobody listens to what it was, so it starts from nothing; with a journal it keeps what it holds, and catches up.
+ * Manages this node's own incarnation: how it becomes eligible to vote, and what it does when peers know of a higher incarnation
+ * of it. That happens if its clock was set back, or if it was declared dead during a partition. Peers then ignore the old
+ * incarnation, so the node takes a new one and catches up. It keeps its records only if it has a write-ahead log.
  */
 export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const { ttl, resolved, knowledge, rpc, pulls, log, policy, hooks, emit } = options;
@@ -95,17 +98,17 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     incarnations,
     catchUp,
     hooks,
-    // With a journal, a node that is down may hold what the others have lost.
+    // With write-ahead logs the cluster never starts over, because a node that is down may hold the data that the others lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
     // If the others start without an unreachable node, that node discards its records when it reconnects.
     silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
     silenceMs: timing.deadlineMs * SILENCE,
     retryMs: timing.retryMs,
-    // A policy that keeps what is left gains nothing by the longer wait.
+    // A best-effort policy keeps the remaining data anyway, so the longer wait would gain nothing.
     patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
-    // A policy that would rather go on with what is left does so.
+    // A best-effort policy, or one without repair, keeps its remaining records instead of deleting them.
     bury: isBestEffort || !hasRepair ? () => {} : bury,
     clear:
       isBestEffort || !hasRepair ? () => {} : () => clear("lost-majority", (key) => catchUp.mayVote(key)),

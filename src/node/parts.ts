@@ -37,8 +37,8 @@ import { createChangeWatchdog } from "./change-watchdog.ts";
 import type { KnowledgeParts } from "./knowledge.ts";
 
 /**
- * What a node is made of: one function for each part. They are called once, when a node starts, so that another
- * one costs nothing afterwards. A node with one part that is wrong is how the harness is put to the test.
+ * The factory for each part of a node. They are called once at startup, so replacing one costs nothing afterwards. Tests replace
+ * a part with a faulty one to check that the simulator finds the bug.
  */
 export interface NodeParts extends KnowledgeParts {
   readonly createEmit: typeof createEmit;
@@ -50,7 +50,7 @@ export interface NodeParts extends KnowledgeParts {
   readonly createRpc: typeof createRpc;
   readonly createPulls: typeof createPulls;
   readonly createNearCopies: typeof createNearCopies;
-  /** What near copies know of one replica. */
+  /** Creates the state that near copies keep for one replica. */
   readonly createReplicaChannel: (onLost: () => void) => ReplicaChannel;
   readonly createHedging: typeof createHedging;
   readonly createOperations: typeof createOperations;
@@ -62,7 +62,7 @@ export interface NodeParts extends KnowledgeParts {
   readonly createHints: typeof createHints;
   readonly createInFlight: typeof createInFlight;
   readonly createPolicyNode: typeof createGuarded;
-  /** The background work of each kind. */
+  /** The implementation of each kind of background work. */
   readonly processes: BackgroundProcesses;
   readonly createClientOperations: typeof createClientOperations;
   readonly createLoading: typeof createLoading;
@@ -74,7 +74,7 @@ export interface NodeParts extends KnowledgeParts {
   readonly watchLosses: typeof watchLosses;
 }
 
-/** Those of a node as it should be. */
+/** The production implementations of all parts. */
 export const PARTS: NodeParts = {
   createEmit,
   createMembership,

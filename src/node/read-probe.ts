@@ -1,6 +1,6 @@
 /**
- * Finds out whether a node can serve, by reading through its policy as a client would. Pings cannot tell: a peer that has lost its disk
- * responds to them but does not vote. The reads count in no statistics.
+ * Checks whether a node can serve requests, by reading through its policy as a client would. Pings are not enough, because a peer
+ * that has lost its disk responds to them but does not vote. These reads are not counted in the statistics.
  */
 import { inBackground } from "@phyxius/clock";
 import { messageOf, StoreFullError } from "../base/errors.ts";
@@ -11,7 +11,7 @@ import type { OperationSettings } from "../operations/host.ts";
 import { explainEnd } from "../replication/operation.ts";
 import type { CacheNode } from "./cache-node.ts";
 
-/** One failed round may be an election or a busy moment. */
+/** Several rounds must fail in a row, because a single failure may be due to an election or a load spike. */
 const FAILED_ROUNDS_MIN = 3;
 const KEY_COUNT = 32;
 
@@ -33,12 +33,15 @@ export function startReadProbe(node: CacheNode, timing: OperationSettings["timin
       return true;
     } catch (error) {
       lastError = messageOf(explainEnd(operation, error)).replace(`get of ${keyText(key)}`, "a test read");
-      // Clients must still reach a full node, to delete keys.
+      // A full store still counts as ready, because clients must reach the node to delete keys.
       return error instanceof StoreFullError;
     }
   }
 
-  /** If only some keys are unavailable, they are so on every node. Taking all nodes out of service would turn that into a full outage. */
+  /**
+   * Returns one key per replica set. One readable key is enough: a partial outage affects all nodes, and must not make all
+   * unready.
+   */
   function oneKeyPerPlacement(): readonly string[] {
     return [...new Map(keys.map((key) => [membership.ownersOf(key).join(), key])).values()];
   }

@@ -19,7 +19,7 @@ function diskProblem(cache: Cache): string | null {
   return problem === "failed" ? `the node cannot write its journal: ${error}` : null;
 }
 
-/** Null if the node is a member and reaches a majority. Otherwise other nodes may serve its clients better. */
+/** Returns why the node is not ready if it is no longer a member or cannot reach a majority, and otherwise null. */
 function membershipProblem(cache: Cache): string | null {
   const { members } = cache.members();
   if (!includes(members, cache.self)) return "the node is no longer a member of the cluster";

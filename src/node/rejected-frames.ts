@@ -4,7 +4,7 @@ import type { CacheEvent } from "../base/observe/events.ts";
 import type { CacheState } from "../base/state.ts";
 import type { RpcOptions } from "../wire/transport/rpc.ts";
 
-/** Counts frames that are thrown away, and says once of each peer that it has no wire version in common with this node. */
+/** Counts rejected frames, and emits one event for each peer that shares no wire version with this node. */
 export function createRejectedFrames(
   state: Atom<CacheState>,
   emit: (event: CacheEvent) => void,

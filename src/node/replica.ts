@@ -1,4 +1,7 @@
-/** What the server needs to know of the records at its own node, for INFO and keyspace notifications. No part of the public API. */
+/**
+ * The Redis server's internal view of its own node's records, for INFO and keyspace notifications. It is not part of the public
+ * API.
+ */
 import { UnavailableError } from "../base/errors.ts";
 import { generationKeyOf, namedKeyOf, prefixOf } from "../base/key-names.ts";
 import { recordsOf } from "../base/state.ts";
@@ -12,12 +15,15 @@ import type { LossListener } from "./losses.ts";
 import type { NodeParts } from "./parts.ts";
 import { startReadProbe } from "./read-probe.ts";
 
-/** Registered, because `compare` runs one build's server on another build's node. Rename it if `Replica` changes incompatibly. */
+/**
+ * A registered symbol, because `compare` runs one build's server on another build's node. Rename it if `Replica` changes
+ * incompatibly.
+ */
 export const REPLICA = Symbol.for("cache-sim.replica");
 
 export interface KeyspaceSize {
   readonly keys: number;
-  /** Those with a TTL. */
+  /** How many of the keys have a TTL. */
   readonly expiring: number;
   readonly meanTtlMs: number;
 }
@@ -25,39 +31,39 @@ export interface KeyspaceSize {
 export interface Replica extends Pick<Operations, "atOnce"> {
   readonly policy: string;
   readonly clock: CacheNode["clock"];
-  /** Whether the policy can read and write a key in one step. */
+  /** Whether the policy supports atomic read-modify-write updates. */
   readonly canUpdate: boolean;
-  /** Within `atOnce`, this must come before whatever reads more than single keys: see `Store.together`. */
+  /** Publishes the writes batched by `atOnce`. Call it before any command that reads more than single keys: see `Store.together`. */
   commit(): void;
-  /** Null if the policy or the options allow none. */
+  /** Null if the policy or the options do not support transactions. */
   readonly transactions: Transactions | null;
   readonly backups: Backups;
-  /** What the keys of a namespace begin with in its present generation. @throws UnavailableError */
+  /** Returns the key prefix of a namespace's current generation. @throws UnavailableError */
   prefixOf(namespace: string): Promise<string>;
-  /** Whether this node knows any other node. One that is not a member can read and write as well. */
+  /** Whether this node knows any other node. Non-members count, because they can read and write too. */
   hasPeers(): boolean;
-  /** See `PolicyNode.groupsLed`. */
+  /** How many replica groups this node currently leads. */
   groupsLed(): number;
-  /** Of the value that this node holds of a key outside of namespaces; 0 for none. */
+  /** The length of the local value of a key outside any namespace, or 0 if there is none. */
   lengthOf(key: string): number;
-  /** Of keys and values, as `limits.bytesMax` counts them. */
+  /** The total size of the local keys and values, as `limits.bytesMax` counts it. */
   bytes(): number;
-  /** O(1). Counts expired values until they are freed. Null without keys, and while they are counted anew. */
+  /** Counts a namespace's local keys in O(1), including expired ones not yet freed. Null if there are none, or during a recount. */
   sizeOf(namespace: string | undefined): Promise<KeyspaceSize | null>;
-  /** Reports values that expire or are evicted: see `losses.ts`. Returns how to end that. */
+  /** Reports values that expire or are evicted (see `losses.ts`). Returns a function that unsubscribes. */
   watchLosses(listener: LossListener): () => void;
   /** Frees some expired values now, and returns whether there are more. */
   freeExpired(): boolean;
-  /** See `read-probe.ts`. */
+  /** Starts periodic test reads. The returned function says why they keep failing, or null if they succeed. */
   startReadProbe(): () => string | null;
 }
 
-/** INFO must answer while the cluster does not. */
+/** The generation lookup has a short deadline, because INFO must respond even when the cluster is unavailable. */
 const GENERATION_MS_MAX = 200;
-/** Each of them may be published. */
+/** Limits the values that one call frees, because each may trigger a keyspace notification. */
 const FREED_MAX = 128;
 
-/** Null for an object that only imitates a cache. */
+/** Returns the cache's `Replica`, or null if the object is not a real cache (a test stub, for example). */
 export function replicaOf(cache: object): Replica | null {
   return (cache as { readonly [REPLICA]?: () => Replica })[REPLICA]?.() ?? null;
 }
@@ -75,7 +81,7 @@ export function createReplica(
 ): Replica {
   const { state, counts, store, ttl } = node;
 
-  /** That of the present generation, or without a quorum that of the last one seen. */
+  /** Returns the key prefix of the namespace's current generation or, without a quorum, of the last one seen. */
   async function prefixFor(namespace: string | undefined): Promise<string> {
     if (namespace === undefined) return "";
     const group = generationKeyOf(namespace);
@@ -90,7 +96,7 @@ export function createReplica(
     policy: node.policyName,
     clock: node.clock,
     canUpdate: node.policy.update !== undefined,
-    // With peers, the writes of a turn become one change when their append is stored.
+    // With peers, no batching is needed here, because the writes of one tick are stored together with their replicated append.
     atOnce: (start) =>
       node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
     commit: () => store.commit(),

@@ -2,7 +2,7 @@ import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Knowledge } from "./knowledge.ts";
 
-/** Writes to the audit log, and to the journal, that this node has moved on to another configuration. */
+/** Records each new membership configuration in the audit log and the write-ahead log. */
 export function reportMoves(
   { self, membership }: Knowledge,
   log: RecordLog | null,
@@ -20,7 +20,7 @@ export function reportMoves(
       previous: previous?.map(({ id }) => id) ?? null,
       isMember: members.some(({ id }) => id === self),
     });
-    // Whatever it has, it refuses from now on what is older, and that must be so after a crash as well.
+    // The node now rejects requests from older epochs, and must still do so after a crash.
     log?.keepLife(() => {});
   });
 }

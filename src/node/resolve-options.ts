@@ -30,12 +30,11 @@ import { DEFAULT_CLOCK_DRIFT_PPM, slowestRate, type TtlMode } from "../storage/t
 import type { OperationSettings } from "../operations/host.ts";
 import { HEAP_BYTES } from "../storage/store/heap-room.ts";
 
-/** A fifth. */
 const CLOCK_DRIFT_PPM_MAX = 200_000;
 
 const HEALTH_COUNT_MAX = 1_000_000;
 
-/** Timers cannot wait longer. */
+/** The longest delay that a Node.js timer supports. */
 const TIMING_MS_MAX = 2_147_483_647;
 
 export interface ResolvedOptions extends OperationSettings {
@@ -43,17 +42,17 @@ export interface ResolvedOptions extends OperationSettings {
   readonly configuration: Configuration;
   readonly incarnation: number;
   readonly nextIncarnation: NextIncarnation;
-  /** Whether the node must at least find out if there is anything to catch up with. */
+  /** Whether the node may have lost data, and so must check with its peers before it votes. */
   readonly mustCatchUp: boolean;
-  /** Whether the node was told that an earlier run confirmed writes that it has forgotten. */
+  /** Whether the node was started with `start: "rejoin"`, which means that it has lost acknowledged writes. */
   readonly hasForgotten: boolean;
   readonly parameters: PolicyParameters;
   readonly health: HealthThresholds;
   readonly clockSkewMs: number;
   readonly ttlMode: TtlMode;
-  /** What the records may take of the heap. */
+  /** The heap memory that the store's records may use. */
   readonly heapBytesMax: number;
-  /** False if the caller passed the audit log. */
+  /** False if the caller passed its own `Journal` for the audit log. */
   readonly ownsJournal: boolean;
 }
 
@@ -223,7 +222,7 @@ function requireWhole(name: string, value: unknown, min: number, max: number): v
   throw invalid(name, value, `a whole number from ${min} to ${max}`);
 }
 
-/** A text of digits compares as a number does, and is then appended to a time in place of being added. */
+/** Rejects strings explicitly: a numeric string passes the comparisons, but would later be concatenated instead of added. */
 function requireUpTo(name: string, value: number, max: number): void {
   if (typeof value !== "string" && value >= 0 && value <= max) return;
   throw invalid(name, describe(value), `a number from 0 to ${max}`);
@@ -245,7 +244,7 @@ function requireTtlMode({ ttlMode = "absolute", policy = abd, durability }: Cach
   return ttlMode;
 }
 
-/** Throws an `InvalidArgumentError` if the options of the journal contradict each other or the policy. */
+/** Throws an `InvalidArgumentError` if `durability` and `disk` contradict each other or the policy. */
 export function requireDurability({ durability = "memory", disk, policy }: CacheOptions): Durability {
   if (durability !== "memory" && durability !== "journal") {
     throw invalid("durability", durability, '"memory" or "journal"');
@@ -273,7 +272,7 @@ export function invalid(name: string, value: unknown, expected: string): Invalid
   );
 }
 
-/** Returns numbers that differ between nodes and are the same at every start. */
+/** Returns a random number generator seeded with the node's name, so it differs between nodes but not between starts. */
 function createNamedRandom(name: string): () => number {
   const seed = hashText(name);
   let drawn = 0;

@@ -1,4 +1,4 @@
-/** What callers may leave out when they make a cache, since there is an obvious value. */
+/** Fills in the options that callers may omit when they create a cache, and checks their types. */
 import { type Clock, createSystemClock } from "@phyxius/clock";
 import { describe, didYouMean, requireOptions } from "../base/names.ts";
 import type { CacheOptions } from "./cache-options.ts";
@@ -8,19 +8,18 @@ import type { Policy } from "../policies/policy.ts";
 import { createInMemoryNetwork } from "../wire/transport/in-memory-transport.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 
-/** `CacheOptions`, none of which has to be given. */
+/** `CacheOptions` in which every option is optional. */
 export interface CacheSetup extends Omit<CacheOptions, "transport" | "clock" | "policy"> {
-  /** Reaches the other nodes, and knows this one's name. By default there are none: a cache of one node, `n1`. */
+  /** Connects this node to its peers, and provides its name. By default, the cache has a single node called `n1`. */
   readonly transport?: Transport | undefined;
-  /** The clock of the system by default. */
+  /** The source of time and timers. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** One that comes with the cache, by its name, or one of your own; `abd` by default. */
+  /** The name of a built-in replication policy, or a custom policy. Default: `abd`. */
   readonly policy?: string | Policy | undefined;
 }
 
 const ALONE = "n1";
 
-/** Their names. */
 export const SETUP_OPTIONS: readonly string[] = Object.keys({
   transport: true,
   clock: true,
@@ -49,7 +48,7 @@ export const SETUP_OPTIONS: readonly string[] = Object.keys({
   hooks: true,
 } satisfies Record<keyof CacheOptions, true>);
 
-/** @throws InvalidArgumentError for what cannot be one of the options, or has a name that none of them has */
+/** @throws InvalidArgumentError if an option has an unknown name or the wrong type */
 export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
   requireOptions("", setup, SETUP_OPTIONS);
   const { transport, clock, policy, ...others } = setup ?? {};
@@ -72,7 +71,7 @@ function aloneTransport(): Transport {
 }
 
 interface Port {
-  /** To be read after "expected". */
+  /** Describes a valid value. It follows the word "expected" in the error message. */
   readonly what: string;
   readonly methods: readonly string[];
 }

@@ -4,8 +4,8 @@ import { type CacheState, newNode, withParts } from "../base/state.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 
 /**
- * Where other nodes may come and go, a node knows those that are there, and forgets who has gone for good.
- * @param known every node, this one too; changed in place
+ * Keeps the node's list of peers up to date if the transport reports nodes that join or leave for good.
+ * @param known all node names, including this one; updated in place
  */
 export function trackPeers(
   transport: Transport,
@@ -15,7 +15,7 @@ export function trackPeers(
 ): void {
   transport.onPeers?.((peers) => {
     const present = new Set([transport.self, ...peers]);
-    // A journal may report others that have left since.
+    // The write-ahead log may also list nodes that have left since it was written.
     const remembered = new Set([...known, ...state.deref().incarnations.keys()]);
     const gone = [...remembered].filter((node) => !present.has(node));
     const come = peers.filter((node) => !known.has(node));

@@ -1,16 +1,16 @@
-/** How full everything of a node is that has a bound. */
+/** The current usage and the limit of one bounded resource of a node. */
 import type { CacheNode } from "./cache-node.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
 import { recordsOf } from "../base/state.ts";
 
 export interface Usage {
-  /** `values`: records that hold a value, counted apart only where values are evicted. */
+  /** The resource. `values` counts the records that hold a value, and is only reported with eviction. */
   readonly what: "records" | "values" | "bytes" | "journalEntries" | "hints" | "nearCopies";
   readonly level: number;
   readonly max: number;
 }
 
-/** O(1). A journal of the caller's own has the caller's bound, and is left out. */
+/** Reports each bounded resource in O(1). An audit journal that the caller supplied has its own limit, and is omitted. */
 export function usageOf(
   { state, journal, hints, near }: CacheNode,
   { limits, eviction, nearCopies, ownsJournal }: ResolvedOptions,

@@ -5,19 +5,19 @@ import type { SnapshotFiles } from "./wal/snapshot-file.ts";
 import type { WireFormat } from "../wire/codec.ts";
 import type { Hooks } from "../base/hooks.ts";
 
-/** The hook points, and what a simulation replaces or watches of wire formats and files. The package exports it as `Hooks`. */
+/** The hook points, plus the simulator's overrides and observers for wire formats and files. The package exports this as `Hooks`. */
 export interface SimulationHooks extends Hooks {
   readonly journal?: JournalWitness | undefined;
-  /** The versions of messages that the node speaks, in place of those of this release. */
+  /** Overrides the wire format versions that the node supports, to simulate another release. */
   readonly wireFormats?: readonly WireFormat[] | undefined;
-  /** Where snapshots are, in place of the files of the computer. */
+  /** Replaces the real file system for snapshot files. */
   readonly files?: SnapshotFiles | undefined;
 }
 
-/** Compares what a journal is relied on for with what is found in it later. */
+/** Lets the simulator check that a replayed write-ahead log contains every write that it reported as durable. */
 export interface JournalWitness {
-  /** What a node has found in its journal. */
+  /** Called with the result of replaying the log at startup. */
   found(log: FoundLog): void;
-  /** The journal has been written anew, and begins with this incarnation. Returns what the node is to use in its place. */
+  /** Called when the log has been opened for a new incarnation. Returns a wrapper that the node uses instead. */
   watch(log: RecordLog, incarnationState: IncarnationState): RecordLog;
 }

@@ -1,13 +1,13 @@
 /**
- * How many copies of each value there were when a journal was written. A node with another number looks for values where they are not,
- * and drops copies that count. The number is in a file beside the journal, which earlier releases leave alone.
+ * The file that records the replication factor with which a write-ahead log was written. With another factor, a node would look
+ * for values on the wrong replicas, and drop copies that are needed. It is a separate file, so earlier releases ignore it.
  */
 import { join } from "node:path";
 import { COMPUTER } from "./file-system.ts";
 
 const pathIn = (folder: string): string => join(folder, "copies");
 
-/** Null where there is no journal, or nobody has noted it. */
+/** Returns the recorded replication factor, or null if there is no log or no such record. */
 export async function readCopies(folder: string, computer = COMPUTER): Promise<number | null> {
   try {
     const { size } = await computer.stat(join(folder, "log"));
@@ -18,7 +18,7 @@ export async function readCopies(folder: string, computer = COMPUTER): Promise<n
   }
 }
 
-/** Where there is no room for the file, the next start finds nothing. */
+/** Records the replication factor. Errors such as a full disk are ignored, and the next start then finds no record. */
 export async function noteCopies(folder: string, copies: number, computer = COMPUTER): Promise<void> {
   await computer.writeFile(pathIn(folder), String(copies)).catch(() => {});
 }

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
 
 /**
- * Keeps a file as `PATH.damaged-N` too, and resolves to that path. Renaming it would be unsafe: after a crash, the node would find no
- * log, and take itself for a new node that has nothing to catch up with.
+ * Preserves a damaged file as a link or copy named `PATH.damaged-N`, and resolves to that path. Renaming it would be unsafe:
+ * after a crash, the node would find no log, and assume that it is new and need not catch up.
  */
 export async function keepDamagedFile(computer: Computer, path: string): Promise<string | null> {
   if (computer.duplicate === undefined) return null;
@@ -12,7 +12,7 @@ export async function keepDamagedFile(computer: Computer, path: string): Promise
     const keptPath = `${path}.damaged-${number}`;
     const existing = await computer.stat(keptPath).catch(() => null);
     if (existing === null) await computer.duplicate(path, keptPath);
-    // An earlier start may have kept this very file, and then failed.
+    // Reuse an existing link to the same file, which an earlier start may have made before it failed.
     if (existing === null || existing.ino === ino) return keptPath;
   }
 }

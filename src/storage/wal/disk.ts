@@ -1,55 +1,50 @@
 /**
- * Where a node keeps what must outlive it: one file, which grows at its end and is now and then replaced as a whole.
+ * A node's durable storage: a single append-only file that is occasionally replaced as a whole.
  *
- * Calls are carried out in the order in which they were made, so nobody has to wait for one to make the next.
+ * Calls execute in the order in which they were made, so a caller need not await one before it makes the next.
  *
- * A crash leaves everything that a successful `sync` covered, and of what was appended since then some beginning:
- * all of it, nothing, or up to the middle of a record.
+ * A crash preserves everything that a successful `sync` covered, and any prefix of the later appends, which may end within a
+ * record.
  */
 export interface Disk {
   /**
-   * Up to `bytesMax` bytes from `offset` on; fewer only where the file ends, none where there is no file. After a rejection the
-   * file counts as damaged, unless it is an `UnopenedError`.
+   * Reads up to `bytesMax` bytes from `offset`. It returns fewer only at the end of the file, and none if the file is missing.
+   * After a rejection the file counts as damaged, unless the error is an `UnopenedError`.
    */
   read(offset: number, bytesMax: number): Promise<Uint8Array>;
   /**
-   * Adds to the end of the file. From here on nobody changes the bytes. Survives a crash for certain only when a
-   * `sync` asked for later has succeeded. A rejection that is `isDiskFull` has added nothing; any other may have
-   * added anything.
+   * Appends to the file. The caller must not modify the bytes afterwards. They are durable only once a later `sync` has
+   * succeeded. A rejection that satisfies `isDiskFull` has written nothing. Any other rejection may have written any part.
    *
    * @param purposeOf a full disk with a `reserve` calls this, and uses the reserve unless the result is null
    */
   append(bytes: Uint8Array, purposeOf?: () => AppendPurpose | null): Promise<void>;
-  /**
-   * The same for what a node needs to start, once there is no room: the disk may have kept some for that. `append` is used
-   * where this is left out.
-   */
+  /** Like `append`, for the entry that a node must write to start. It may use reserved space on a full disk. Default: `append`. */
   appendFirst?(bytes: Uint8Array): Promise<void>;
   /**
-   * Resolves when everything appended before the call survives a crash. Calls that wait at the same time may share
-   * one sync.
+   * Resolves when everything appended before the call is durable. Concurrent calls may share one sync.
    *
-   * After a rejection, nothing that was appended since the last success may be relied upon, and no later success
-   * changes that: a system that could not write a page out may take it for clean from then on. Only `replace` helps.
+   * After a rejection, all appends since the last successful sync may be lost, even if a later sync succeeds, because the
+   * operating system may mark a page that it failed to write as clean. Only `replace` recovers from that.
    */
   sync(): Promise<void>;
   /**
-   * Replaces the whole file by these parts, and resolves when that survives a crash. A crash meanwhile, and a
-   * rejection, leave either file, whole; a rejection that is `isDiskFull` leaves the old one.
+   * Atomically replaces the file's contents, and resolves when that is durable. After a crash or a rejection, either the old or
+   * the new file is intact. A rejection that satisfies `isDiskFull` leaves the old one.
    */
   replace(parts: Iterable<Uint8Array>): Promise<void>;
   /**
-   * The same, but later appends and syncs do not wait for it: they go to the old file, and follow the parts in the new one. Nothing else
-   * replaces the file meanwhile. `replace` is used where this is left out.
+   * Like `replace`, but in the background: later appends and syncs go to the old file, and are also added to the end of the new
+   * one. The caller starts no other replacement meanwhile. Default: `replace`.
    */
   compact?(parts: Iterable<Uint8Array>): Promise<void>;
-  /** Cuts off a torn tail, durably. Without this, a node that has crashed needs space for a new file to start. */
+  /** Durably truncates an incomplete last entry. Without this method, a node needs space for a new file to start after a crash. */
   truncate?(length: number): Promise<void>;
   /** Without a reserve, a log that has filled its disk cannot be compacted until something else frees space. */
   readonly reserve?: DiskReserve | undefined;
   /** Says how another program has removed, replaced or resized the file, or null if none has. `replace` repairs that. Never rejects. */
   findOutsideChange?(): Promise<string | null>;
-  /** Preserves the present file, which is damaged and about to be replaced. Resolves to where it is kept, or null. */
+  /** Preserves the current file, which is damaged and about to be replaced. Resolves to the path of the copy, or null. */
   keepDamaged?(): Promise<string | null>;
 }
 
@@ -69,10 +64,10 @@ export interface DiskReserve {
   hasSpaceFor(bytes: number): Promise<boolean>;
 }
 
-/** `disk-full`: there is no room. `disk-failed`: anything else. */
+/** `disk-full`: the disk has no space left. `disk-failed`: any other error. */
 export type DiskErrorCode = "disk-full" | "disk-failed";
 
-/** What a disk rejects with. Only the code counts, so that a disk may have an error of its own. */
+/** The error that a disk rejects with. Only `code` is checked, so a custom disk may use its own error class. */
 export class DiskError extends Error {
   readonly code: DiskErrorCode;
 
@@ -83,7 +78,7 @@ export class DiskError extends Error {
   }
 }
 
-/** Rejected by `read` where the file could not be opened for a reason that has nothing to do with what it holds, which may be all. */
+/** The error of a `read` that could not open the file, for example without permission. The file's contents may be intact. */
 export class UnopenedError extends DiskError {}
 
 export function isDiskFull(error: unknown): boolean {

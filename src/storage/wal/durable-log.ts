@@ -16,7 +16,7 @@ import type { EntriesWriter, WriteEnd } from "./record-log.ts";
  */
 export interface DurableLog {
   readonly firstIndex: number;
-  /** `firstIndex - 1` if the log is empty. */
+  /** The index of the last entry, or `firstIndex - 1` if the log is empty. */
   readonly lastIndex: number;
   /** A copy of the entry, or undefined if the log does not have that index. */
   at(index: number): Json | undefined;
@@ -38,7 +38,7 @@ type Done = (end: WriteEnd) => void;
 export class PolicyLog implements DurableLog {
   private readonly writer: EntriesWriter | null;
   private readonly entries: PolicyEntries;
-  /** Where the next write must begin. `Infinity` if there is nothing to write. */
+  /** The lowest index that has changed since the last write, or `Infinity` if there is nothing to write. */
   private dirtyFrom = Infinity;
   private waiting: Done[] = [];
   private isWriting = false;

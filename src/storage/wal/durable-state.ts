@@ -6,17 +6,17 @@ import type { RecordLog, WriteEnd } from "./record-log.ts";
 /** One JSON value that survives a crash if the node has a journal. */
 export interface DurableState {
   /**
-   * What was saved last, in an earlier incarnation too; null for nothing. A node that starts without a whole journal may find an older
-   * value or none, and `catchUp.isDone()` is false then.
+   * The last saved value, which may be from before a restart, or null if there is none. A node whose write-ahead log is damaged
+   * may find an older value or none. In that case `catchUp.isDone()` is false.
    */
   readonly value: Json;
-  /** Replaces `value` at once, and calls back when it is synced: at once without a journal. Tell others of it only after `kept`. */
+  /** Replaces `value` at once, and calls back when it is synced (immediately without a log). Tell peers of it only after `kept`. */
   save(value: Json, done: (end: WriteEnd) => void): void;
 }
 
 export class LoggedState implements DurableState {
   value: Json;
-  /** The value as the log has it. */
+  /** The JSON of `value`, as it is written to the log. */
   text: string | undefined;
   /** How often `text` has changed. */
   revision = 0;

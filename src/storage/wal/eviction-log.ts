@@ -29,7 +29,7 @@ const RETRY_MS = 1000;
 const STUBS_PER_WRITE = 1024;
 
 export function createEvictionLog({ clock, peek, write }: EvictionLogOptions): EvictionLog {
-  /** For each key, the number of its last eviction. */
+  /** For each key whose eviction is not yet durable, the sequence number of its last eviction. */
   const pending = new Map<string, number>();
   let evictions = 0;
   let timer: TimerHandle | null = null;

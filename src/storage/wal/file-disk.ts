@@ -1,9 +1,9 @@
 /**
- * A disk that is a file, `log`, in a folder of its own. One process at a time may use the folder, and within a process the
- * disk that was asked for something last: the one before it is closed.
+ * A `Disk` that stores the file `log` in a dedicated folder. Only one process may use the folder at a time. Within a process, a
+ * second disk on the same folder closes the first.
  *
- * Appends and syncs that wait together become one write and one `fdatasync`: under load a sync is shared by
- * everybody who came while the one before was under way.
+ * Queued appends and syncs are merged into one write and one `fdatasync` (group commit), so under load all writes that arrive
+ * during one sync share the next.
  */
 import { join, resolve as absolutePath } from "node:path";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -18,12 +18,12 @@ import { isNoRoom, makeFolder, syncFolder } from "./folders.ts";
 import { BASE_BYTES, ReservedSpace } from "./reserved-space.ts";
 
 export interface FileDisk extends Disk {
-  /** Waits for what was asked for, then lets go of the file. Everything asked for later is rejected. */
+  /** Waits for all queued calls, and then closes the file. Later calls are rejected. */
   close(): Promise<void>;
 }
 
 interface Job {
-  /** `other` stands for itself; appends and syncs are taken together. */
+  /** Consecutive appends and syncs are batched, while an `other` job runs alone. */
   readonly kind: "append" | "sync" | "other";
   readonly bytes: Uint8Array;
   readonly run: () => Promise<void>;
@@ -37,26 +37,26 @@ interface AppendRun {
   readonly members: Job[];
 }
 
-/** Why a file that may be as it should be cannot be opened. */
+/** The error codes with which opening a file can fail although its contents are intact. */
 const NOT_NOW: ReadonlySet<string> = new Set(["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"]);
 
-/** The reserve grows in steps, between which appends go on. */
+/** The reserve grows in steps of this size, so that appends can run in between. */
 const RESERVE_STEP_BYTES = 1_048_576;
 
 const NO_BYTES = new Uint8Array(0);
 
-/** @param folder made when it is missing, with those above it */
+/** @param folder the folder for the log, which is created with its parents if it is missing */
 export function createFileDisk(folder: string): FileDisk {
   return createFileDiskOn(COMPUTER, folder);
 }
 
 export function createFileDiskOn(computer: Computer, folder: string): FileDisk {
-  // The log must stay where it is if the process changes its working directory.
+  // Make the path absolute, so that the log does not move if the process changes its working directory.
   const fixed = typeof folder === "string" && folder !== "" ? absolutePath(folder) : folder;
   return createDiskOn(computer, fixed, SIZES.journalBytesPerPart);
 }
 
-/** @param bytesPerPart how much is written at a time when the file is replaced */
+/** @param bytesPerPart the size of each write when the file is replaced */
 export function createDiskOn(computer: Computer, folder: string, bytesPerPart: number): FileDisk {
   if (typeof folder !== "string" || folder === "") {
     throw new InvalidArgumentError(
@@ -68,19 +68,19 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   const freshPath = join(folder, "log.new");
   let spare = new ReservedSpace(computer, join(folder, "spare"));
   let file: OpenFile | null = null;
-  /** Bytes of the file as far as it is as it should be. */
+  /** The length of the file's valid contents, which is where the next append goes. */
   let length = 0;
-  /** By this process; whoever made an older one has written to it. */
+  /** Whether this process created the file. A file from an earlier process is never empty unless it was truncated. */
   let isMade = false;
-  /** Whether this process has synced the folder since the file got its name. */
+  /** Whether this process has synced the folder since the file was created or renamed. */
   let isNameSafe = false;
   let jobs: Job[] = [];
   let isBusy = false;
   let closed: Promise<void> | null = null;
   let lock: FolderLock | null = null;
-  /** What was appended since a compaction began. */
+  /** The bytes appended since the running background compaction began, or null if none is running. */
   let tail: Uint8Array[] | null = null;
-  /** Ends when a compaction does not need the folder any more. */
+  /** Settles when the running background compaction no longer needs the folder. */
   let compacting: Promise<unknown> | null = null;
 
   function ask(
@@ -126,13 +126,13 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     for (const { resolve } of appends) resolve();
   }
 
-  /** Otherwise new data would take the space that was freed for deletions, or for a background compaction. */
+  /** Refills the reserve before new data is appended, which would otherwise take the space meant for deletions or a compaction. */
   async function repayReserve(): Promise<void> {
     if (tail === null) await spare.restore();
     if (spare.hasLent) throw new DiskError("disk-full", `${path}: no space left besides the reserve`);
   }
 
-  /** Rejects the appends that may not use the reserve, and all of them if the disk has failed. */
+  /** Retries failed appends with the reserve. Rejects those that may not use it, and all of them if the disk has failed. */
   async function appendFromReserve(appends: readonly Job[], firstProblem: DiskError): Promise<void> {
     let problem = firstProblem;
     for (const { purpose, members } of runsOf(appends)) {
@@ -148,7 +148,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     }
   }
 
-  /** Runs work on the reserve between two writes. Resolves to false if the disk is closed. */
+  /** Runs work in the job queue, between two writes. Resolves to false if the work fails or the disk is closed. */
   async function inTurn(run: () => Promise<boolean>): Promise<boolean> {
     let result = false;
     await ask("other", NO_BYTES, async () => void (result = await run())).catch(() => {});
@@ -177,11 +177,14 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       refuseWaiting(explain(error));
       throw error;
     }
-    // An earlier process may have died between a rename and the sync of the folder. A power cut would bring the old file back.
+    // An earlier process may have died between a rename and the folder sync. A power cut would then restore the old file.
     if (!isNameSafe) await syncName();
   }
 
-  /** What a failed sync was to cover may be gone. Bytes behind that hole would make the file look damaged. */
+  /**
+   * Rejects the queued appends and syncs after a failed sync. Its data may be lost, and bytes after that hole would look like
+   * damage.
+   */
   function refuseWaiting(problem: DiskError): void {
     const otherAt = jobs.findIndex(({ kind }) => kind === "other");
     for (const { reject } of jobs.splice(0, otherAt < 0 ? jobs.length : otherAt)) reject(problem);
@@ -210,7 +213,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     return new DiskError(code, `${path}: ${reason}`, { cause: error });
   }
 
-  /** All of the bytes at the end of the file, or none of them. */
+  /** Appends either all of the bytes or none of them. */
   async function write(bytes: Uint8Array): Promise<void> {
     const handle = await opened();
     let written = 0;
@@ -220,7 +223,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
         written += bytesWritten;
       }
     } catch (error) {
-      // A part of a record must not stay: what is appended next would be hidden behind it.
+      // Remove a partial entry, because it would make all later entries unreadable.
       if (written > 0) await mustWork(() => handle.truncate(length));
       throw error;
     }
@@ -243,7 +246,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     return closed;
   }
 
-  /** The file, which is made when there is none. */
+  /** Returns the open log file, and creates it if it does not exist. */
   async function opened(): Promise<OpenFile> {
     if (file !== null) return file;
     const existing = await openExisting();
@@ -323,7 +326,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     await spare.claim();
   }
 
-  /** Adds the last parts to the new file, which takes the place of the old one. */
+  /** Writes the last parts to the new file, syncs it, and renames it over the old one. */
   async function install(fresh: OpenFile, lengthSoFar: number, parts: Iterable<Uint8Array>): Promise<void> {
     let freshLength = lengthSoFar;
     try {
@@ -341,7 +344,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     file = fresh;
     isNameSafe = false;
     length = freshLength;
-    // The new file is in place, but whether a crash would leave it there is known only now.
+    // The rename is durable only once the folder has been synced.
     await mustWork(async () => {
       await old?.close();
       await syncName();
@@ -454,7 +457,7 @@ function runsOf(appends: readonly Job[]): readonly AppendRun[] {
   return runs;
 }
 
-/** The same bytes in fewer, larger parts. */
+/** Concatenates small parts into chunks of at least `bytesPerPart` bytes. */
 function* joined(parts: Iterable<Uint8Array>, bytesPerPart: number): Generator<Uint8Array> {
   let waiting: Uint8Array[] = [];
   let size = 0;
@@ -469,7 +472,7 @@ function* joined(parts: Iterable<Uint8Array>, bytesPerPart: number): Generator<U
   if (size > 0) yield Buffer.concat(waiting);
 }
 
-/** Whatever is wrong here is not for want of room: the file is not as it should be. */
+/** Reports any error of `run` as `disk-failed`, never as `disk-full`, because the file's state is unknown afterwards. */
 async function mustWork(run: () => Promise<void>): Promise<void> {
   try {
     await run();

@@ -1,4 +1,4 @@
-/** What journals and snapshots need of the computer that they are on: files, and sockets in folders. A simulation has its own. */
+/** The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its own implementation. */
 import { randomUUID } from "node:crypto";
 import {
   chmod,
@@ -19,10 +19,10 @@ import {
 } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 
-/** A file or a folder that is open. */
+/** An open file or folder, like Node's `FileHandle`. */
 export interface OpenFile {
   readonly fd: number;
-  /** Both may take fewer bytes than they could. */
+  /** `read` and `write` may transfer fewer bytes than requested. */
   read(
     into: Uint8Array,
     offset: number,
@@ -35,7 +35,7 @@ export interface OpenFile {
     length: number,
     position: number,
   ): Promise<{ readonly bytesWritten: number }>;
-  /** Writes all of it behind what was written like this before. */
+  /** Writes all of the data after that of the previous `writeFile` call. */
   writeFile(data: string | Uint8Array): Promise<void>;
   truncate(length: number): Promise<void>;
   stat(): Promise<{ readonly size: number; readonly ino?: number }>;
@@ -44,7 +44,7 @@ export interface OpenFile {
   close(): Promise<void>;
 }
 
-/** Functions of Node.js, whose errors have its codes. */
+/** A subset of Node's file system and socket functions. Errors have Node's codes, such as `ENOENT`. */
 export interface Computer {
   /** Whether other programs can change files that are open here. */
   readonly isShared?: boolean;
@@ -59,18 +59,21 @@ export interface Computer {
   rename(from: string, to: string): Promise<void>;
   /** Makes a hard link, which needs no space, or a copy where the file system has no links. */
   duplicate?(from: string, to: string): Promise<void>;
-  /** Takes all permissions on a regular file away from everybody but its owner. */
+  /** Restricts the permissions of a regular file to its owner. */
   makePrivate?(path: string): Promise<void>;
   rm(path: string, options?: { readonly force: boolean }): Promise<void>;
   readFile(path: string, encoding: "utf8"): Promise<string>;
   writeFile(path: string, text: string): Promise<void>;
-  /** Listens on a socket with this path, and hangs up on all who call. */
+  /** Listens on a Unix socket, and immediately closes every connection. */
   listen(path: string): Promise<{ close(): Promise<void> }>;
-  /** Resolves when somebody listens on the socket with this path. */
+  /** Connects to a Unix socket. Resolves if a process is listening on it, and rejects otherwise. */
   call(path: string): Promise<void>;
-  /** Eight digits that nobody else has drawn. */
+  /** Returns eight random hex digits, for a unique file name. */
   drawDigits(): string;
-  /** Who has which folder in this process: a program may start a node again without having closed its disk. */
+  /**
+   * For each folder that this process has locked, a function that releases it. A program may restart a node without closing its
+   * disk.
+   */
   readonly holders: Map<string, () => Promise<void>>;
 }
 
@@ -132,7 +135,7 @@ export const COMPUTER: Computer = {
       server.listen(path, () => {
         server.off("error", reject);
         server.on("error", () => {});
-        // A process with nothing else to do ends.
+        // The lock's socket must not keep the process alive.
         server.unref();
         resolve({ close: () => new Promise((closed) => server.close(() => closed())) });
       });

@@ -1,10 +1,10 @@
 /**
- * Keeps a folder to one process at a time, in whatever container it runs on this machine.
+ * Locks a folder for one process at a time, even across containers on the same machine.
  *
- * Node.js cannot lock files. So the owner listens on a socket in the folder: the system ends that together with the
- * process, however it ends, and whoever comes next can knock. `owner-N` is a link to the socket of the Nth owner. A link
- * is made in one step or not at all, and the one with the highest number counts. It stays when its owner has gone, and only
- * the next owner takes it away, so two processes that find it deserted at the same time cannot both come next.
+ * Node.js has no file locks. So the owner listens on a Unix socket in the folder. The operating system closes it however the
+ * process ends, and another process can connect to see whether the owner is alive. `owner-N` is a symbolic link to the socket of
+ * the Nth owner. Links are created atomically, and the highest number holds the lock. A link stays until the next owner removes
+ * it, so two processes that both find the owner dead cannot both take over.
  */
 import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
@@ -15,18 +15,18 @@ export interface FolderLock {
   release(): Promise<void>;
 }
 
-/** Another process has the folder. */
+/** Thrown if another process has locked the folder. */
 export class FolderInUseError extends Error {}
 
 const OWNER = /^owner-(\d+)$/;
 const SOCKET = /^socket-[\da-f]+$/;
-/** Nobody listens there any more. */
+/** The connection errors which show that no process is listening on a socket. */
 const DESERTED: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**
- * Also makes the data files in the folder private to their owner.
+ * Locks the folder, and makes the data files in it private to their owner.
  * @param folder must exist
- * @param giveUp releases the lock; called when somebody else in this process wants it
+ * @param giveUp releases the lock; called when another disk in this process wants the folder
  * @throws FolderInUseError
  */
 export async function lockFolder(
@@ -58,21 +58,21 @@ export async function lockFolder(
   }
 }
 
-/** Where a folder takes no sockets or links, nothing does. */
+/** Takes the lock against other processes. If the file system supports no sockets or links, the folder stays unlocked. */
 async function keepOthersOut(computer: Computer, folder: string): Promise<() => Promise<void>> {
   const handle = await computer.open(folder, "r");
-  // A socket's path has about a hundred bytes at most, which this form keeps to.
+  // A socket's path is limited to about 100 bytes, so on Linux use a short path through the folder's descriptor.
   const at = (name: string): string =>
     process.platform === "linux" ? `/proc/self/fd/${handle.fd}/${name}` : join(folder, name);
   const name = `socket-${computer.drawDigits()}`;
   let server: { close(): Promise<void> } | null = null;
   const close = async (): Promise<void> => {
-    // Node removes the socket as well, by its path, for which the folder has to be open.
+    // Close the server first: Node removes the socket by its path, which needs the folder's descriptor.
     await server?.close();
     await handle.close();
   };
   try {
-    // Before anything is written: that may not be possible here.
+    // Check for an owner before writing anything, because this process may lack write access.
     await refuseIfOwned(computer, folder, at, await ownersOf(computer, folder));
     server = await computer.listen(at(name));
     await claim(computer, folder, at, name);
@@ -101,18 +101,18 @@ async function claim(
       if (errorCode(error) === "EEXIST") continue;
       throw error;
     }
-    // What it was to follow may have been taken away since: then somebody has come after that one already.
+    // Check that this link is still the highest. Its number may only have been free because a later owner had removed it.
     if ((await ownersOf(computer, folder))[0] === number) {
-      // What stays does no harm, and this process has the folder all the same.
+      // Ignore cleanup errors, because leftover links are harmless.
       for (const owner of before) await clearAway(computer, folder, at, owner).catch(() => {});
       return;
     }
-    // The next owner may have cleared this link away.
+    // The later owner may already have removed this link.
     await computer.rm(link, { force: true });
   }
 }
 
-/** What a process that was killed has left. One that only came too late with its link still needs its socket. */
+/** Removes an earlier owner's link, and its socket if that is dead. A process that only lost the race still needs its socket. */
 async function clearAway(
   computer: Computer,
   folder: string,
@@ -126,7 +126,7 @@ async function clearAway(
   await computer.rm(link, { force: true });
 }
 
-/** Their numbers, the highest first. */
+/** Returns the numbers of the folder's `owner-N` links, highest first. */
 async function ownersOf(computer: Computer, folder: string): Promise<number[]> {
   const numbers = (await computer.readdir(folder)).flatMap((entry) => OWNER.exec(entry)?.[1] ?? []);
   return numbers.map(Number).sort((one, other) => other - one);
@@ -149,7 +149,7 @@ async function answers(computer: Computer, path: string): Promise<boolean> {
     await computer.call(path);
     return true;
   } catch (error) {
-    // Another error comes from a socket that is there and may not be asked, or has too many who do.
+    // Any other error, such as a denied permission or a full backlog, means that the socket is still in use.
     return !DESERTED.has(errorCode(error));
   }
 }

@@ -1,9 +1,8 @@
 /**
- * The log as bytes: entries, one after the other, each `length, check of the length, frame`.
+ * The binary format of the write-ahead log: a sequence of entries, each `length, checksum of the length, frame`.
  *
- * The frame is that of the wire, with its checksum. The length has a check of its own, so that a reader knows
- * whether the file ends within an entry or an entry is damaged: the one is what a crash leaves of what was not
- * synced, the other never is.
+ * Frames use the wire format, including its checksum. The length has its own checksum so that a reader can tell a truncated
+ * entry, which a crash can leave of unsynced data, from a damaged one, which it cannot.
  */
 import { mix32 } from "../../base/hash.ts";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -22,25 +21,25 @@ import { WireError } from "../../wire/wire-error.ts";
 import type { EntriesChange } from "./policy-entries.ts";
 import { keyText } from "../../base/key-names.ts";
 
-/** The latest that can be read. Written where the policy has saved state of its own. */
+/** The newest log version. It is written only if the policy has saved state of its own. */
 const LOG_VERSION = 7;
-/** Written where something was promised: then records may name changes. */
+/** The version written if the node has made Paxos promises. Its records may also name the changes that they contain. */
 const LOG_VERSION_PROMISED = 6;
-/** Written where something was forgotten. The release before reads it too, so that a node can go back to that one. */
+/** The version written if the node has dropped records. The previous release can read it, so a rollback is possible. */
 const LOG_VERSION_FORGOTTEN = 4;
-/** The last one without a highest counter that was forgotten. Written where there is none. */
+/** The last version without the `forgotten` counter. It is written if that counter is 0. */
 const LOG_VERSION_REVISIONS = 3;
-/** The last one in which revisions may not say who made them; some of its logs do. */
+/** The last version in which a revision may lack the name of the node that made it. */
 const LOG_VERSION_MEMBERS = 2;
-/** The last one without membership. */
+/** The first version, which has no membership state. */
 const LOG_VERSION_FIRST = 1;
 
 /**
- * A patch is written as an incarnation of this version. So an earlier release refuses the log and says why, where it would take an entry
- * of another type for damage.
+ * A patch is written as an incarnation entry with this version. An earlier release then rejects the log with a clear error,
+ * whereas it would take an unknown entry type for damage.
  */
 const LOG_VERSION_PATCH = 100;
-/** Marks a change of the policy's durable log in the same way. */
+/** A change of the policy's durable log is written as an incarnation entry with this version, for the same reason as a patch. */
 const LOG_VERSION_ENTRIES = 101;
 
 /**
@@ -52,31 +51,31 @@ const STAMP_PREFIX = "\u0000cluster ";
 /** Ties a log to its cluster: see `src/cluster/cluster-identity.ts`. */
 export interface ClusterStamp {
   readonly id: string;
-  /** Grows as the log is written, so that peers can recognize an older copy. */
+  /** A counter that grows as the log is written, so that peers can recognize an older copy of the log. */
   readonly sequence: number;
-  /** The other members whose logs are known to have this identity, and how far each log had got. */
+  /** The other members whose logs are known to have this cluster id, with the last known position of each log. */
   readonly peers: readonly PeerLog[];
 }
 
 type PeerLog = readonly [name: string, incarnation: number, sequence: number];
 
-/** What a node must know of itself and of others after a crash. A log begins with it; a later one replaces it. */
+/** A node's durable state apart from its records. A log begins with this state, and each later state entry replaces it. */
 export interface IncarnationState {
   readonly node: string;
   readonly incarnation: number;
-  /** The log holds all that this node ever confirmed. False while it has to catch up. */
+  /** Whether the log holds every write that this node ever acknowledged. False while the node has to catch up. */
   readonly isWhole: boolean;
-  /** Which nodes, to this one's knowledge, have restarted. */
+  /** The latest known incarnation of each peer that has restarted. */
   readonly known: readonly KnownIncarnation[];
-  /** Null in a log from before there was any: the configuration is that of the options. */
+  /** Null in a version 1 log, in which case the configuration comes from the options. */
   readonly membership: MembershipState | null;
-  /** See the field of this name of the state. A log that has lost records to it says so at its beginning. */
+  /** The highest version counter of any dropped record (`CacheState.forgotten`). A rewritten log has it in its first entry. */
   readonly forgotten: number;
-  /** Up to which counter the node may have promised something: see `promise-log.ts`. An earlier release put that into `forgotten`. */
+  /** The highest counter that the node may have promised: see `promise-log.ts`. Earlier releases included it in `forgotten`. */
   readonly promised?: number | undefined;
-  /** Of records that stand before it: those that the node has voted for, as `signOf` says it. Only where something was promised. */
+  /** The signatures (`signOf`) of earlier records in the log that the node has voted for. Only present with `promised`. */
   readonly votes?: readonly number[] | undefined;
-  /** JSON text: see `durable-state.ts`. */
+  /** The policy's own durable state, as JSON: see `durable-state.ts`. */
   readonly policyState?: string | undefined;
   /** How often `policyState` has changed in this incarnation. It is not written to the log. */
   readonly policyRevision?: number | undefined;
@@ -88,10 +87,10 @@ export type LogEntry =
   | { readonly type: "life"; readonly life: IncarnationState }
   | { readonly type: "record"; readonly record: CacheRecord }
   | { readonly type: "entries"; readonly change: EntriesChange }
-  /** A record without its value, which follows from that of an earlier version: see `patch-writer.ts`. */
+  /** A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`. */
   | { readonly type: "patch"; readonly record: CacheRecord; readonly base: Version; readonly patch: Patch };
 
-/** Where an entry starts in a piece of the file: how long it is, or why that cannot be told. */
+/** The size of an entry in bytes, or the reason why it cannot be determined. */
 export type EntrySize = number | "incomplete" | "damaged";
 
 export interface LogFormat {
@@ -102,27 +101,27 @@ export interface LogFormat {
   /** How many bytes the entry at `start` takes, its prefix included. */
   sizeAt(bytes: Uint8Array, start: number): EntrySize;
   /**
-   * The entry of `size` bytes at `start`; null when it is damaged.
-   * @throws InvalidArgumentError when it was written by a release that knew more
+   * Decodes the entry of `size` bytes at `start`. Returns null if it is damaged.
+   * @throws InvalidArgumentError if a newer release wrote it
    */
   entryAt(bytes: Uint8Array, start: number, size: number): LogEntry | null;
 }
 
-/** In the log; never renumber. */
+/** The entry type codes. They are stored on disk, so never renumber them. */
 const INCARNATION = 1;
 const RECORD = 2;
 
 export const PREFIX_BYTES = 8;
-/** Keeps a length of zero from having a check of zero: a stretch of zeros is no entry. */
+/** Mixed into the length checksum, so that a run of zero bytes is not a valid entry. */
 const LENGTH_SALT = 0x6a09e667;
-/** The length is 32 bits, so nothing longer was ever written. */
+/** The largest frame that the 32-bit length prefix can describe. */
 const FRAME_BYTES_MAX = 0xffff_ffff;
 
 export function createLogFormat(): LogFormat {
   const writer = frameWriter;
   const reader = createFrameReader(FRAME_BYTES_MAX);
 
-  /** Of the log that is read: its incarnation comes first. */
+  /** The version of the log being read, which its first entry sets. */
   let version = LOG_VERSION;
 
   function decodeRecord(frame: Uint8Array): CacheRecord {
@@ -253,8 +252,8 @@ export function createLogFormat(): LogFormat {
 }
 
 /**
- * Some releases that wrote versions 1 and 2 did not say which write a revision follows, nor who made it. Where it belongs among
- * other writes cannot be told any more, and to leave it out would be to lose what was confirmed.
+ * Rejects a log with a revision in the format of some early releases (log versions 1 and 2), which lacks its base write and its
+ * author. Such a revision cannot be ordered among other writes, and skipping it would lose an acknowledged write.
  */
 function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
   reader.byte();
@@ -278,9 +277,9 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
 }
 
 /**
- * The release before has one counter for what was forgotten and what was promised, the higher one. It reads, and leaves out, what
- * the list of incarnations says of the node itself, which is one entry at most. So more of them at its end are a place for numbers: the
- * votes, how many these are, and what was forgotten.
+ * Encodes `forgotten` and the votes as extra entries of the incarnation list: the votes, their count, and then `forgotten`. The
+ * previous release has one counter for both `forgotten` and `promised`, and ignores list entries with the node's own name, so it
+ * can still read the log. A real list has at most one such entry, so two or more are unambiguous.
  */
 function apart(node: string, forgotten: number, votes: readonly number[]): readonly KnownIncarnation[] {
   return [...votes, votes.length, forgotten].map((incarnation) => ({ node, incarnation }));
@@ -303,7 +302,7 @@ function withStamp(incarnationState: IncarnationState): IncarnationState {
     string,
     ...(PeerLog | string)[],
   ];
-  // The first logs with a stamp list only names.
+  // The earliest logs with a stamp list only the peers' names.
   const peers = listed.map((peer): PeerLog => (typeof peer === "string" ? [peer, 0, 0] : peer));
   const cluster = { id, sequence: first.incarnation, peers };
   return { ...incarnationState, known: incarnationState.known.slice(1), cluster };
@@ -335,7 +334,7 @@ function readMembership(reader: FrameReader): MembershipState {
 
 function prefixed(writer: FrameWriter): Uint8Array {
   const frame = writer.end();
-  // From a pool: an array with memory of its own costs more than encoding the record.
+  // Allocate from Node's buffer pool, because a separate allocation costs more than encoding the record.
   const { buffer, byteOffset, length } = Buffer.allocUnsafe(PREFIX_BYTES + frame.length);
   const entry = new Uint8Array(buffer, byteOffset, length);
   setWord(entry, 0, frame.length);
@@ -344,7 +343,7 @@ function prefixed(writer: FrameWriter): Uint8Array {
   return entry;
 }
 
-/** Byte by byte: a view of so small an array costs more than the whole entry. */
+/** Writes a little-endian 32-bit word byte by byte, because creating a `DataView` costs more than encoding the whole entry. */
 function setWord(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;

@@ -1,4 +1,4 @@
-/** Keeps account of the size of a log and of its live data. Decides when a compaction is worthwhile, and how much space to reserve for it. */
+/** The size of a log's live data, from which `LogSpace` decides when to compact and how much space to reserve. */
 
 export interface LiveSize {
   /** The number of records, including tombstones. */
@@ -9,13 +9,13 @@ export interface LiveSize {
 
 /** A log is compacted when it exceeds this many times its last compacted size, plus the slack. */
 const GROWTH_MAX = 2;
-/** When space is short, a change by this share justifies a compaction. */
+/** When space is short, a compaction is worthwhile once the log has grown, or the live data has shrunk, by this share. */
 const CHANGE_MIN = 1 / 16;
-/** The bytes of an entry besides its key and value, until a rewrite of enough records has measured them. */
+/** The assumed size of an entry besides its key and value, until a rewrite of at least `recordsMin` records has measured it. */
 const OVERHEAD = { bytes: 64, recordsMin: 16 };
-/** The reserve is larger than the live data, and grows before the data has caught up. Every disk's reserve holds `smallBytes`. */
+/** The reserve is `factor` times the live data, and is resized when that grows by `growsAt`. The base reserve covers `smallBytes`. */
 const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
-/** Compactions on a full disk take at most about a tenth of the time. */
+/** After a compaction, pause this many times its duration, so that compactions on a full disk take about a tenth of the time. */
 const PAUSE_FACTOR = 10;
 /** The pause after a failure ends early when the live data has shrunk to this share. */
 const PAUSE_ENDS_AT = 1 / 4;
@@ -24,7 +24,7 @@ export class LogSpace {
   /** The length of the log, including appends in flight. */
   bytes = 0;
   private compactedBytes = 0;
-  /** The same without the appends that arrived during the compaction. */
+  /** The size of the last compacted file, without the appends that arrived during the compaction. */
   private writtenBytes = 0;
   private overheadBytes = OVERHEAD.bytes;
   /** The estimates of live data at the last successful rewrite, the last attempt, and the last reservation. */
@@ -47,7 +47,7 @@ export class LogSpace {
     return this.bytes > this.compactedBytes * GROWTH_MAX + this.slackBytes;
   }
 
-  /** Whether the last attempt failed for lack of space so recently that another would fail too. */
+  /** Whether the last compaction failed for lack of space so recently that another would fail too. */
   isPaused(live: LiveSize, nowMs: number): boolean {
     return (
       this.hasFailed &&
@@ -87,7 +87,7 @@ export class LogSpace {
     return this.estimate(live) > Math.max(RESERVE.smallBytes, this.liveAtReservation * RESERVE.growsAt);
   }
 
-  /** The argument for `DiskReserve.resize`. */
+  /** Returns the reserve size to request from `DiskReserve.resize`, and remembers it. */
   nextReservation(live: LiveSize): { readonly bytes: number; readonly bytesMin: number } {
     const bytesMin = (this.liveAtReservation = this.estimate(live));
     return { bytes: bytesMin > RESERVE.smallBytes ? Math.ceil(bytesMin * RESERVE.factor) : 0, bytesMin };

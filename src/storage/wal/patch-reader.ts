@@ -1,6 +1,6 @@
 /**
- * Gives patched records their values while a log is read. Until then they stand among the others with an empty one. So a value is built
- * once, however many patches it has, and its base is read from the file again rather than kept in memory.
+ * Reconstructs patched values while a log is replayed. Until its last patch is known, a record has an empty placeholder value. So
+ * each value is built only once, and its base is read from the file again instead of being kept in memory.
  */
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
@@ -9,12 +9,12 @@ import { compareVersions } from "../../base/version.ts";
 import type { Disk } from "./disk.ts";
 import type { LogEntry, LogFormat } from "./log-format.ts";
 
-/** The entry of a long value, and the patches that follow it. */
+/** The file position of a long value's full entry, and the patches that follow it. */
 export interface PatchChain {
   readonly offset: number;
   readonly size: number;
   readonly patches: Patch[];
-  /** With an empty value. */
+  /** The newest record of the chain, with an empty placeholder value. */
   last: CacheRecord;
 }
 
@@ -29,7 +29,7 @@ export class PatchReader {
     this.format = format;
   }
 
-  /** Notes a whole record. Returns the chain that it ends, if that is newer and so must still be applied. */
+  /** Registers a full (unpatched) record. Returns the key's previous chain if that is newer, and so must still be applied. */
   noteWhole(record: CacheRecord, offset: number, size: number): PatchChain | null {
     const { chains } = this;
     const ended = chains.size === 0 ? undefined : chains.get(record.key);
@@ -39,7 +39,10 @@ export class PatchReader {
     return ended !== undefined && ended.patches.length > 0 && isNewer(ended.last, record) ? ended : null;
   }
 
-  /** The record that stands for the patch. Null if its base is missing: then it was never acknowledged. */
+  /**
+   * Adds a patch to its chain, and returns a placeholder record. Returns null if its base is missing, so it was never
+   * acknowledged.
+   */
   notePatch({ record, base, patch }: LogEntry & { readonly type: "patch" }): CacheRecord | null {
     const chain = this.chains.get(record.key);
     this.hasPatches = true;
@@ -48,12 +51,15 @@ export class PatchReader {
     return (chain.last = { ...record, value: "" });
   }
 
-  /** Those that are left at the end of the log. */
+  /** Returns the chains that still have to be applied at the end of the log. */
   open(): PatchChain[] {
     return [...this.chains.values()].filter(({ patches }) => patches.length > 0);
   }
 
-  /** Gives the chain's record its value, unless that was dropped or replaced. @throws as the disk does, or if it has changed */
+  /**
+   * Replaces the chain's placeholder by the patched value, unless it was dropped or replaced. @throws if the base cannot be read
+   * or patched
+   */
   async apply({ offset, size, patches, last }: PatchChain, records: RecordMap): Promise<RecordMap> {
     const held = records.get(last.key);
     if (held?.value !== "" || compareVersions(held.version, last.version) !== 0) return records;

@@ -1,6 +1,6 @@
 /**
- * Logs a long value as a patch from the one that the log has last for its key. A patch whose base never reached the file is skipped when
- * the log is read, so its write counts only if that of its base does.
+ * Logs a long value as a patch against the key's previous value in the log. Replay skips a patch whose base never reached the
+ * file, so a patch counts as durable only if its base is.
  */
 import { RecentValues } from "../../base/recent-values.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
@@ -9,7 +9,7 @@ import { compareMaybeVersions } from "../../base/version.ts";
 import { LONG_VALUES_CHARACTERS } from "../store/heap-room.ts";
 import type { LogFormat } from "./log-format.ts";
 
-/** One append that has long values. */
+/** Tracks whether an append with long values, and the appends that its patches depend on, became durable. */
 export class PatchedWrite {
   isKept = false;
   hasPatches = false;
@@ -24,12 +24,12 @@ export class PatchedWrite {
 interface Base extends CacheRecord {
   readonly value: string;
   readonly write: PatchedWrite;
-  /** How many patches may follow until the value is logged whole again, and how many bytes they may have. */
+  /** How many more patches, and how many bytes of patches, may follow before the value is logged in full again. */
   readonly patchesLeft: number;
   readonly bytesLeft: number;
 }
 
-/** Bounds the time and the memory that a reader needs for one value. */
+/** The maximum length of a patch chain, which bounds the time and memory needed to replay one value. */
 const PATCHES_MAX = 2048;
 
 export class PatchWriter {
@@ -40,7 +40,7 @@ export class PatchWriter {
     this.format = format;
   }
 
-  /** The entries of the records. They must be appended, and `end` be called if there is a `write`. */
+  /** Encodes the records as log entries. The caller must append them, and then call `end` if `write` is not null. */
   encode(records: readonly CacheRecord[]): {
     readonly entries: Uint8Array[];
     readonly write: PatchedWrite | null;
@@ -61,7 +61,7 @@ export class PatchWriter {
     if (!isKept) for (const key of write.keys) this.bases.delete(key);
   }
 
-  /** The log is being rewritten. @param lastOf the last record that the new file has of a key */
+  /** Drops the patch bases that a rewritten log will not contain. @param lastOf returns a key's last record in the new file */
   moveOn(lastOf: (key: string) => CacheRecord | undefined): void {
     this.bases.keepOnly(({ key, version }) => {
       const last = lastOf(key);

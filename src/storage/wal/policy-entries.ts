@@ -30,7 +30,7 @@ export class PolicyEntries {
     return true;
   }
 
-  /** The change that updates any earlier state whose entries before `index` are still right. */
+  /** Returns the change that brings any copy up to date whose entries before `index` are still correct. */
   changeFrom(index: number): EntriesChange {
     const { firstIndex } = this;
     const fromIndex = Math.max(index, firstIndex);

@@ -1,24 +1,24 @@
 /**
- * What a node has promised must be on disk before it is sent, or its next incarnation breaks it. Synced one by one, promises would
- * cost as much as records. So the node writes down a counter that lies ahead of what it has promised, and promises freely up
- * to there. Its next incarnation takes all of that for promised (`Store.promisedUpTo`), which costs those who come with a lower counter
- * one more attempt.
+ * A Paxos promise must be durable before it is sent, or the node could break it after a restart. Syncing each promise would cost
+ * as much as syncing records. So the node persists a counter that is ahead of its promises, and promises up to it without further
+ * writes. After a restart, it treats the whole range as promised (`Store.promisedUpTo`), which costs proposers with a lower
+ * counter one retry.
  */
 import type { RecordLog } from "./record-log.ts";
 
-/** Calls back when a later incarnation of this node will know of a promise up to that counter; never if that cannot be kept. */
+/** Calls back once a promise up to this counter is durable. It never calls back if the write fails. */
 export type KeepPromise = (counter: number, done: () => void) => void;
 
 export interface PromiseLog {
   readonly keep: KeepPromise;
-  /** What an incarnation must take for promised that begins now; undefined while nothing is. */
+  /** The counter to persist, which a restarted node must treat as promised. Undefined if nothing was promised. */
   upTo(): number | undefined;
 }
 
-/** Counters that follow the clock count 1024 for each millisecond (see `hybrid-clock.ts`): this is a second. */
+/** How far the persisted counter runs ahead: one second, at 1024 counts per millisecond (see `hybrid-clock.ts`). */
 const AHEAD = 1_024_000;
 
-/** @param promised what the log says already of earlier incarnations */
+/** @param promised the counter that was replayed from the log */
 export function createPromiseLog(log: Pick<RecordLog, "keepLife"> | null, promised = 0): PromiseLog {
   let upTo = promised;
   let keptUpTo = promised;

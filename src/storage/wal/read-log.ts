@@ -1,18 +1,19 @@
 /**
- * What a log still holds after whatever happened.
+ * The result of replaying a write-ahead log.
  *
- * It is read to its first entry that is not as it was written. Two things may be wrong there:
- * - The file *ends within the entry*, or holds nothing but zeros from there on. A crash leaves just that of what
- *   was appended and not synced. Nobody was notified of it, so nothing is lost: the log is whole.
- * - The entry is *damaged*: all of it is there, but a checksum does not match. What was synced may have changed since, in this
- *   entry and any after it. The lost entries may have replaced or deleted any earlier value, so none of those may be served.
+ * Replay stops at the first invalid entry. There are two cases:
+ * - The file ends within the entry, or has only zeros from there on. A crash leaves this of an unsynced append, which was never
+ *   acknowledged. So nothing is lost, and the log is `whole`.
+ * - The entry is complete, but a checksum does not match, so the log is `damaged`. Synced data may have been corrupted, and the
+ *   unreadable entries may have replaced or deleted any earlier value. So none of the earlier values may be served.
  *
- * One kind of damage is a torn tail too: zeros from a sector boundary within the last entry, as a power cut leaves them when the file's
- * length reached the disk before its data. The earlier values stay then, but a node with peers still catches up before it votes.
+ * One kind of damage is only a torn tail: zeros from a sector boundary within the last entry, which a power cut leaves if the
+ * file's length reached the disk before its data. The earlier values are kept then, but a node with peers still catches up before
+ * it votes.
  *
- * No mark of how much was synced is needed, and none would do: the mark for the last sync would itself have to be
- * synced. The price is an assumption about the disk: what it loses of unsynced bytes is their end, or it reads as
- * zeros. If a crash leaves other bytes there, the log counts as damaged, which costs its data but yields no wrong value.
+ * The log has no marker of how much was synced, because the last marker would itself need a sync. Instead it assumes that the
+ * disk loses only a suffix of the unsynced bytes, or reads them as zeros. If a crash leaves other bytes, the log counts as
+ * damaged, which loses its data but never yields a wrong value.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Disk, UnopenedError } from "./disk.ts";
@@ -25,34 +26,34 @@ import { PolicyEntries } from "./policy-entries.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
 
 export interface FoundLog {
-  /** `none`: no file, or an empty one. `damaged`: it may have held more than it does. */
+  /** `none`: the file is missing or empty. `whole`: no synced entry is lost. `damaged`: synced entries may be lost. */
   readonly status: "none" | "whole" | "damaged";
-  /** As far as it can be told. */
+  /** The last readable node state in the log, or null if there is none. */
   readonly life: IncarnationState | null;
-  /** The newest of each key; of the same version the last one in the log. Known votes are marked. */
+  /** The newest record of each key, with votes marked. Among records of the same version, the last one in the log wins. */
   readonly records: RecordMap;
-  /** The keys of those, as they are marked now. O(records). */
+  /** The keys whose records are marked as voted for. Reading this takes O(records). */
   readonly votes: ReadonlySet<string>;
   /** The policy's durable log, if it has one. */
   readonly policyEntries?: PolicyEntries;
-  /** Bytes after the last entry that is as it was written, as far as they were looked at. */
+  /** How many bytes were read after the last valid entry. */
   readonly droppedBytes: number;
-  /** Where those bytes begin, if there are any. */
+  /** The file offset after the last valid entry, if any bytes were dropped. */
   readonly droppedAt?: number;
-  /** Earlier releases cannot read it then. */
+  /** Whether the log contains patches, which earlier releases cannot read. */
   readonly hasPatches?: boolean;
-  /** The damage is what a power cut can leave of an unsynced append, so the records are up to date. */
+  /** True if the only damage is a torn, unsynced append from a power cut, so that the records are up to date. */
   readonly isTorn?: boolean;
   /** How many readable records were left out of `records`, because damage may have hidden later writes. */
   readonly discarded?: number;
-  /** What is wrong with a damaged one. */
+  /** A description of the damage, or null if the log is not damaged. */
   readonly problem: string | null;
 }
 
 const SECTOR_BYTES = 512;
 const NO_BYTES = new Uint8Array(0);
 
-/** One getter for all logs. A getter in a literal would keep the node alive until V8's next full collection. */
+/** A shared getter for `FoundLog.votes`. One in an object literal would keep the node alive until V8's next full collection. */
 const VOTES: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
@@ -64,10 +65,12 @@ const VOTES: PropertyDescriptor = {
 };
 
 /**
- * @param keptKeys a log does not record which records the node dropped when members changed, so this decides it again
- * @param makeRoom nor does it record every value that was evicted or freed
- * @param giveWay lets the rest of the process run during long work
- * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
+ * Reads and replays a write-ahead log.
+ *
+ * @param keptKeys decides again which keys the node kept at each membership change, because the log does not record that
+ * @param makeRoom frees values to stay within the heap, because the log does not record every eviction or expiry
+ * @param giveWay yields to the event loop during long work
+ * @throws InvalidArgumentError if a newer release wrote the log, or UnopenedError if the file cannot be opened
  */
 export async function readLog(
   disk: Disk,
@@ -81,7 +84,7 @@ export async function readLog(
   let life = null as IncarnationState | null;
   let policyEntries: PolicyEntries | undefined;
   let offset = 0;
-  /** What was read and not yet understood. */
+  /** The bytes that were read but not yet decoded, because they end within an entry. */
   let rest: Uint8Array = NO_BYTES;
 
   const patches = new PatchReader(disk, format);
@@ -133,7 +136,7 @@ export async function readLog(
     try {
       piece = await disk.read(offset, bytesPerRead);
     } catch (error) {
-      // Whoever took that for damage would write a new log in place of a good one.
+      // This must not count as damage, or the caller would overwrite a log that may be intact.
       if (error instanceof UnopenedError) throw error;
       return result("damaged", rest.length, error instanceof Error ? error.message : String(error));
     }
@@ -145,7 +148,7 @@ export async function readLog(
       const size = format.sizeAt(bytes, position);
       if (size === "incomplete") break;
       const entry = size === "damaged" ? null : format.entryAt(bytes, position, size);
-      // The incarnation comes first; without it the beginning of the log is lost.
+      // A log starts with the node state. If another entry comes first, the beginning of the log is lost.
       if (entry === null || size === "damaged" || (life === null && entry.type !== "life")) {
         const left = bytes.subarray(position);
         const isBlank =
@@ -178,7 +181,7 @@ export async function readLog(
     replayed.records = makeRoom(replayed.isFull ? await replayed.all(giveWay) : replayed.records);
   }
   if (offset === 0) return result("none", 0, null);
-  // A log is created whole, with an incarnation at its beginning.
+  // A new log is written atomically with its first entry, so a crash cannot have truncated that entry.
   if (life === null) return result("damaged", rest.length, "the log ends within its first entry");
   return result("whole", rest.length, null);
 }

@@ -40,16 +40,16 @@ export interface LogOwner {
   readonly purposeOf?: (records: readonly CacheRecord[]) => AppendPurpose | null;
   /** Whether the node has voted for the record; never by default. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
-  /** The epoch of the configuration in `life`, where that may change. */
+  /** The epoch of the node's current configuration. Omitted if the configuration cannot change. */
   readonly epoch?: () => number;
   /** Whether this node may still store the key: false if it has moved to other replicas, or was flushed after `sinceEpoch`. Default: true. */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   readonly onFailure: (error: unknown) => void;
-  /** An append was rejected for lack of space. */
+  /** Called when an append was rejected for lack of space. */
   readonly onFull?: (error: unknown) => void;
-  /** The log can be written again, after `onFailure` or `onFull`. */
+  /** Called when the log can be written again, after `onFailure` or `onFull`. */
   readonly onWritable?: () => void;
-  /** The log was rewritten, and now has this many bytes. */
+  /** Called after a rewrite, with the new size of the log. */
   readonly onRewritten: (bytes: number) => void;
 }
 
@@ -94,9 +94,9 @@ export interface RecordLogOptions {
   readonly format: LogFormat;
   /** The initial delay between attempts to repair a broken log. */
   readonly retryMs: number;
-  /** The maximum of that delay: see `Backoff`. */
+  /** The maximum delay between attempts to repair a broken log: see `Backoff`. */
   readonly retryMsMax: number;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /** The log may always exceed its live data by this much without a compaction. */
   readonly slackBytes: number;
@@ -173,12 +173,12 @@ class DiskLog implements RecordLog, EntriesWriter {
   isRewritePostponed = false;
   private readonly options: RecordLogOptions;
   private owner: LogOwner;
-  /** Writes without a result yet, oldest first. */
+  /** The writes that have no result yet, oldest first. */
   private readonly unsettled = new Set<Append>();
   /** The writes that were unsettled at the last successful rewrite. */
   private copiedWrites = new WeakSet<Append>();
   private readonly patches: PatchWriter;
-  /** How many writes have had patches, and how many of these a rewrite has replaced. */
+  /** The number of writes with patches so far, and how many of them a rewrite has since replaced by full values. */
   private patchedWrites: number;
   private rewrittenPatchedWrites = 0;
   private durableState: IncarnationState | null = null;
@@ -187,18 +187,18 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
   private readonly parked = new Map<Append, unknown>();
   private rejectedBytes = 0;
-  /** Runs while the disk is full. */
+  /** The timer that checks for free space while the disk is full. */
   private spaceTimer: TimerHandle | null = null;
   private fileTimer: TimerHandle | null = null;
   private isProbing = false;
-  /** Only an append can tell whether a disk without a reserve has space. */
+  /** The trial append that tests for free space on a disk without a reserve, which has no other way to find out. */
   private probeWrite: Append | null = null;
   private isReserving = false;
   private isBroken = false;
   private isFull = false;
   private isRewriting = false;
   private isClosed = false;
-  /** Retries while the log is broken, or the node's state could not be written. */
+  /** The timer that retries while the log is broken, or while the node's state could not be written. */
   private repairTimer: TimerHandle | null = null;
 
   constructor(options: RecordLogOptions, owner: LogOwner) {
@@ -511,7 +511,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
   private reclaim(): boolean {
     if (!this.canRewrite()) return false;
-    // The last rewrite counted these records as live. Without them the data would seem to have shrunk, after every rewrite again.
+    // Include the unsettled records that the last rewrite counted as live, or the data would seem to shrink after every rewrite.
     const copied = [...this.unsettled].flatMap((write) =>
       this.copiedWrites.has(write) ? write.records : [],
     );
@@ -520,7 +520,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     return true;
   }
 
-  /** Fits the disk's reserve to the live data. If there is no space for that, now is the last chance to compact. */
+  /** Resizes the disk's reserve to fit the live data. If there is no space for that, compacts now, while that is still possible. */
   private async reserve(): Promise<void> {
     const { reserve } = this.options.disk;
     if (reserve === undefined || this.isReserving) return;
@@ -606,7 +606,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.repairTimer = null;
   }
 
-  /** Writes and syncs of a deleted file still succeed, but the next start would find none of them. */
+  /**
+   * Periodically checks that no other program has deleted the file. Writes to it would still succeed, but be lost at the next
+   * start.
+   */
   private watchFile(needsReserve: boolean): void {
     const { clock, disk } = this.options;
     if (disk.findOutsideChange === undefined || this.isClosed) return;
@@ -632,7 +635,7 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 
 /** Compares two states of the same node, to decide whether the newer one must be written. */
 function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
-  // A change of membership makes a new object.
+  // The membership state is immutable, so comparing references is enough.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
   // A value that the policy saves again must be written again, because the one in between may have reached the disk.
   if ((a.policyRevision ?? 0) !== (b.policyRevision ?? 0) || a.cluster !== b.cluster) return false;

@@ -10,23 +10,26 @@ import { readSnapshotHeader, type SnapshotPlace } from "./snapshot-format.ts";
 /** One run of `phyxius-cache recover`. */
 export interface Recovery {
   readonly id: string;
-  /** The node on whose folder the command ran. It imports the values into the new cluster. */
+  /** The node on whose folder the command ran, and which imports the values into the new cluster. */
   readonly survivor: string;
   /** The identity of the cluster that the survivor has left, or null if that cluster had none. */
   readonly leftClusterId: string | null;
 }
 
-/** Exists on the survivor until all of its values are imported. Its header has the `Recovery`. */
+/** The path of the snapshot that the survivor keeps until all of its values are imported. Its header has the `Recovery`. */
 export const recoveredSnapshotIn = (folder: string): string => join(folder, "recovered.snapshot");
 
-/** Exists on each other node of the new cluster until that node has learned that the import is complete. */
+/** The path of the marker that each other node of the new cluster keeps until it learns that the import is complete. */
 export const recoveryMarkerIn = (folder: string): string => join(folder, "recovering");
 
 export function snapshotsOn(computer: Computer): SnapshotPlace {
   return { files: createSnapshotFiles(computer), bytesPerPart: SIZES.snapshotBytesPerPart };
 }
 
-/** Null also for the snapshot of an earlier release, and for a damaged one, which the import reports. */
+/**
+ * Reads the `Recovery` from the survivor's snapshot. Null if that is missing, from an earlier release, or damaged (the import
+ * reports it).
+ */
 export async function readOwnRecovery(computer: Computer, folder: string): Promise<Recovery | null> {
   const header = await readSnapshotHeader(snapshotsOn(computer), recoveredSnapshotIn(folder));
   return (header?.["recovery"] as Recovery | undefined) ?? null;
@@ -36,13 +39,14 @@ export async function readRecoveryMarker(computer: Computer, folder: string): Pr
   try {
     return JSON.parse(await computer.readFile(recoveryMarkerIn(folder), "utf8")) as Recovery;
   } catch (error) {
-    // A crash can tear the marker only before the node has a log. Opening the log reports a folder that cannot be read.
+    // Treat a torn or unreadable marker as absent: it can tear only before the node has a log, and opening the log reports I/O
+    // errors.
     if (error instanceof SyntaxError || errorCode(error) !== "") return null;
     throw error;
   }
 }
 
-/** Resolves when the change would survive a power loss. Null removes the marker. */
+/** Durably writes the recovery marker, or removes it if `recovery` is null. */
 export async function writeRecoveryMarker(
   computer: Computer,
   folder: string,

@@ -1,8 +1,8 @@
 /**
- * The records and votes of a log that is being read.
+ * Collects the records and votes of a log during replay.
  *
- * Keys in random order miss the CPU's caches at each level of a large trie. So they wait, packed, and go in together in the order of their
- * hashes. A compacted log has that order already.
+ * Inserting keys in random order into a large trie misses the CPU cache at every level. So such records are buffered in packed
+ * form, and inserted in batches sorted by hash. A compacted log is already in that order.
  */
 import type { Clock } from "@phyxius/clock";
 import { hashText } from "../../base/hash.ts";
@@ -13,39 +13,39 @@ import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import { HEAP_BYTES } from "../store/heap-room.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
-/** The records that wait in one range of hashes. One step inserts them, and leaves it empty. */
+/** The buffered records of one range of hashes. They are inserted in one step, which empties the buffer. */
 interface Range {
   readonly entries: Entry[];
   readonly order: number[];
   readonly areVoted: boolean[];
 }
 
-/** A record for which a vote may follow. */
+/** A replayed record that a later vote entry may refer to. */
 interface Candidate {
   readonly sign: number;
   readonly key: string;
   readonly version: Version;
-  /** Where it waits or has waited, if it did. */
+  /** The buffer that the record was added to, or null if it was inserted directly. */
   readonly range: Range | null;
   readonly place: number;
-  /** An earlier one with the same short sign. */
+  /** The previous candidate with the same shortened signature (a hash collision chain). */
   readonly next: Candidate | undefined;
 }
 
-/** A vote follows its record closely. One that is further away counts as lost, which costs its reader a write. */
+/** How far back a vote's record is searched for. A vote that is further away counts as lost, which costs a later read one write. */
 const CANDIDATES_MAX = 4 * VOTES_MAX;
-/** A `Map` is much faster with small integers. */
+/** A mask that shortens a signature to 30 bits, because a `Map` is much faster with small integer keys. */
 const SHORT_SIGN = 0x3fff_ffff;
-/** A smaller trie stays in the caches. */
+/** Records are buffered and sorted only from this size on, because a smaller trie fits into the CPU cache. */
 const SORTED_FROM = 4096;
 const RANGE_BITS = 9;
-/** A hash and a place fit into one number. */
+/** 2^21, so that a 32-bit hash and a buffer index fit into one 53-bit number for sorting. */
 const PLACES = 2_097_152;
 const WAITING_MAX = PLACES / 2;
 const WAITING_CHARACTERS_MAX = HEAP_BYTES / 20;
 
 export class ReplayedRecords {
-  /** Without those that wait. */
+  /** The records inserted so far, without the buffered ones. */
   records = RecordMap.of();
   private lastHash = 0;
   private readonly ranges: (Range | undefined)[] = [];
@@ -55,7 +55,7 @@ export class ReplayedRecords {
   private earlierCandidates = this.candidates;
   private candidateCount = 0;
 
-  /** Whether it is time for `all`. */
+  /** Whether the buffers are so large that the caller should flush them with `all`. */
   get isFull(): boolean {
     return this.waiting >= WAITING_MAX || this.characters > WAITING_CHARACTERS_MAX;
   }
@@ -94,7 +94,7 @@ export class ReplayedRecords {
       this.records.markVoted(key, true);
   }
 
-  /** Nothing waits after this. */
+  /** Inserts all buffered records, and returns the complete map. */
   async all(giveWay?: Clock["giveWay"]): Promise<RecordMap> {
     for (const range of this.ranges.splice(0)) {
       if (range === undefined) continue;
@@ -117,10 +117,10 @@ export class ReplayedRecords {
 
   private put(record: CacheRecord, isVoted: boolean, entry?: Entry): void {
     const known = this.records.get(record.key);
-    // When the log was rewritten, an older one on its way to the disk may have come after a newer one that was there already.
+    // A rewritten log appends the pending writes after the stored records, so an older version can follow a newer one.
     if (known !== undefined && isNewer(known, record)) return;
     this.records = this.records.put(record, entry);
-    // What comes again after it was dropped is a copy, unless another vote follows.
+    // A record that reappears after it was dropped counts as a copy, and not as a vote, unless another vote entry follows.
     this.records.markVoted(record.key, isVoted);
   }
 }

@@ -26,16 +26,16 @@ function fillerBytes(): Uint8Array {
 }
 
 export class ReservedSpace {
-  /** The length of the file. */
+  /** The current length of the reserve file. */
   bytes = 0;
-  /** The length that the file returns to after it has lent space. */
+  /** The length to which the reserve file is restored after it has lent space. */
   private claimedBytes = 0;
-  /** Finite while the reserve makes way for damaged logs. */
+  /** A limit on the reserve's size. It is finite only while damaged logs take up space. */
   private bytesMax = Infinity;
   private isMeasured = false;
   private readonly computer: Computer;
   private readonly path: string;
-  /** A background compaction and an append may both need space, so changes take turns. */
+  /** Serializes changes of the file, because a background compaction and an append may both need space. */
   private lastChange: Promise<void> = Promise.resolve();
 
   constructor(computer: Computer, path: string) {
@@ -47,7 +47,7 @@ export class ReservedSpace {
     return this.bytes < this.claimedBytes;
   }
 
-  /** Runs a write of about so many bytes. If the disk is full, frees that much and runs it again. */
+  /** Runs a write of about `bytes` bytes. If the disk is full, releases that much of the reserve and retries. */
   async lendTo(
     purpose: AppendPurpose | "rewrite",
     bytes: number,
@@ -62,12 +62,12 @@ export class ReservedSpace {
     }
   }
 
-  /** Takes back lent space, as far as the disk has it. Also undoes growth that was not claimed. */
+  /** Regrows the reserve to its claimed size, as far as the disk allows. Also undoes growth that was not claimed. */
   restore(): Promise<void> {
     return this.change(() => this.claimedBytes);
   }
 
-  /** Resolves to false if the disk had too little space. The file then keeps what it got. */
+  /** Grows the reserve. Resolves to false if the disk had too little space, in which case the file keeps its partial growth. */
   async growTo(bytes: number): Promise<boolean> {
     if (this.bytesMax < bytes && (await this.damagedBytes()) === 0) this.bytesMax = Infinity;
     await this.change(() => Math.max(this.bytes, Math.min(bytes, this.bytesMax)));
@@ -87,7 +87,7 @@ export class ReservedSpace {
     return true;
   }
 
-  /** Makes the present length permanent, up to a limit. */
+  /** Makes the file's current length, up to `bytesMax`, the size to which the reserve is restored. */
   claim(bytesMax = Infinity): Promise<void> {
     return this.change(() => {
       this.claimedBytes = Math.min(bytesMax, Math.max(this.claimedBytes, this.bytes));
@@ -95,7 +95,7 @@ export class ReservedSpace {
     });
   }
 
-  /** Whether the disk has so many free bytes besides the whole reserve. */
+  /** Whether the disk has this many free bytes in addition to the full reserve. */
   async probe(bytes: number): Promise<boolean> {
     await this.change(() => this.claimedBytes + bytes);
     const hasSpace = this.bytes >= this.claimedBytes + bytes;
@@ -117,13 +117,13 @@ export class ReservedSpace {
     return isFreed;
   }
 
-  /** How much a write must leave for more important ones. */
+  /** How many bytes of the reserve a write with this purpose must leave for more important writes. */
   private floorFor(purpose: AppendPurpose | "rewrite"): number {
     if (purpose === "renewal") return (7 / 8) * this.claimedBytes;
     return purpose === "deletion" ? Math.min(BASE_BYTES, this.claimedBytes) / 8 : 0;
   }
 
-  /** Never rejects: the log works without a reserve, and reports the disk's errors itself. */
+  /** Resizes the reserve file. Never rejects, because the log works without a reserve and reports disk errors itself. */
   private change(lengthOf: () => number): Promise<void> {
     const run = async (): Promise<void> => {
       if (!this.isMeasured) {
@@ -133,7 +133,7 @@ export class ReservedSpace {
       }
       const length = lengthOf();
       if (length === this.bytes) return;
-      // An operator who needs space may have deleted the file.
+      // Recreate the file if it is missing, since an operator who needs space may have deleted it.
       const file = await this.computer.open(this.path, "r+").catch(() => this.computer.open(this.path, "wx"));
       await this.resize(file, length).finally(() => file.close());
     };
@@ -158,7 +158,7 @@ export class ReservedSpace {
         if (!isNoRoom(error)) throw error;
       }
     }
-    // A start after a power cut needs the base, and reserves the rest again.
+    // Sync only the base size, which a start after a power cut needs. That start reserves the rest again.
     if (size < BASE_BYTES && this.bytes >= BASE_BYTES) await file.sync();
   }
 }

@@ -1,4 +1,4 @@
-/** Snapshots as files of the computer: each is written whole or not at all, and read in parts. */
+/** Reads and writes snapshot files. A file is written atomically, and read in chunks. */
 import { dirname } from "node:path";
 import { CacheError, InvalidArgumentError, messageOf } from "../../base/errors.ts";
 import { COMPUTER, type Computer, type OpenFile } from "./file-system.ts";
@@ -6,18 +6,18 @@ import { DiskError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
 import { isNoRoom, syncFolder } from "./folders.ts";
 
-/** Where snapshots are: these files, or those that a simulation puts in their place. */
+/** The storage for snapshot files: the real file system, or the simulator's. */
 export interface SnapshotFiles {
   /**
-   * Writes the file whole or not at all: what is there under this name stays until the new one is on the disk. It replaces
-   * files only, never a device or a folder, and deletes nothing that it has not made.
+   * Writes a file atomically: an existing file stays until the new one is durable. It replaces only regular files, never a device
+   * or a folder, and deletes only its own temporary file.
    *
-   * @param suffix makes the name, beside the other one, that the file has while it is written
-   * @throws InvalidArgumentError, DiskError, and what `parts` throws
+   * @param suffix appended to the path to name the temporary file
+   * @throws InvalidArgumentError, DiskError, or any error that `parts` throws
    */
   write(path: string, suffix: string, parts: AsyncIterable<string>): Promise<void>;
   /**
-   * The bytes of the file, up to so many at a time.
+   * Reads a file in chunks of up to `bytesPerPart` bytes.
    *
    * @throws DiskError
    */
@@ -45,7 +45,7 @@ async function write(
   try {
     const target = await targetOf(computer, path);
     const name = target + suffix;
-    // What a crash has left.
+    // Remove a temporary file left by an earlier crash.
     if (await isFile(computer, name)) await computer.rm(name);
     file = await computer.open(name, "wx");
     made = name;
@@ -66,7 +66,7 @@ async function write(
   }
 }
 
-/** The file that a link leads to, or the path itself if there is none yet. */
+/** Resolves symbolic links in the path. Returns the path unchanged if the file does not exist yet. */
 async function targetOf(computer: Computer, path: string): Promise<string> {
   try {
     const target = await computer.realpath(path);
@@ -93,7 +93,7 @@ async function* read(computer: Computer, path: string, bytesPerPart: number): As
   try {
     file = await computer.open(path, "r");
     const { size } = await file.stat();
-    // What is no usual file, such as a pipe, has no size.
+    // A special file, such as a pipe, reports a size of 0.
     const bytesMax = size === 0 ? bytesPerPart : Math.min(size, bytesPerPart);
     for (;;) {
       const buffer = Buffer.alloc(bytesMax);

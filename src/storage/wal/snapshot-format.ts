@@ -1,7 +1,6 @@
 /**
- * A snapshot as text: a line of JSON for each value, between a first line that says what the file is and a last one that
- * says how many there are. Each line begins with its own checksum, so that whatever was changed, cut off or left out is
- * noticed before anything is believed.
+ * The snapshot file format: a header line, one line of JSON per value, and a last line with the number of values. Each line
+ * starts with its own checksum, so any changed, truncated or missing line is detected before the import begins.
  */
 import { InvalidArgumentError } from "../../base/errors.ts";
 import type { Tags } from "../store/stored-value.ts";
@@ -9,18 +8,17 @@ import { checksumOf } from "../../wire/checksum.ts";
 import { DiskError } from "./disk.ts";
 import type { SnapshotFiles } from "./snapshot-file.ts";
 
-/** One value. */
 export interface SnapshotEntry {
   readonly key: string;
   readonly namespace?: string | undefined;
-  /** The name of that of the namespace (see `generations.ts`); none for the first one. */
+  /** The name of the namespace's generation (see `generations.ts`). Absent if the namespace was never cleared. */
   readonly generation?: string | undefined;
-  /** As it was encoded when it was set. */
+  /** The value in its stored encoding. */
   readonly value: string;
-  /** When its time is over, the time in which it is stale included: wall time in milliseconds. */
+  /** The wall time in milliseconds at which the value expires, including its stale period. */
   readonly untilMs: number;
   readonly staleMs?: number | undefined;
-  /** With the name of the generation of each; a list of tags stands for first ones. */
+  /** Maps each tag to the name of its generation. A plain list means that none of the tags was ever deleted. */
   readonly tags?: Tags | readonly string[] | undefined;
 }
 
@@ -29,17 +27,17 @@ const VERSION = 1;
 const CHECKSUM_DIGITS = 8;
 const LINE_FEED = 10;
 
-/** Where snapshots are, and how much of one is written or read at a time. */
+/** The storage for snapshot files, and the chunk size for reading and writing them. */
 export interface SnapshotPlace {
   readonly files: SnapshotFiles;
   readonly bytesPerPart: number;
 }
 
 /**
- * Writes the file whole or not at all: see `SnapshotFiles`.
+ * Writes a snapshot file atomically: see `SnapshotFiles`.
  *
- * @param header further fields for the first line, which readers of the values ignore
- * @returns how many values there are
+ * @param header further fields for the first line, which `readSnapshot` ignores
+ * @returns the number of values written
  */
 export async function writeSnapshot(
   { files, bytesPerPart }: SnapshotPlace,
@@ -67,9 +65,9 @@ export async function writeSnapshot(
 }
 
 /**
- * Goes through the values of the file, some at a time. Whoever wants to rely on them goes through all first.
+ * Yields the file's values in batches. Damage may only show at the end, so read the whole file once before using any value.
  *
- * @throws InvalidArgumentError that says what is wrong with the file, and DiskError
+ * @throws InvalidArgumentError if the file is damaged or not a snapshot, or DiskError
  */
 export async function* readSnapshot(
   { files, bytesPerPart }: SnapshotPlace,
@@ -124,7 +122,7 @@ function checksumText(text: string): string {
   return checksumOf(bytes, 0, bytes.length).toString(16).padStart(CHECKSUM_DIGITS, "0");
 }
 
-/** What the line says; undefined if it is not as it was written. */
+/** Parses a line, or returns undefined if its checksum does not match. */
 function contentOf(line: string): Content | undefined {
   const text = line.slice(CHECKSUM_DIGITS + 1);
   return line === `${checksumText(text)} ${text}` ? (JSON.parse(text) as Content) : undefined;
@@ -143,7 +141,7 @@ function refusal(path: string, problem: string): InvalidArgumentError {
   return new InvalidArgumentError("invalid-snapshot", text);
 }
 
-/** The lines of the file, those of each part together; a last one without an end counts. */
+/** Yields the lines of the file, one batch per chunk. A last line without a line feed is included. */
 async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<readonly string[]> {
   let rest: Uint8Array[] = [];
   for await (const part of parts) {
@@ -157,7 +155,7 @@ async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<readon
   if (rest.length > 0) yield linesIn(rest);
 }
 
-/** What an editor may have made of the beginning and of the ends of lines changes nothing. */
+/** Splits bytes into lines. It accepts a byte order mark and CRLF line endings, which an editor may have added. */
 function linesIn(bytes: readonly Uint8Array[]): readonly string[] {
   const text = Buffer.concat(bytes)
     .toString()

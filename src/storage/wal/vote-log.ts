@@ -1,9 +1,9 @@
 /**
- * For which records a node has voted, so that its next incarnation knows. It takes all others from before for copies, which costs whoever
- * reads them a write, and where disks are full nobody can read them.
+ * Persists which records this node has voted for. After a restart, the node treats every other record as a mere copy. Reading
+ * such a key then needs a write, which is impossible while disks are full.
  *
- * A vote is noted after it was given. So nothing that a later promise does not report is ever taken for one, whatever becomes of
- * the log meanwhile: a note that is lost costs no more than that write. That is why notes are written together, and nobody waits.
+ * A vote is logged only after it was cast, so the log never claims a vote that a later promise would not report. A lost entry
+ * only costs that extra write. So votes are written in batches, and nothing waits for them.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashWords } from "../../base/hash.ts";
@@ -15,24 +15,24 @@ import type { RecordMap } from "../../base/records/record-map.ts";
 
 export interface VoteLog {
   readonly has: (record: CacheRecord) => boolean;
-  /** The node must hold the record. The vote ends with it: if the same record comes back, it is a copy. */
+  /** Records a vote for a stored record. The vote is dropped with the record, so the same record counts as a copy if it returns. */
   add(record: CacheRecord): void;
-  /** What is held of the key counts as a copy from now on. */
+  /** Drops the vote for the key's record, which then counts as a copy. */
   forget(key: string): void;
   stop(): void;
 }
 
 const PAUSE_MS = 1000;
-/** So many are written together at most. */
+/** The maximum number of votes in one log entry. */
 export const VOTES_MAX = 1024;
 
-/** Stands for the version of the key in a log: 53 bits, of which no two are the same by chance. */
+/** Returns a 53-bit hash of the record's key and version, which identifies it in vote entries. Collisions are negligible. */
 export function signOf({ key, version }: CacheRecord): number {
   const text = formatVersion(version);
   return hashWords(text, key) * 2_097_152 + (hashWords(key, text) >>> 11);
 }
 
-/** @param records the latest, in which votes are marked */
+/** @param records returns the store's current records, which hold the vote marks */
 export function createVoteLog(
   log: { writeVotes(signs: readonly number[]): void },
   clock: Clock,
@@ -41,7 +41,7 @@ export function createVoteLog(
 ): VoteLog {
   const timers = inBackground(clock);
   let signs: number[] = [];
-  /** When the first of them was given, by monotonic time. */
+  /** The monotonic time of the oldest vote that has not been written yet. */
   let sinceMs = 0;
   let timer: TimerHandle | null = null;
   hooks?.holds?.("votes that are not noted for long", () =>
