@@ -346,6 +346,7 @@ test.each(
     [
       ["one node", "cache()", "redis://redis"],
       ["three nodes with a password", 'cache({ count: 3, password: "secret" })', "redis://:secret@redis"],
+      ["one node with a write-ahead log", "cache({ journal: true })", "redis://redis"],
     ],
     2,
   ),
