@@ -76,6 +76,8 @@ export function problemOf(error: unknown): string {
 
 /** More tries than fit into a millisecond of any network. */
 const AT_ONCE_MAX = 1000;
+/** A reset fails all open requests to a node that is down, and each retry causes another reset. So concurrent retries multiply. */
+const TRIES_MAX = 3000;
 
 /** Asks again while there is no answer and some time is left. */
 export async function repeated<Result>(
@@ -83,7 +85,7 @@ export async function repeated<Result>(
   ask: (limit: { readonly deadlineMs: number }) => Promise<Result>,
 ): Promise<Result> {
   let atOnce = 0;
-  for (;;) {
+  for (let tries = 1; ; tries++) {
     const { deadlineMs } = left();
     try {
       return await ask({ deadlineMs: Math.min(ANSWER_MS, deadlineMs) });
@@ -91,7 +93,7 @@ export async function repeated<Result>(
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
       // A node that has left is known to be gone at once. In an undisturbed run, the failure is a wrong answer.
-      if (atOnce >= AT_ONCE_MAX) throw error;
+      if (atOnce >= AT_ONCE_MAX || tries >= TRIES_MAX) throw error;
     }
   }
 }
