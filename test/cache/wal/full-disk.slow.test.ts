@@ -86,7 +86,11 @@ describe("a log that filled its disk without a reserve, as in earlier releases",
     await expect(started.fill((write) => write % KEYS)).rejects.toMatchObject({ code: "indeterminate" });
     // The nodes are killed in the middle of an append.
     for (const name of started.cluster.names) started.cluster.crash(name);
-    for (const volume of started.volumes) await volume.open().append(Uint8Array.of(1, 2, 3), () => "state");
+    for (const volume of started.volumes) {
+      // What the last value has left is a matter of chance. A restart and deletes need a little space, though less than a value.
+      volume.capacityBytes = volume.usedBytes() + VALUE_BYTES / 2;
+      await volume.open().append(Uint8Array.of(1, 2, 3), () => "state");
+    }
     await started.restart();
     await expect(started.set(1000)).rejects.toThrow(/disk/);
     return started;
