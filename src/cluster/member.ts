@@ -284,12 +284,14 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
     steps.take(() => maintenance.step(), STEP_MS.running);
     // A node that has ended its incarnation must not look as if it were there.
     node.subscriptions.subscribe(() => void end(), { type: "cache.node.failed" });
+    const isBypassed = (peer: string): boolean =>
+      isBestEffort && (node.state.deref().nodes.get(peer)?.status ?? "healthy") !== "healthy";
     // A founder that has waited for the others needs a moment more, which is not worth a warning.
     const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
     if (
       !(await untilReady(
         maintenance,
-        () => recovery.whyIncomplete(neighbours.linked()),
+        () => recovery.whyIncomplete(neighbours.linked(), isBypassed),
         createWelcome(clock, neighbours.mesh),
         clock,
         (problem) => report(withStorageTrouble(problem, node.state.deref().stats)),

@@ -104,8 +104,11 @@ export class RecoveryState {
     return this.pending === marked ? null : this.mark(this.pending);
   }
 
-  /** Why this node may not serve clients yet, or null. The survivor goes on, because it has to import the values. */
-  whyIncomplete(linked: Linked): string | null {
+  /**
+   * Why this node may not serve clients yet, or null. The survivor goes on, because it has to import the values.
+   * @param isBypassed whether this node would serve a peer's keys without that peer, and so miss values that only the peer has
+   */
+  whyIncomplete(linked: Linked, isBypassed: (name: string) => boolean): string | null {
     if (this.pending === null || this.own !== null) return null;
     const { id, survivor } = this.pending;
     const isComplete = [...linked].some(([name, { notice }]) => {
@@ -113,6 +116,8 @@ export class RecoveryState {
       // An earlier release announces nothing, so nobody can wait for a survivor that was rolled back.
       return notice.recovery === null || (name === survivor && notice.recovery === undefined);
     });
+    if (isComplete && linked.has(survivor) && isBypassed(survivor))
+      return `the cluster was recovered from "${survivor}", which has not passed enough health checks yet`;
     if (isComplete) return null;
     return (
       `the cluster is being recovered, and "${survivor}" has not imported all values yet. Start that node if it is down. ` +

@@ -94,7 +94,7 @@ export async function startNode(
     };
     if (policy !== DEFAULT_POLICY)
       cache.subscribe(() => void restorePolicy(), { type: "cache.disk.writable" });
-    await importRecovered(platform, cache, journal, log, further.signal);
+    await importRecovered(platform, cache, journal, { log, onProblem, signal: further.signal });
   }
 
   return startUnder(policy, settings, { log, onProblem, platform, prepare }, further);

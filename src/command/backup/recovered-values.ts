@@ -1,5 +1,6 @@
 /** The second half of `recover`: a starting node imports the snapshot that the command left in its folder. */
 import { messageOf } from "../../base/errors.ts";
+import type { Problem } from "../../cluster/problems.ts";
 import type { Cache } from "../../node/cache.ts";
 import { replicaOf } from "../../node/replica.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
@@ -7,6 +8,12 @@ import { recoveredSnapshotIn } from "../../storage/wal/recovery-files.ts";
 import type { Log } from "../log.ts";
 import type { Platform } from "../platform.ts";
 import { restoreSnapshot, summaryOf } from "./restore-snapshot.ts";
+
+interface ImportContext {
+  readonly log: Log;
+  readonly onProblem: (problem: Problem) => void;
+  readonly signal: AbortSignal | undefined;
+}
 
 const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
@@ -19,15 +26,17 @@ export async function importRecovered(
   platform: Platform,
   cache: Cache,
   folder: string,
-  log: Log,
-  signal?: AbortSignal,
+  { log, onProblem, signal }: ImportContext,
 ): Promise<void> {
   const { computer } = platform;
   const file = recoveredSnapshotIn(folder);
   if ((await computer.stat(file).catch(() => null)) === null) return;
   const backups = replicaOf(cache)?.backups;
   if (backups === undefined) return;
-  log("info", `importing the values that were recovered from the previous cluster`, { file });
+  const message = "importing the values that were recovered from the previous cluster";
+  log("info", message, { file });
+  // Otherwise /readyz would go on showing earlier advice, such as to empty the other nodes' folders.
+  onProblem({ code: "waiting", address: null, message: `this node is ${message}` });
   try {
     const counts = await restoreSnapshot(platform, file, (entries) => {
       signal?.throwIfAborted();

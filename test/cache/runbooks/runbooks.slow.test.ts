@@ -19,6 +19,7 @@ test.each<[string, Runbook, RegExp, string]>([
   ["quorum", "recover", /^"recover n1" is skipped/, 'use "phyxius-cache recover"'],
   ["multi-paxos", "recover", /^n1 loses power unnoticed.*rename log"/, "was interrupted"],
   ["multi-paxos", "recover", /^the operator starts over.*delete recovered/, "delete /data/log first"],
+  ["async-primary", "recover", /^n1 loses power.*sync log.new" \(3\)/, "! n1 loses power"],
   ["chain", "recover", /^all nodes lose power.*delete recovered/, "! all nodes lose power"],
   ["multi-paxos", "restore", /^n1 loses power.*SNAPSHOT.IMPORT" \(2\)/, "Repeat the command"],
   ["paxos", "backup", /^n1 loses power.*SNAPSHOT.READ" \(2\)/, "any previous file is unchanged"],
@@ -80,6 +81,16 @@ describe("a recovery", () => {
       await operator.follow(["recover n2", "start n2", "wait"]);
       expect(operator.transcript.join()).toContain("was recovered from another node's values");
       await requireAllValues(site, "recover");
+    }));
+
+  test("replaces the survivor's advice once the operator has followed it", () =>
+    simulate(async (site, operator) => {
+      let problem: string | null = null;
+      site.onStep = (step) => {
+        if (step === "n1: delete recovered.snapshot") problem = site.problemOf("n1");
+      };
+      await operator.follow(RUNBOOKS.recover.filter((step) => step !== "empty n2"));
+      expect(problem).toContain("this node is importing the values");
     }));
 
   test("by mistake does not stop a cluster that still has most of its disks", async () => {
