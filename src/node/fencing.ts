@@ -52,55 +52,86 @@ function reportIfDiscarding(kit: BackgroundKit, next: Configuration): void {
 
 /** Returns a function that raises or lifts the fence as needed. Call it in every repair round. */
 export function createFencing(kit: BackgroundKit, parts: FencingParts): () => void {
-  const { self, state, store, clock, timing, membership, handover, incarnations, catchUp, hints } = kit;
-  const { fence, operations, questions, reconfiguration, policy } = parts;
-  const { replication } = membership;
-  const absentMax = absentMaxOf(policy, replication, kit.parameters);
-  const patienceMs = store.evicts ? 0 : PATIENCE * timing.healthMs;
-  let absentSinceMs: number | null = null;
-  let isRunning = false;
-  let notBeforeMs = -Infinity;
+  const fencing = new Fencing(kit, parts);
+  return () => fencing.tend();
+}
 
-  // A returning node stays suspected until a full health round has seen it, so do not fence it again before then.
-  fence.onLift(() => (notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
-  membership.onLeave((next) => {
-    if (!membership.mayBeFencedIn(next)) return;
-    // Drop all hints, because the other nodes may have dropped the records that superseded them.
-    hints.keepFor(() => false);
-    reportIfDiscarding(kit, next);
-  });
-  // Nodes need to agree only on which of them are present, because only the proposer may remember an absent non-member.
-  questions.onAsk(TOPIC, (proposed): Json => {
-    const group = presentGroup();
-    if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
-    fence.raise(group);
-    return fence.seal() === null ? "raised" : "sealed";
-  });
-  questions.onAsk(STATUS_TOPIC, (group): Json => {
-    if (JSON.stringify(group) !== JSON.stringify(fence.group())) return "lifted";
-    return isAnyAbsent() ? "needed" : "kept";
-  });
+class Fencing {
+  private readonly kit: BackgroundKit;
+  private readonly parts: FencingParts;
+  private readonly absentMax: number;
+  private readonly patienceMs: number;
+  private absentSinceMs: number | null = null;
+  private isRunning = false;
+  private notBeforeMs = -Infinity;
 
-  const responds = (node: string): boolean =>
-    !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
-  const awaitedNodes = (): readonly string[] => barrierNodesOf(kit);
-  const isAnyAbsent = (): boolean => !awaitedNodes().every(responds);
+  constructor(kit: BackgroundKit, parts: FencingParts) {
+    const { store, clock, timing, membership, hints } = kit;
+    const { fence, questions, policy } = parts;
+    this.kit = kit;
+    this.parts = parts;
+    this.absentMax = absentMaxOf(policy, membership.replication, kit.parameters);
+    this.patienceMs = store.evicts ? 0 : PATIENCE * timing.healthMs;
+
+    // A returning node stays suspected until a full health round has seen it, so do not fence it again before then.
+    fence.onLift(() => (this.notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
+    membership.onLeave((next) => {
+      if (!membership.mayBeFencedIn(next)) return;
+      // Drop all hints, because the other nodes may have dropped the records that superseded them.
+      hints.keepFor(() => false);
+      reportIfDiscarding(kit, next);
+    });
+    // Nodes need to agree only on which of them are present, because only the proposer may remember an absent non-member.
+    questions.onAsk(TOPIC, (proposed): Json => {
+      const group = this.presentGroup();
+      if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
+      fence.raise(group);
+      return fence.seal() === null ? "raised" : "sealed";
+    });
+    questions.onAsk(STATUS_TOPIC, (group): Json => {
+      if (JSON.stringify(group) !== JSON.stringify(fence.group())) return "lifted";
+      return this.isAnyAbsent() ? "needed" : "kept";
+    });
+  }
+
+  tend(): void {
+    const group = this.parts.fence.group();
+    if (this.isRunning) return;
+    if (this.isAnyAbsent()) {
+      if (this.isDue()) this.run(this.seal());
+    } else {
+      this.absentSinceMs = null;
+      if (group !== null) this.run(this.liftUnlessNeeded(group));
+    }
+  }
+
+  private responds(node: string): boolean {
+    const { incarnations, state } = this.kit;
+    return !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
+  }
+
+  private isAnyAbsent(): boolean {
+    return barrierNodesOf(this.kit).some((node) => !this.responds(node));
+  }
 
   /** Returns the responsive nodes if they can write and change the membership without the others, and otherwise null. */
-  function presentGroup(): readonly string[] | null {
-    if (!catchUp.isDone() || clock.now().monoMs < notBeforeMs) return null;
-    const group = [self, ...awaitedNodes().filter(responds)].sort();
+  private presentGroup(): readonly string[] | null {
+    const { self, clock, catchUp, membership, handover } = this.kit;
+    if (!catchUp.isDone() || clock.now().monoMs < this.notBeforeMs) return null;
+    const group = [self, ...barrierNodesOf(this.kit).filter((node) => this.responds(node))].sort();
     const members = membership.configuration.members.map(({ id }) => id);
     const absent = members.filter((id) => !group.includes(id));
     const isEnough =
       handover.canSpare(absent) &&
       members.length - absent.length >= Math.max(handover.takersNeeded(), majorityOf(members.length)) &&
-      absent.length <= absentMax;
+      absent.length <= this.absentMax;
     return isEnough ? group : null;
   }
 
-  async function seal(): Promise<void> {
-    for (let group = presentGroup(); group !== null && isAnyAbsent(); group = presentGroup()) {
+  private async seal(): Promise<void> {
+    const { membership, hooks } = this.kit;
+    const { fence, operations, questions, reconfiguration } = this.parts;
+    for (let group = this.presentGroup(); group !== null && this.isAnyAbsent(); group = this.presentGroup()) {
       const { epoch, members } = membership.configuration;
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
@@ -110,7 +141,7 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
       await operations.aside(CHANGE_MS, (context) =>
         reconfiguration.change(context, { from: members, to: members, drained: [] }),
       );
-      if (fence.seal() !== null) kit.hooks.sometimes("fenced");
+      if (fence.seal() !== null) hooks.sometimes("fenced");
     }
   }
 
@@ -118,7 +149,8 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
    * Called when all nodes respond to this one. Lifts the fence unless another node of the group still needs it. Otherwise this
    * node's barriers could wait for a fence that restarted nodes have no reason to raise.
    */
-  async function liftUnlessNeeded(group: readonly string[]): Promise<void> {
+  private async liftUnlessNeeded(group: readonly string[]): Promise<void> {
+    const { fence, questions } = this.parts;
     const wasSealed = fence.seal() !== null;
     let isNeeded = false;
     try {
@@ -129,17 +161,18 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
     }
   }
 
-  function isDue(): boolean {
+  private isDue(): boolean {
+    const { clock, store, membership } = this.kit;
     const { monoMs } = clock.now();
-    absentSinceMs ??= monoMs;
-    if (monoMs < absentSinceMs + patienceMs) return false;
+    this.absentSinceMs ??= monoMs;
+    if (monoMs < this.absentSinceMs + this.patienceMs) return false;
     if (store.stubShare() >= STUB_SHARE) return true;
     // If only non-members are absent, fence them as soon as a barrier waits, since they have no data to copy again.
-    return fence.hasWaitingBarrier && membership.others.every(responds);
+    return this.parts.fence.hasWaitingBarrier && membership.others.every((node) => this.responds(node));
   }
 
-  function run(task: Promise<void>): void {
-    isRunning = true;
+  private run(task: Promise<void>): void {
+    this.isRunning = true;
     void task
       .catch((error: unknown) => {
         // These errors mean that a peer is unresponsive or runs an earlier release, or that this node is stopping. The next round
@@ -147,17 +180,6 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
         if (![CacheError, EffectTimeoutError, EffectInterruptedError].some((kind) => error instanceof kind))
           throw error;
       })
-      .finally(() => (isRunning = false));
+      .finally(() => (this.isRunning = false));
   }
-
-  return () => {
-    const group = fence.group();
-    if (isRunning) return;
-    if (isAnyAbsent()) {
-      if (isDue()) run(seal());
-    } else {
-      absentSinceMs = null;
-      if (group !== null) run(liftUnlessNeeded(group));
-    }
-  };
 }

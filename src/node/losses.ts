@@ -9,7 +9,7 @@
  * Every replica makes the claim, so a node failure loses no event. They start in replica order, so later ones usually find the
  * tombstone.
  */
-import { inBackground, type TimerHandle } from "@phyxius/clock";
+import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashText } from "../base/hash.ts";
 import { type NamedKey, namedKeyOf } from "../base/key-names.ts";
 import { isLockKey } from "../base/lock-record.ts";
@@ -68,14 +68,8 @@ const isSameWrite = (earlier: CacheRecord, later: CacheRecord): boolean =>
 
 /** Starts to report losses to the listener, and returns a function that stops. A node has at most one listener. */
 export function watchLosses(node: CacheNode, parts: LossParts, listener: LossListener): () => void {
-  const { self, state, membership, operations, policy, store, ttl } = node;
-  const clock = inBackground(node.clock);
-  /** The claims made in this turn of the event loop, grouped by their delay so that they can share timers. */
-  const arrived = new Map<number, Claim[]>();
-  const timers = new Set<TimerHandle>();
-  const due: Claim[] = [];
-  let [claims, running] = [0, 0];
-  let isOver = false;
+  const { membership, operations, policy, store, ttl, clock } = node;
+  const queue = new ClaimQueue(node, attempt);
 
   function causeOf(held: CacheRecord, next: CacheRecord): LossCause | null {
     const leftMs = ttl.remainingMs(held);
@@ -102,72 +96,10 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     if (!isSameWrite(held, next)) {
       // The announcement can only fail if the node is stopping.
       if (beganAfter(held)) announceIf(claim, async () => true).catch(() => {});
-    } else if (claims < CLAIMS_MAX) {
-      claims++;
+    } else if (!queue.isFull) {
       const evictedMs = membership.others.length === 0 ? 0 : EVICTED_MS;
-      wait(claim, cause === "expired" ? Math.max(0, Math.ceil(ttl.remainingMs(held))) : evictedMs);
+      queue.add(claim, cause === "expired" ? Math.max(0, Math.ceil(ttl.remainingMs(held))) : evictedMs);
     }
-  }
-
-  /** Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica. */
-  function placeFor(key: string): number {
-    const { nodes } = state.deref();
-    const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);
-    return present.indexOf(self);
-  }
-
-  function wait(claim: Claim, atLeastMs: number): void {
-    if (arrived.size === 0) void Promise.resolve().then(startTimers);
-    const delayMs = atLeastMs + TURN_MS * Math.max(0, placeFor(claim.record.key));
-    const together = arrived.get(delayMs) ?? [];
-    arrived.set(delayMs, together);
-    together.push(claim);
-  }
-
-  function startTimers(): void {
-    const groups = isOver ? [] : [...arrived];
-    arrived.clear();
-    for (const [delayMs, together] of groups) {
-      if (delayMs === 0) begin(together);
-      else {
-        const timer: TimerHandle = after(clock, delayMs, () => {
-          timers.delete(timer);
-          begin(together);
-        });
-        timers.add(timer);
-      }
-    }
-  }
-
-  function begin(together: readonly Claim[]): void {
-    for (const claim of together) {
-      if (running < RUNNING_MAX) void run(claim);
-      else due.push(claim);
-    }
-  }
-
-  async function run(first: Claim): Promise<void> {
-    running++;
-    for (let claim: Claim | undefined = first; claim !== undefined; claim = takeDue()) {
-      try {
-        await attempt(claim);
-        claims--;
-      } catch {
-        if (++claim.attempts < ATTEMPTS_MAX) wait(claim, TURN_MS);
-        else claims--;
-      }
-    }
-    running--;
-  }
-
-  /** Takes a pseudo-random claim from the backlog, so that replicas share the work instead of competing for the same key. */
-  function takeDue(): Claim | undefined {
-    const last = due.pop();
-    if (last === undefined || due.length === 0) return last;
-    const place = hashText(`${self} ${claims}`) % due.length;
-    const taken = due[place];
-    due[place] = last;
-    return taken;
   }
 
   async function attempt(claim: Claim): Promise<void> {
@@ -175,7 +107,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const held = store.peek(record.key);
     const turn = node.clock.giveWay?.() ?? null;
     if (turn !== null) await turn;
-    if (isOver || held?.value !== null || !isSameWrite(record, held)) return;
+    if (queue.isOver || held?.value !== null || !isSameWrite(record, held)) return;
     await announceIf(claim, () =>
       operations.run(operations.begin("touch", record.key, parts.timing.deadlineMs), (operation) =>
         policy.bury === undefined ? isMissing(operation) : policy.bury(operation, held),
@@ -185,23 +117,117 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
 
   /** The fallback for a policy without `bury`: the first replica confirms the loss with a read. */
   async function isMissing(operation: Operation): Promise<boolean> {
-    return placeFor(operation.key) === 0 && (await policy.get(operation)) === null;
+    return placeFor(node, operation.key) === 0 && (await policy.get(operation)) === null;
   }
 
   async function announceIf(loss: Loss, confirm: () => Promise<boolean>): Promise<void> {
     // Do not announce values of a cleared namespace, which were already deleted.
     const isPresent = loss.record.key.startsWith(await parts.prefixFor(loss.named.namespace));
-    if (isPresent && (await confirm()) && !isOver) listener.announce(loss);
+    if (isPresent && (await confirm()) && !queue.isOver) listener.announce(loss);
   }
 
   function end(): void {
-    if (!isOver) node.onReplaced(null);
-    isOver = true;
-    due.length = 0;
-    for (const timer of timers) timer.cancel();
+    if (!queue.isOver) node.onReplaced(null);
+    queue.stop();
   }
 
   node.onReplaced(onReplaced);
   operations.onEnd(end);
   return end;
+}
+
+/** Delays claims, limits how many run at a time, and retries those that fail. */
+class ClaimQueue {
+  isOver = false;
+  private readonly node: CacheNode;
+  private readonly clock: Clock;
+  private readonly attempt: (claim: Claim) => Promise<void>;
+  /** The claims made in this turn of the event loop, grouped by their delay so that they can share timers. */
+  private readonly arrived = new Map<number, Claim[]>();
+  private readonly timers = new Set<TimerHandle>();
+  private readonly due: Claim[] = [];
+  private claims = 0;
+  private running = 0;
+
+  constructor(node: CacheNode, attempt: (claim: Claim) => Promise<void>) {
+    this.node = node;
+    this.clock = inBackground(node.clock);
+    this.attempt = attempt;
+  }
+
+  get isFull(): boolean {
+    return this.claims >= CLAIMS_MAX;
+  }
+
+  add(claim: Claim, atLeastMs: number): void {
+    this.claims++;
+    this.wait(claim, atLeastMs);
+  }
+
+  stop(): void {
+    this.isOver = true;
+    this.due.length = 0;
+    for (const timer of this.timers) timer.cancel();
+  }
+
+  private wait(claim: Claim, atLeastMs: number): void {
+    if (this.arrived.size === 0) void Promise.resolve().then(() => this.startTimers());
+    const delayMs = atLeastMs + TURN_MS * Math.max(0, placeFor(this.node, claim.record.key));
+    const together = this.arrived.get(delayMs) ?? [];
+    this.arrived.set(delayMs, together);
+    together.push(claim);
+  }
+
+  private startTimers(): void {
+    const groups = this.isOver ? [] : [...this.arrived];
+    this.arrived.clear();
+    for (const [delayMs, together] of groups) {
+      if (delayMs === 0) this.begin(together);
+      else {
+        const timer: TimerHandle = after(this.clock, delayMs, () => {
+          this.timers.delete(timer);
+          this.begin(together);
+        });
+        this.timers.add(timer);
+      }
+    }
+  }
+
+  private begin(together: readonly Claim[]): void {
+    for (const claim of together) {
+      if (this.running < RUNNING_MAX) void this.run(claim);
+      else this.due.push(claim);
+    }
+  }
+
+  private async run(first: Claim): Promise<void> {
+    this.running++;
+    for (let claim: Claim | undefined = first; claim !== undefined; claim = this.takeDue()) {
+      try {
+        await this.attempt(claim);
+        this.claims--;
+      } catch {
+        if (++claim.attempts < ATTEMPTS_MAX) this.wait(claim, TURN_MS);
+        else this.claims--;
+      }
+    }
+    this.running--;
+  }
+
+  /** Takes a pseudo-random claim from the backlog, so that replicas share the work instead of competing for the same key. */
+  private takeDue(): Claim | undefined {
+    const last = this.due.pop();
+    if (last === undefined || this.due.length === 0) return last;
+    const place = hashText(`${this.node.self} ${this.claims}`) % this.due.length;
+    const taken = this.due[place];
+    this.due[place] = last;
+    return taken;
+  }
+}
+
+/** Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica. */
+function placeFor({ self, state, membership }: CacheNode, key: string): number {
+  const { nodes } = state.deref();
+  const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);
+  return present.indexOf(self);
 }

@@ -17,11 +17,13 @@ async function refuse(error: UnavailableError): Promise<never> {
 }
 
 export function createClearableReads(
-  { clock, resolved }: KeyedParts,
-  { latest, present, mayBeOutdated, unknown, check }: GenerationViews,
+  parts: KeyedParts,
+  views: GenerationViews,
   count: CountEnd,
 ): ClearableReads {
-  const { deadlineMs: usualMs } = resolved.timing;
+  const { deadlineMs: usualMs } = parts.resolved.timing;
+  const { latest, mayBeOutdated, unknown, check } = views;
+  const inPresent = createReadLoop(parts, views);
 
   /** Validates the arguments first. After a `clear`, reads that return a version reject too late for the read loop to notice. */
   function requireRead(key: string, options: OperationOptions | undefined): void {
@@ -39,49 +41,6 @@ export function createClearableReads(
       const isRefused = error instanceof InvalidArgumentError || error instanceof NotSupportedError;
       if (!isRefused) count("getErrors");
       throw error;
-    }
-  }
-
-  /**
-   * Runs a read, and retries it until it has used the current generation.
-   *
-   * @param work receives options whose deadline is the remaining time
-   * @param onUnknown provides the outcome if the current generation cannot be read
-   * @param aged adjusts a result for the time that it waited for the generation lookup
-   */
-  async function inPresent<A, Options extends OperationOptions>(
-    options: Options | undefined,
-    work: (reads: Reads, options: Options | undefined, onFound?: OnFound) => Promise<A>,
-    onUnknown: (error: UnavailableError) => Promise<A>,
-    aged: (result: A, waitedMs: number) => A = (result) => result,
-  ): Promise<A> {
-    const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
-    let left = options;
-    for (;;) {
-      const tried = latest();
-      const found = { atMs: Number.POSITIVE_INFINITY, remainingMs: 0 };
-      const attempt = work(tried.uncounted, left, (remainingMs) => {
-        found.atMs = clock.now().monoMs;
-        found.remainingMs = remainingMs;
-      });
-      // Let invalid arguments reject before the generation lookup starts. Later errors are returned below, or no longer matter.
-      await Promise.race([attempt, Promise.resolve()]);
-      attempt.catch(() => {});
-      let now: View;
-      try {
-        now = await present(left?.deadlineMs);
-      } catch (error) {
-        if (error instanceof UnavailableError) return onUnknown(error);
-        throw error;
-      }
-      const waitedMs = clock.now().monoMs - found.atMs;
-      if (now === tried && waitedMs <= 0) return attempt;
-      if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
-      const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
-      if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
-      left = { ...(options as Options), deadlineMs };
-      // The value expired during the wait. Read again instead of reporting a miss, because it may have been replaced first.
-      if (now === tried) return work(tried.uncounted, left);
     }
   }
 
@@ -132,4 +91,50 @@ export function createClearableReads(
       ),
   };
   return reads;
+}
+
+function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: GenerationViews) {
+  const { deadlineMs: usualMs } = resolved.timing;
+  /**
+   * Runs a read, and retries it until it has used the current generation.
+   *
+   * @param work receives options whose deadline is the remaining time
+   * @param onUnknown provides the outcome if the current generation cannot be read
+   * @param aged adjusts a result for the time that it waited for the generation lookup
+   */
+  return async function inPresent<A, Options extends OperationOptions>(
+    options: Options | undefined,
+    work: (reads: Reads, options: Options | undefined, onFound?: OnFound) => Promise<A>,
+    onUnknown: (error: UnavailableError) => Promise<A>,
+    aged: (result: A, waitedMs: number) => A = (result) => result,
+  ): Promise<A> {
+    const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
+    let left = options;
+    for (;;) {
+      const tried = latest();
+      const found = { atMs: Number.POSITIVE_INFINITY, remainingMs: 0 };
+      const attempt = work(tried.uncounted, left, (remainingMs) => {
+        found.atMs = clock.now().monoMs;
+        found.remainingMs = remainingMs;
+      });
+      // Let invalid arguments reject before the generation lookup starts. Later errors are returned below, or no longer matter.
+      await Promise.race([attempt, Promise.resolve()]);
+      attempt.catch(() => {});
+      let now: View;
+      try {
+        now = await present(left?.deadlineMs);
+      } catch (error) {
+        if (error instanceof UnavailableError) return onUnknown(error);
+        throw error;
+      }
+      const waitedMs = clock.now().monoMs - found.atMs;
+      if (now === tried && waitedMs <= 0) return attempt;
+      if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
+      const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
+      if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
+      left = { ...(options as Options), deadlineMs };
+      // The value expired during the wait. Read again instead of reporting a miss, because it may have been replaced first.
+      if (now === tried) return work(tried.uncounted, left);
+    }
+  };
 }

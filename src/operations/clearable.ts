@@ -14,7 +14,8 @@ import { createClearableReads } from "./clearable-reads.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
 import type { OperationOptions } from "./operation-options.ts";
-import { createGenerationViews, TOO_LATE } from "./generation-views.ts";
+import type { Reads } from "./reads.ts";
+import { createGenerationViews, type GenerationViews, TOO_LATE } from "./generation-views.ts";
 import { generationKeyOf } from "../base/key-names.ts";
 import { requireLoad } from "./load-one.ts";
 import type { LoadOptions } from "./load-options.ts";
@@ -40,13 +41,33 @@ export interface Clearable extends KeyedOperations {
 /** Load options that return the loaded value without storing it. */
 const NOT_KEPT = { ttlMs: () => 0, staleMs: 0, negativeTtlMs: 0 };
 
+type Loads = Pick<KeyedOperations, "lookupOrLoad" | "getOrLoad" | "getOrLoadMany" | "getMany">;
+type Writes = Omit<KeyedOperations, keyof Loads | keyof Reads>;
+
 export function createClearable(parts: KeyedParts, name: string, count: CountEnd): Clearable {
-  const { clock, cleared, generations, resolved, values } = parts;
-  const { deadlineMs: usualMs } = resolved.timing;
+  const { cleared, generations } = parts;
+  const { deadlineMs: usualMs } = parts.resolved.timing;
   const group = generationKeyOf(name);
-  const aborts = createAborts();
   const views = createGenerationViews(parts, name, count);
-  const { latest, present, mayBeOutdated, unknown } = views;
+  return {
+    ...createClearableReads(parts, views, count),
+    ...createClearableWrites(parts, views, count),
+    ...createClearableLoads(parts, views, name),
+    async clear(options) {
+      const { deadlineMs = usualMs } = options ?? {};
+      try {
+        await generations.end(group, options, deadlineMs);
+      } finally {
+        // Even a failed `clear` may have taken effect, so this node stops serving older near copies.
+        cleared.noteEnd(group);
+      }
+    },
+  };
+}
+
+function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, count: CountEnd): Writes {
+  const { clock, values } = parts;
+  const { deadlineMs: usualMs } = parts.resolved.timing;
 
   /** Looks up the current generation, and then runs the write in it with the remaining time. */
   async function write<A, Options extends OperationOptions>(
@@ -67,6 +88,45 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     if (leftMs < 1) return failed(new UnavailableError(TOO_LATE));
     return work(keyed, { ...(options as Options), deadlineMs: leftMs });
   }
+
+  return {
+    set(key, value, ttlMs, options) {
+      const kept = values.keep(value);
+      return write(options, (view, left) => view.set(key, kept, ttlMs, left));
+    },
+    delete: (key, options) => write(options, (view, left) => view.delete(key, left)),
+    touch: (key, ttlMs, options) => write(options, (view, left) => view.touch(key, ttlMs, left)),
+    compareAndSet(key, expected, value, ttlMs, options) {
+      const kept = values.keep(value);
+      return write(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left));
+    },
+    update: (key, change, ttlMs, options) =>
+      write(options, (view, left) => view.update(key, change, ttlMs, left)),
+    updateEntry: (key, change, options) =>
+      write(options, (view, left) => view.updateEntry(key, change, left)),
+    increment: (key, by, ttlMs, options) =>
+      write(options, (view, left) => view.increment(key, by, ttlMs, left)),
+
+    async setMany(entries, ttlMs, options): Promise<ManyWrites> {
+      const time = new CallTime(parts, options?.deadlineMs);
+      const kept = distinctEntries(entries, values);
+      try {
+        const { keyed: view } = await present(options?.deadlineMs);
+        return await view.setMany(kept, ttlMs, options && { ...options, deadlineMs: time.leftMs });
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error;
+        return new Map(kept.map(([key]) => [key, { status: "failed", error }]));
+      }
+    },
+  };
+}
+
+/** Creates the loads and the multi-key read, which choose their generation before they start. */
+function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: string): Loads {
+  const { resolved } = parts;
+  const { deadlineMs: usualMs } = resolved.timing;
+  const { latest, present, mayBeOutdated, unknown } = views;
+  const aborts = createAborts();
 
   /** Returns the operations of the current generation, for multi-key reads and loads, which look it up before they start. */
   async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<KeyedOperations> {
@@ -101,26 +161,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     }
   }
 
-  const keyed: Clearable = {
-    ...createClearableReads(parts, views, count),
-
-    set(key, value, ttlMs, options) {
-      const kept = values.keep(value);
-      return write(options, (view, left) => view.set(key, kept, ttlMs, left));
-    },
-    delete: (key, options) => write(options, (view, left) => view.delete(key, left)),
-    touch: (key, ttlMs, options) => write(options, (view, left) => view.touch(key, ttlMs, left)),
-    compareAndSet(key, expected, value, ttlMs, options) {
-      const kept = values.keep(value);
-      return write(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left));
-    },
-    update: (key, change, ttlMs, options) =>
-      write(options, (view, left) => view.update(key, change, ttlMs, left)),
-    updateEntry: (key, change, options) =>
-      write(options, (view, left) => view.updateEntry(key, change, left)),
-    increment: (key, by, ttlMs, options) =>
-      write(options, (view, left) => view.increment(key, by, ttlMs, left)),
-
+  const loads: Loads = {
     async lookupOrLoad<T>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<Loaded<T>> {
       // Reject invalid arguments before sending any request.
       parts.client.admit(() => {
@@ -132,8 +173,17 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
     },
 
     async getOrLoad<T>(key: string, loader: Loader<T>, options?: LoadOptions<T>): Promise<T | undefined> {
-      const result = await keyed.lookupOrLoad<T>(key, loader, options);
+      const result = await loads.lookupOrLoad<T>(key, loader, options);
       return result.status === "negative" ? undefined : result.value;
+    },
+
+    async getOrLoadMany<T>(
+      keys: Iterable<string>,
+      loader: ManyLoader<T>,
+      options?: ManyLoadOptions<T>,
+    ): Promise<ManyLoads<T>> {
+      const [view, left] = await viewToLoad(options);
+      return view.getOrLoadMany(keys, loader, left);
     },
 
     async getMany<T>(keys: Iterable<string>, options?: ManyOptions): Promise<ManyLookups<T>> {
@@ -146,37 +196,6 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
         return new Map(distinctKeys(keys).map((key) => [key, { status: "unavailable", error }]));
       }
     },
-
-    async setMany(entries, ttlMs, options): Promise<ManyWrites> {
-      const time = new CallTime(parts, options?.deadlineMs);
-      const kept = distinctEntries(entries, values);
-      try {
-        const { keyed: view } = await present(options?.deadlineMs);
-        return await view.setMany(kept, ttlMs, options && { ...options, deadlineMs: time.leftMs });
-      } catch (error) {
-        if (!(error instanceof UnavailableError)) throw error;
-        return new Map(kept.map(([key]) => [key, { status: "failed", error }]));
-      }
-    },
-
-    async getOrLoadMany<T>(
-      keys: Iterable<string>,
-      loader: ManyLoader<T>,
-      options?: ManyLoadOptions<T>,
-    ): Promise<ManyLoads<T>> {
-      const [view, left] = await viewToLoad(options);
-      return view.getOrLoadMany(keys, loader, left);
-    },
-
-    async clear(options) {
-      const { deadlineMs = usualMs } = options ?? {};
-      try {
-        await generations.end(group, options, deadlineMs);
-      } finally {
-        // Even a failed `clear` may have taken effect, so this node stops serving older near copies.
-        cleared.noteEnd(group);
-      }
-    },
   };
-  return keyed;
+  return loads;
 }

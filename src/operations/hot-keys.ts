@@ -44,71 +44,129 @@ const PAGE_CHARACTERS = 65_536;
 /** How often a node tries to copy its peers' LRU order. Connections may still be opening when it starts. */
 const START_ATTEMPTS = 10;
 
-export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: HotKeysParts): NoteHit {
-  const { self, catchUp, incarnations, membership, rpc, state, store, timing, ttl } = kit;
-  const clock = inBackground(kit.clock);
-  const patience = { deadlineMs: timing.deadlineMs };
-  const hits = new Set<string>();
-  const restoring = new Set<string>();
-  let reporting: TimerHandle | null = null;
-  let adopting: TimerHandle | null = null;
-  /** The last epoch in which this node requested its peers' LRU order. */
-  let adoptedIn = 0;
-  let isStopped = false;
+export function createHotKeys(kit: PolicyKit, parts: HotKeysParts): NoteHit {
+  const hits = new HitReports(kit, parts);
+  const order = new OrderAdoption(kit, parts, hits);
+  parts.questions.onAsk(HITS, (body, from) => {
+    void hits.use(keysIn(body), from);
+    return null;
+  });
+  parts.questions.onAsk(RECENT, (body, from) => order.recentPage(isCount(body) ? body : 0, from));
+  const adoptOnce = (): void => order.adoptOnce();
+  kit.catchUp.onProgress(adoptOnce);
+  kit.membership.onMove(adoptOnce);
+  kit.onStop(() => {
+    hits.stop();
+    order.stop();
+  });
+  adoptOnce();
+  return (key) => hits.note(key);
+}
 
-  const peersUp = (): string[] => membership.others.filter((peer) => !incarnations.isDown(peer));
+/** Sends the hits of this node's clients to the replicas, and applies the hits that this node receives. */
+class HitReports {
+  private readonly kit: PolicyKit;
+  private readonly parts: HotKeysParts;
+  private readonly hits = new Set<string>();
+  private readonly restoring = new Set<string>();
+  private reporting: TimerHandle | null = null;
+  private isStopped = false;
 
-  function report(): void {
-    reporting = null;
-    const keys = [...hits];
-    hits.clear();
-    for (const replica of [self, ...peersUp()]) {
-      const owned = keys.filter((key) => membership.ownersOf(key).includes(replica));
-      for (const page of pagesOf(owned)) {
-        if (replica === self) void use(page);
-        else questions.askAside(replica, HITS, page, patience).catch(() => {});
-      }
-    }
+  constructor(kit: PolicyKit, parts: HotKeysParts) {
+    this.kit = kit;
+    this.parts = parts;
   }
 
-  function isEvicted(key: string): boolean {
-    const held = store.peek(key);
-    return held?.value === null && ttl.remainingMs(held) > 0;
+  note(key: string): void {
+    const { membership, clock } = this.kit;
+    if (membership.others.length === 0 || this.hits.size >= KEYS_MAX || this.isStopped) return;
+    this.hits.add(key);
+    this.reporting ??= after(inBackground(clock), REPORT_MS, this.report);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.reporting?.cancel();
   }
 
   /** Marks the keys as used, and fetches evicted values from any peer that still has them. @param first the peer to try first */
-  async function use(keys: readonly string[], first?: string): Promise<void> {
+  async use(keys: readonly string[], first?: string): Promise<void> {
+    const { store, membership } = this.kit;
     const evicted = keys.filter(
-      (key) => store.get(key)?.value === null && isEvicted(key) && !restoring.has(key),
+      (key) => store.get(key)?.value === null && this.isEvicted(key) && !this.restoring.has(key),
     );
     if (evicted.length === 0) return;
-    for (const key of evicted) restoring.add(key);
-    for (const peer of peersUp().toSorted((a, b) => Number(b === first) - Number(a === first))) {
-      let wanted = evicted.filter((key) => membership.ownersOf(key).includes(peer) && isEvicted(key));
+    for (const key of evicted) this.restoring.add(key);
+    for (const peer of peersUp(this.kit).toSorted((a, b) => Number(b === first) - Number(a === first))) {
+      let wanted = evicted.filter((key) => membership.ownersOf(key).includes(peer) && this.isEvicted(key));
       while (wanted.length > 0) {
-        const reply = await fetch(peer, wanted);
+        const reply = await this.fetch(peer, wanted);
         if (reply === null) break;
         store.restore(reply.records);
         const covered = wanted.indexOf(reply.coveredTo ?? "") + 1;
         wanted = covered === 0 ? [] : wanted.slice(covered);
       }
     }
-    for (const key of evicted) restoring.delete(key);
+    for (const key of evicted) this.restoring.delete(key);
   }
 
-  async function fetch(peer: string, keys: readonly string[]): Promise<PullReply | null> {
+  private readonly report = (): void => {
+    const { self, membership, timing } = this.kit;
+    this.reporting = null;
+    const keys = [...this.hits];
+    this.hits.clear();
+    for (const replica of [self, ...peersUp(this.kit)]) {
+      const owned = keys.filter((key) => membership.ownersOf(key).includes(replica));
+      for (const page of pagesOf(owned)) {
+        if (replica === self) void this.use(page);
+        else
+          this.parts.questions
+            .askAside(replica, HITS, page, { deadlineMs: timing.deadlineMs })
+            .catch(() => {});
+      }
+    }
+  };
+
+  private isEvicted(key: string): boolean {
+    const { store, ttl } = this.kit;
+    const held = store.peek(key);
+    return held?.value === null && ttl.remainingMs(held) > 0;
+  }
+
+  private async fetch(peer: string, keys: readonly string[]): Promise<PullReply | null> {
+    const { rpc, timing } = this.kit;
     const request: FetchRequest = {
       type: "fetch",
       incarnation: rpc.incarnation,
       request: rpc.nextRequest(),
       keys,
     };
-    const reply = await operations.aside(timing.deadlineMs, () => rpc.ask(peer, request)).catch(() => null);
+    const reply = await this.parts.operations
+      .aside(timing.deadlineMs, () => rpc.ask(peer, request))
+      .catch(() => null);
     rpc.forget(request.request);
-    return reply?.type === "pull-reply" && !isStopped ? reply : null;
+    return reply?.type === "pull-reply" && !this.isStopped ? reply : null;
+  }
+}
+
+/** Copies the LRU order of the peers after a start or a membership change, and serves this node's order to them. */
+class OrderAdoption {
+  private readonly kit: PolicyKit;
+  private readonly parts: HotKeysParts;
+  private readonly hits: HitReports;
+  private adopting: TimerHandle | null = null;
+  /** The last epoch in which this node requested its peers' LRU order. */
+  private adoptedIn = 0;
+  private isStopped = false;
+
+  constructor(kit: PolicyKit, parts: HotKeysParts, hits: HitReports) {
+    this.kit = kit;
+    this.parts = parts;
+    this.hits = hits;
   }
 
-  function recentPage(skipped: number, peer: string): Json {
+  recentPage(skipped: number, peer: string): Json {
+    const { store, membership } = this.kit;
     const keys: string[] = [];
     let [next, characters] = [skipped, 0];
     for (const key of store.recentKeys(skipped)) {
@@ -120,16 +178,45 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
     return [null, ...keys];
   }
 
+  adoptOnce(): void {
+    const { membership, catchUp, state } = this.kit;
+    const { epoch, configuration, others } = membership;
+    if (this.adoptedIn === epoch || !catchUp.isDone() || configuration.previous !== null) return;
+    this.adoptedIn = epoch;
+    if (recordsOf(state).size > 0 && others.length > 0) this.adoptAfter(0, START_ATTEMPTS);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.adopting?.cancel();
+  }
+
+  private adoptAfter(delayMs: number, attempts: number): void {
+    const { clock, timing } = this.kit;
+    this.adopting?.cancel();
+    if (this.isStopped || attempts === 0) return;
+    this.adopting = after(inBackground(clock), delayMs, () => {
+      void this.adoptOrder().then(
+        (isAnswered) => isAnswered || this.adoptAfter(timing.retryMs, attempts - 1),
+      );
+    });
+  }
+
   /** Copies the peers' LRU order, taking one page from each peer in turn. Resolves with whether any peer responded. */
-  async function adoptOrder(): Promise<boolean> {
-    const skipped = new Map(peersUp().map((peer) => [peer, 0]));
+  private async adoptOrder(): Promise<boolean> {
+    const { hits } = this;
+    const { state, store, timing } = this.kit;
+    const { questions, steps } = this.parts;
+    const skipped = new Map(peersUp(this.kit).map((peer) => [peer, 0]));
     const recent = new Set<string>();
     // Adopting more keys than the store holds would evict the hottest ones again.
     const countMax = Math.min(KEYS_MAX, Math.max(1, recordsOf(state).valueCount));
     let isAnswered = false;
 
     async function takePage([peer, from]: readonly [string, number]): Promise<void> {
-      const answer = await questions.askAside(peer, RECENT, from, patience).catch(() => null);
+      const answer = await questions
+        .askAside(peer, RECENT, from, { deadlineMs: timing.deadlineMs })
+        .catch(() => null);
       const [next, ...listed] = Array.isArray(answer) ? answer : [];
       isAnswered ||= answer !== null;
       if (isCount(next) && next < KEYS_MAX) skipped.set(peer, next);
@@ -138,7 +225,7 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
         .filter((key) => !recent.has(key))
         .slice(0, countMax - recent.size);
       for (const key of keys) recent.add(key);
-      await use(keys.toReversed(), peer);
+      await hits.use(keys.toReversed(), peer);
     }
 
     while (skipped.size > 0 && recent.size < countMax) await Promise.all([...skipped].map(takePage));
@@ -149,41 +236,10 @@ export function createHotKeys(kit: PolicyKit, { questions, operations, steps }: 
     });
     return isAnswered;
   }
+}
 
-  function adoptAfter(delayMs: number, attempts: number): void {
-    adopting?.cancel();
-    if (isStopped || attempts === 0) return;
-    adopting = after(clock, delayMs, () => {
-      void adoptOrder().then((isAnswered) => isAnswered || adoptAfter(timing.retryMs, attempts - 1));
-    });
-  }
-
-  function adoptOnce(): void {
-    const { epoch, configuration, others } = membership;
-    if (adoptedIn === epoch || !catchUp.isDone() || configuration.previous !== null) return;
-    adoptedIn = epoch;
-    if (recordsOf(state).size > 0 && others.length > 0) adoptAfter(0, START_ATTEMPTS);
-  }
-
-  questions.onAsk(HITS, (body, from) => {
-    void use(keysIn(body), from);
-    return null;
-  });
-  questions.onAsk(RECENT, (body, from) => recentPage(isCount(body) ? body : 0, from));
-  catchUp.onProgress(adoptOnce);
-  membership.onMove(adoptOnce);
-  kit.onStop(() => {
-    isStopped = true;
-    reporting?.cancel();
-    adopting?.cancel();
-  });
-  adoptOnce();
-
-  return (key) => {
-    if (membership.others.length === 0 || hits.size >= KEYS_MAX || isStopped) return;
-    hits.add(key);
-    reporting ??= after(clock, REPORT_MS, report);
-  };
+function peersUp({ membership, incarnations }: PolicyKit): string[] {
+  return membership.others.filter((peer) => !incarnations.isDown(peer));
 }
 
 function keysIn(body: Json): string[] {

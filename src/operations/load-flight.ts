@@ -1,13 +1,14 @@
 /** Runs a single load: calls the loader, and stores its value in the cache. */
-import { createAskLoader, type Given } from "./ask-loader.ts";
+import { sizeOf } from "../base/hooks.ts";
+import { type AskLoader, createAskLoader, type Given } from "./ask-loader.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import { countLoadError, countLoading, failureKind } from "../base/observe/counting.ts";
 import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationNow, generationsOf } from "./tags.ts";
-import type { LoadFailures } from "./load-failures.ts";
-import type { LoadLimiter } from "./load-limiter.ts";
+import { createLoadFailures, type LoadFailures } from "./load-failures.ts";
+import { createLoadLimiter, type LoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
-import type { LoadWaits } from "./load-waits.ts";
+import { createLoadWaits, type LoadWaits } from "./load-waits.ts";
 import type { Found } from "../policies/policy.ts";
 import type { PendingOperation } from "../replication/operation.ts";
 import type { Limits } from "../base/options.ts";
@@ -59,49 +60,59 @@ export interface Flight {
   lastCaller: number | null;
 }
 
-export interface Flights {
-  /** Calls the loader, and stores its value as the successor of the version that the caller saw. */
-  readonly fly: (request: LoadRequest, looked: Looked, next: Flight) => Promise<FlightEnd>;
-  /** Reads the current generations of the tags. Returns null if that fails, in which case the value cannot be stored. */
-  readonly tagsOf: (names: readonly string[]) => Promise<Tags | null>;
-}
-
 export interface FlightsOptions {
   readonly limits: Limits;
   readonly operationMs: number;
   readonly generationNow: GenerationNow;
 }
 
-export function createFlights(
-  node: OperationHost,
-  client: ClientOperations,
-  waits: LoadWaits,
-  failures: LoadFailures,
-  limiter: LoadLimiter | null,
-  { limits, operationMs, generationNow }: FlightsOptions,
-): Flights {
-  const { state, policy, operations, emit, clock } = node;
-  const askLoader = createAskLoader(node, waits, limits);
+export class Flights {
+  readonly waits: LoadWaits;
+  readonly failures: LoadFailures;
+  /** Null unless `limits.loadsMax` is set. */
+  readonly limiter: LoadLimiter | null;
+  private readonly node: OperationHost;
+  private readonly client: ClientOperations;
+  private readonly options: FlightsOptions;
+  private readonly askLoader: AskLoader;
 
-  async function fly(
+  constructor(node: OperationHost, client: ClientOperations, options: FlightsOptions) {
+    const { clock, hooks } = node;
+    const { limits } = options;
+    this.node = node;
+    this.client = client;
+    this.options = options;
+    this.waits = createLoadWaits(hooks);
+    this.failures = createLoadFailures(clock, sizeOf(hooks, "failedLoads"));
+    const limiter = Number.isFinite(limits.loadsMax) ? createLoadLimiter(limits, this.waits) : null;
+    this.limiter = limiter;
+    this.askLoader = createAskLoader(node, this.waits, limits);
+    if (limiter !== null) hooks.holds?.("entries of the load limiter", () => limiter.size());
+    hooks.holds?.("failed loads beyond the limit", this.failures.excess);
+  }
+
+  /** Calls the loader, and stores its value as the successor of the version that the caller saw. */
+  async fly(
     request: LoadRequest,
     { met, forgotten, isStale = false }: Looked,
     next: Flight,
   ): Promise<FlightEnd> {
+    const { node, limiter } = this;
+    const { state, policy, emit, clock } = node;
     const { number: flight, isOutdated } = next;
     const { key, staleMs } = request;
     // Use at least 1 ms, so that the caller that starts a load gets its value even with a TTL of 0.
     const ownTtlMs = typeof request.ttlMs === "number" ? request.ttlMs || 1 : Number.POSITIVE_INFINITY;
     next.startMonoMs = clock.now().monoMs;
     next.overMonoMs = next.startMonoMs + ownTtlMs + staleMs;
-    const operation = client.begin("load", key, operationMs);
+    const operation = this.client.begin("load", key, this.options.operationMs);
     operation.waitsForGone = false;
     operation.forgotten = forgotten;
     operation.loadedIn = node.membership.epoch;
     const { id } = operation;
     emit({ type: "cache.load.started", operation: id, key });
     // Read the tags before calling the loader, so that deleting a tag during the load also invalidates the loaded value.
-    const tags = request.tags.length === 0 ? undefined : await tagsOf(request.tags);
+    const tags = request.tags.length === 0 ? undefined : await this.tagsOf(request.tags);
     next.generations = tags ?? null;
     let given: Given;
     try {
@@ -110,20 +121,10 @@ export function createFlights(
         request.onWait();
         await turn;
       }
-      given = await askLoader(request, flight);
-      failures.forget(key);
+      given = await this.askLoader(request, flight);
+      this.failures.forget(key);
     } catch (error) {
-      if (error instanceof LoadShedError) {
-        state.swap((current) => countLoading(current, "shed"));
-        emit({ type: "cache.load.shed", operation: id, key, reason: error.reason });
-        throw error;
-      }
-      // Otherwise the freed slot would start a loader on a node that is stopping.
-      if (error instanceof StoppedError) limiter?.rejectQueued(error);
-      if (error instanceof LoadError) failures.note(key, error, request.pauseMs ?? STALE_PAUSE_MS);
-      const code = failureKind(error);
-      state.swap((current) => countLoadError(current, code));
-      emit({ type: "cache.load.error", operation: id, key, code, error: messageOf(error) });
+      this.recordFailure(request, id, error);
       throw error;
     } finally {
       limiter?.release(flight);
@@ -140,13 +141,15 @@ export function createFlights(
       lifetimeMs > 0 &&
       met !== undefined &&
       tags !== null &&
-      (await store(operation, text, lifetimeMs, met, isOutdated));
+      (await this.store(operation, text, lifetimeMs, met, isOutdated));
     state.swap((current) => countLoading(current, "loads"));
     emit({ type: "cache.load.completed", operation: id, key, isStored, isNegative: json === null });
     return { json, ttlMs, isStored };
   }
 
-  async function tagsOf(names: readonly string[]): Promise<Tags | null> {
+  /** Reads the current generations of the tags. Returns null if that fails, in which case the value cannot be stored. */
+  async tagsOf(names: readonly string[]): Promise<Tags | null> {
+    const { generationNow, operationMs } = this.options;
     try {
       return await generationsOf(generationNow, names, operationMs, false);
     } catch (error) {
@@ -155,30 +158,44 @@ export function createFlights(
     }
   }
 
+  private recordFailure({ key, pauseMs }: LoadRequest, id: string, error: unknown): void {
+    const { state, emit } = this.node;
+    if (error instanceof LoadShedError) {
+      state.swap((current) => countLoading(current, "shed"));
+      emit({ type: "cache.load.shed", operation: id, key, reason: error.reason });
+      return;
+    }
+    // Otherwise the freed slot would start a loader on a node that is stopping.
+    if (error instanceof StoppedError) this.limiter?.rejectQueued(error);
+    if (error instanceof LoadError) this.failures.note(key, error, pauseMs ?? STALE_PAUSE_MS);
+    const code = failureKind(error);
+    state.swap((current) => countLoadError(current, code));
+    emit({ type: "cache.load.error", operation: id, key, code, error: messageOf(error) });
+  }
+
   /** Stores a loaded value. Returns false if that failed, or if the value might overwrite a newer one. */
-  async function store(
+  private async store(
     operation: PendingOperation,
     text: string,
     ttlMs: number,
     seen: Version | null,
     isOutdated: () => boolean,
   ): Promise<boolean> {
+    const { state, policy, operations, clock, hooks } = this.node;
     // Restart the deadline for the write, because the loader had its own time limit.
     operation.untilMonoMs = clock.now().monoMs + operation.deadlineMs;
     try {
       return await operations.run(operation, async (running) => {
         if (policy.fill !== undefined) return policy.fill(running, text, ttlMs, seen);
         if (isOutdated()) return false;
-        node.hooks.onKey?.("loaded-without-fill", operation.key);
+        hooks.onKey?.("loaded-without-fill", operation.key);
         await policy.set(running, text, ttlMs);
         return true;
       });
     } catch (thrown) {
-      const code = failureKind(client.explain(operation, thrown));
+      const code = failureKind(this.client.explain(operation, thrown));
       state.swap((current) => countLoadError(current, code));
       return false;
     }
   }
-
-  return { fly, tagsOf };
 }

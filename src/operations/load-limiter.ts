@@ -22,7 +22,7 @@ export interface LoadLimiter {
   addCaller(key: string): () => void;
   rejectQueued(error: Error): void;
   /** The total number of entries in the limiter's tables, which is 0 when no load is running. */
-  readonly size: () => number;
+  size(): number;
 }
 
 /** One call of a loader, running or queued. */
@@ -48,43 +48,129 @@ interface Demand {
   readonly queued: Map<number, (error: Error) => void>;
 }
 
-export function createLoadLimiter(
-  { loadsMax, queuedLoadsMax }: Pick<Limits, "loadsMax" | "queuedLoadsMax">,
-  waits: Pick<LoadWaits, "caller">,
-): LoadLimiter {
-  const callsById = new Map<LoaderCall["id"], LoaderCall>();
-  const callsByLoad = new Map<number, LoaderCall>();
-  const demands = new Map<string, Demand>();
-  /** The calls that wait for a slot, in order of arrival. */
-  const queue = new Set<LoaderCall>();
-  let slotsInUse = 0;
+type LoadLimits = Pick<Limits, "loadsMax" | "queuedLoadsMax">;
 
-  function start(call: LoaderCall, slot: Slot): void {
-    if (slot.length === 0) slotsInUse++;
+export function createLoadLimiter(limits: LoadLimits, waits: Pick<LoadWaits, "caller">): LoadLimiter {
+  return new SlotLimiter(limits, waits);
+}
+
+class SlotLimiter implements LoadLimiter {
+  private readonly limits: LoadLimits;
+  private readonly waits: Pick<LoadWaits, "caller">;
+  private readonly callsById = new Map<LoaderCall["id"], LoaderCall>();
+  private readonly callsByLoad = new Map<number, LoaderCall>();
+  private readonly demands = new Map<string, Demand>();
+  /** The calls that wait for a slot, in order of arrival. */
+  private readonly queue = new Set<LoaderCall>();
+  private slotsInUse = 0;
+
+  constructor(limits: LoadLimits, waits: Pick<LoadWaits, "caller">) {
+    this.limits = limits;
+    this.waits = waits;
+  }
+
+  acquire(load: number, key: string, batch: object | undefined): Promise<void> | null {
+    const id = batch ?? load;
+    const call: LoaderCall = this.callsById.get(id) ?? {
+      id,
+      loads: new Set(),
+      starts: new Map(),
+      awaitedKeys: [],
+      slot: null,
+    };
+    if (call.slot === null && this.slotsInUse < this.limits.loadsMax) this.start(call, []);
+    const turn = call.slot === null ? this.enqueue(call, load, key) : null;
+    call.loads.add(load);
+    this.callsById.set(id, call);
+    this.callsByLoad.set(load, call);
+    this.demands.get(key)?.loaders.some((loader) => this.lend(loader, key));
+    return turn;
+  }
+
+  release(load: number): void {
+    const call = this.callsByLoad.get(load);
+    if (call === undefined) return;
+    this.callsByLoad.delete(load);
+    call.loads.delete(load);
+    call.starts.delete(load);
+    if (call.loads.size > 0) return;
+    this.callsById.delete(call.id);
+    this.queue.delete(call);
+    const { slot } = call;
+    if (slot === null) return;
+    slot.splice(slot.indexOf(call), 1);
+    const lender = slot.at(-1);
+    if (lender !== undefined) {
+      lender.awaitedKeys.some((key) => this.lend(lender, key));
+      return;
+    }
+    this.slotsInUse--;
+    const [next] = this.queue;
+    if (next !== undefined) this.start(next, []);
+  }
+
+  addCaller(key: string): () => void {
+    const demand: Demand = this.demands.get(key) ?? { callers: 0, loaders: [], queued: new Map() };
+    this.demands.set(key, demand);
+    demand.callers++;
+    const outer = this.waits.caller();
+    const loader = outer === undefined ? undefined : this.callsByLoad.get(outer);
+    if (loader !== undefined) {
+      demand.loaders.push(loader);
+      loader.awaitedKeys.push(key);
+      this.lend(loader, key);
+    }
+    return () => {
+      if (loader !== undefined) {
+        demand.loaders.splice(demand.loaders.indexOf(loader), 1);
+        loader.awaitedKeys.splice(loader.awaitedKeys.indexOf(key), 1);
+      }
+      if (--demand.callers > 0) return;
+      this.demands.delete(key);
+      if (demand.queued.size > 0) this.drop(demand, new LoadShedError(key, "no-callers"));
+    };
+  }
+
+  rejectQueued(error: Error): void {
+    for (const demand of this.demands.values()) this.drop(demand, error);
+  }
+
+  size(): number {
+    return (
+      this.callsById.size + this.callsByLoad.size + this.demands.size + this.queue.size + this.slotsInUse
+    );
+  }
+
+  private start(call: LoaderCall, slot: Slot): void {
+    if (slot.length === 0) this.slotsInUse++;
     slot.push(call);
     call.slot = slot;
-    queue.delete(call);
+    this.queue.delete(call);
     for (const startLoad of call.starts.values()) startLoad();
     call.starts.clear();
   }
 
   /** Starts the queued load of the key in the lender's slot, if there is such a load and the slot is not lent already. */
-  function lend(lender: LoaderCall, key: string): boolean {
-    const [load] = demands.get(key)?.queued.keys() ?? [];
-    const borrower = load === undefined ? undefined : callsByLoad.get(load);
+  private lend(lender: LoaderCall, key: string): boolean {
+    const [load] = this.demands.get(key)?.queued.keys() ?? [];
+    const borrower = load === undefined ? undefined : this.callsByLoad.get(load);
     if (borrower === undefined || lender.slot?.at(-1) !== lender) return false;
-    start(borrower, lender.slot);
+    this.start(borrower, lender.slot);
     return true;
   }
 
-  function enqueue(call: LoaderCall, load: number, key: string): Promise<void> {
-    const demand = demands.get(key);
+  private enqueue(call: LoaderCall, load: number, key: string): Promise<void> {
+    const demand = this.demands.get(key);
     if (demand === undefined) throw new LoadShedError(key, "no-callers");
     // Shedding a nested load would waste the work of a loader that was admitted.
-    if (queue.size >= queuedLoadsMax && !queue.has(call) && demand.loaders.length === 0) {
+    if (
+      this.queue.size >= this.limits.queuedLoadsMax &&
+      !this.queue.has(call) &&
+      demand.loaders.length === 0
+    ) {
       throw new LoadShedError(key, "queue-full");
     }
-    queue.add(call);
+    this.queue.add(call);
     return new Promise((resolve, reject) => {
       demand.queued.set(load, reject);
       call.starts.set(load, () => {
@@ -94,79 +180,11 @@ export function createLoadLimiter(
     });
   }
 
-  function release(load: number): void {
-    const call = callsByLoad.get(load);
-    if (call === undefined) return;
-    callsByLoad.delete(load);
-    call.loads.delete(load);
-    call.starts.delete(load);
-    if (call.loads.size > 0) return;
-    callsById.delete(call.id);
-    queue.delete(call);
-    const { slot } = call;
-    if (slot === null) return;
-    slot.splice(slot.indexOf(call), 1);
-    const lender = slot.at(-1);
-    if (lender !== undefined) {
-      lender.awaitedKeys.some((key) => lend(lender, key));
-      return;
-    }
-    slotsInUse--;
-    const [next] = queue;
-    if (next !== undefined) start(next, []);
-  }
-
-  function drop({ queued }: Demand, error: Error): void {
+  private drop({ queued }: Demand, error: Error): void {
     for (const [load, reject] of queued) {
-      release(load);
+      this.release(load);
       reject(error);
     }
     queued.clear();
   }
-
-  return {
-    acquire(load, key, batch) {
-      const id = batch ?? load;
-      const call: LoaderCall = callsById.get(id) ?? {
-        id,
-        loads: new Set(),
-        starts: new Map(),
-        awaitedKeys: [],
-        slot: null,
-      };
-      if (call.slot === null && slotsInUse < loadsMax) start(call, []);
-      const turn = call.slot === null ? enqueue(call, load, key) : null;
-      call.loads.add(load);
-      callsById.set(id, call);
-      callsByLoad.set(load, call);
-      demands.get(key)?.loaders.some((loader) => lend(loader, key));
-      return turn;
-    },
-    release,
-    addCaller(key) {
-      const demand: Demand = demands.get(key) ?? { callers: 0, loaders: [], queued: new Map() };
-      demands.set(key, demand);
-      demand.callers++;
-      const outer = waits.caller();
-      const loader = outer === undefined ? undefined : callsByLoad.get(outer);
-      if (loader !== undefined) {
-        demand.loaders.push(loader);
-        loader.awaitedKeys.push(key);
-        lend(loader, key);
-      }
-      return () => {
-        if (loader !== undefined) {
-          demand.loaders.splice(demand.loaders.indexOf(loader), 1);
-          loader.awaitedKeys.splice(loader.awaitedKeys.indexOf(key), 1);
-        }
-        if (--demand.callers > 0) return;
-        demands.delete(key);
-        if (demand.queued.size > 0) drop(demand, new LoadShedError(key, "no-callers"));
-      };
-    },
-    rejectQueued(error) {
-      for (const demand of demands.values()) drop(demand, error);
-    },
-    size: () => callsById.size + callsByLoad.size + demands.size + queue.size + slotsInUse,
-  };
 }

@@ -21,11 +21,10 @@ import {
   UnavailableError,
   UnreadableValueError,
 } from "../base/errors.ts";
-import { sizeOf } from "../base/hooks.ts";
 import { haveSameTags } from "./tags.ts";
-import { createLoadFailures, refuseForNow } from "./load-failures.ts";
+import { refuseForNow } from "./load-failures.ts";
 import {
-  createFlights,
+  Flights,
   type Flight,
   type FlightEnd,
   type FlightsOptions,
@@ -33,9 +32,8 @@ import {
   type Met,
   STALE_PAUSE_MS,
 } from "./load-flight.ts";
-import { createLoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
-import { createLoadWaits, type LoadWaits, refuseCircle } from "./load-waits.ts";
+import { type LoadWaits, refuseCircle } from "./load-waits.ts";
 import { endOf, type Loaded } from "../base/results.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions } from "../base/version.ts";
@@ -76,70 +74,97 @@ export function createLoading(
   client: ClientOperations,
   options: FlightsOptions,
 ): Loading {
-  const { operations, clock, values, loadTurns, underWay } = node;
-  const { operationMs, limits } = options;
-  const interests = new Map<string, Interest>();
-  const aborts = createAborts();
-  const waits = createLoadWaits(node.hooks);
-  const failures = createLoadFailures(clock, sizeOf(node.hooks, "failedLoads"));
-  const limiter = Number.isFinite(limits.loadsMax) ? createLoadLimiter(limits, waits) : null;
-  if (limiter !== null) node.hooks.holds?.("entries of the load limiter", limiter.size);
-  const { fly, tagsOf } = createFlights(node, client, waits, failures, limiter, options);
-  node.hooks.holds?.("failed loads beyond the limit", failures.excess);
-  let lastFlight = 0;
-  node.hooks.holds?.("keys that are being loaded", () => interests.size);
+  const flights = new Flights(node, client, options);
+  const loads = new SharedLoads(node, client, flights, options.operationMs);
+  return {
+    load: (request) => loads.load(request),
+    group: () => flights.waits.group(),
+    noteWrite: (key) => loads.noteWrite(key),
+  };
+}
 
-  /**
-   * Waits until no other node is loading the key, and reads the cache again before it calls the loader. A value that was loaded
-   * meanwhile is newer than any version that this load's callers have seen.
-   */
-  async function flyInTurn(
-    request: LoadRequest,
-    looked: Looked,
-    next: Flight,
-    interest: Interest,
-  ): Promise<FlightEnd> {
-    const { key, waitForOthersMs } = request;
-    let isStored = false;
+/** Decides for each caller whether it shares a running load or starts a new one. */
+class SharedLoads {
+  private readonly node: OperationHost;
+  private readonly client: ClientOperations;
+  private readonly flights: Flights;
+  /** The deadline of each read from the cache. */
+  private readonly operationMs: number;
+  private readonly interests = new Map<string, Interest>();
+  private readonly aborts = createAborts();
+  private lastFlight = 0;
+
+  constructor(node: OperationHost, client: ClientOperations, flights: Flights, operationMs: number) {
+    this.node = node;
+    this.client = client;
+    this.flights = flights;
+    this.operationMs = operationMs;
+    node.hooks.holds?.("keys that are being loaded", () => this.interests.size);
+  }
+
+  async load<T>(request: LoadRequest): Promise<Loaded<T>> {
+    const { clock } = this.node;
+    const { failures, waits, limiter } = this.flights;
+    const { key, deadlineMs, signal } = request;
+    if (signal?.aborted === true) throw new AbortedError(key);
+    const sinceMonoMs = clock.now().monoMs;
+    const endMs = sinceMonoMs + deadlineMs;
+    const interest = this.interests.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
+    this.interests.set(key, interest);
+    interest.callers++;
+    const caller: Caller = { number: ++interest.lastCaller, sinceMonoMs };
+    let removeCaller: (() => void) | undefined;
     try {
-      await loadTurns.take(key, waitForOthersMs);
-      const again = client.begin("get", key, operationMs);
-      again.waitsForGone = false;
-      again.precedesLoad = true;
-      const found = await client.look(again).catch(() => undefined);
-      if (found === undefined) return await fly(request, looked, next);
-      if (found !== null && isReadable(found.value)) {
-        isStored = true;
-        next.overMonoMs = clock.now().monoMs + 1;
-        return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
+      const operation = this.client.begin("get", key, Math.min(this.operationMs, deadlineMs));
+      operation.waitsForGone = request.whenUnavailable === "fail";
+      operation.precedesLoad = true;
+      const reading = this.client.read<T>(operation, true);
+      const found = await (signal === undefined ? reading : this.aborts.within(signal, key, reading));
+      request.count(endOf(found.status));
+      if (found.status === "hit" || found.status === "negative") return found;
+      if (found.status === "stale") {
+        if (failures.recent(key, request.pauseMs ?? STALE_PAUSE_MS) === null) {
+          this.flightFor(request, interest, caller, { met: operation.seen, forgotten: 0, isStale: true });
+        }
+        return found;
       }
-      next.met = again.seen;
-      // A local caller that saw a newer version has started its own load. Share that load if the second read saw the same
-      // version.
-      const { flight } = interest;
-      if (flight !== null && flight !== next && isShareable(flight, next.met)) return await flight.end;
-      const end = await fly(request, { ...looked, met: again.seen, forgotten: again.forgotten }, next);
-      ({ isStored } = end);
-      return end;
+      // An undecodable value still has a known version, so the load can replace it.
+      const isUnknown = found.status === "unavailable" && !(found.error instanceof UnreadableValueError);
+      if (isUnknown && request.whenUnavailable === "fail") throw found.error;
+      const pauseMs = request.pauseMs ?? 0;
+      const failure = failures.recent(key, pauseMs);
+      if (failure !== null) throw refuseForNow(failure, pauseMs);
+      const last = interest.flight?.number;
+      if (last !== undefined && waits.isWaitingForCaller(last)) throw refuseCircle(key);
+      const met = isUnknown ? undefined : operation.seen;
+      const looked = { met, forgotten: operation.forgotten };
+      removeCaller = limiter?.addCaller(key);
+      for (;;) {
+        const other = interest.flight;
+        const flight = this.flightFor(request, interest, caller, looked);
+        if (flight === other) request.onWait();
+        const ending = () => (flight === other ? this.sharedEnd(flight, request) : flight.end);
+        const loaded = await this.waitFor<T>(request, flight, ending, endMs);
+        if (loaded === undefined) {
+          // The result is expired or invalidated, so no later caller may share this load.
+          if (interest.flight === flight) interest.flight = null;
+        } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
+      }
     } finally {
-      loadTurns.end(key, isStored);
+      removeCaller?.();
+      interest.callers--;
+      this.forgetUnlessNeeded(key, interest);
     }
   }
 
-  /** Whether this node can decode the stored value. If not, a load replaces it. */
-  function isReadable(stored: string): boolean {
-    try {
-      const { json } = decodeStored(stored);
-      if (json !== null) values.decode(json);
-      return true;
-    } catch (error) {
-      if (error instanceof UnreadableValueError) return false;
-      throw error;
-    }
+  noteWrite(key: string): void {
+    const interest = this.interests.get(key);
+    if (interest !== undefined) interest.writes++;
   }
 
   /** Returns the existing load if this caller may share it, and otherwise starts a new one. */
-  function flightFor(request: LoadRequest, interest: Interest, caller: Caller, looked: Looked): Flight {
+  private flightFor(request: LoadRequest, interest: Interest, caller: Caller, looked: Looked): Flight {
+    const { node, flights } = this;
     const { met } = looked;
     const { flight, writes } = interest;
     if (
@@ -152,7 +177,7 @@ export function createLoading(
     }
     const { epoch } = node.membership;
     const next: Flight = {
-      number: ++lastFlight,
+      number: ++this.lastFlight,
       met,
       end: NO_END,
       isOutdated: () => interest.writes !== writes || node.membership.isFlushed(request.key, epoch),
@@ -163,46 +188,96 @@ export function createLoading(
       lastCaller: null,
     };
     // The load's write depends on the caller's read, so the work counts as in flight from the start of that read.
-    const endUnderWay = underWay.begin(caller.sinceMonoMs);
+    const endUnderWay = node.underWay.begin(caller.sinceMonoMs);
     const isAlone = request.waitForOthersMs === 0 || met === undefined;
-    next.end = (isAlone ? fly(request, looked, next) : flyInTurn(request, looked, next, interest)).finally(
-      () => {
-        endUnderWay();
-        next.lastCaller = interest.lastCaller;
-        forgetUnlessNeeded(request.key, interest);
-      },
-    );
+    next.end = (
+      isAlone ? flights.fly(request, looked, next) : this.flyInTurn(request, looked, next, interest)
+    ).finally(() => {
+      endUnderWay();
+      next.lastCaller = interest.lastCaller;
+      this.forgetUnlessNeeded(request.key, interest);
+    });
     // Prevents an unhandled rejection if no caller waits for the load.
     next.end.catch(() => {});
     interest.flight = next;
     return next;
   }
 
+  /**
+   * Waits until no other node is loading the key, and reads the cache again before it calls the loader. A value that was loaded
+   * meanwhile is newer than any version that this load's callers have seen.
+   */
+  private async flyInTurn(
+    request: LoadRequest,
+    looked: Looked,
+    next: Flight,
+    interest: Interest,
+  ): Promise<FlightEnd> {
+    const { clock, loadTurns } = this.node;
+    const { key, waitForOthersMs } = request;
+    let isStored = false;
+    try {
+      await loadTurns.take(key, waitForOthersMs);
+      const again = this.client.begin("get", key, this.operationMs);
+      again.waitsForGone = false;
+      again.precedesLoad = true;
+      const found = await this.client.look(again).catch(() => undefined);
+      if (found === undefined) return await this.flights.fly(request, looked, next);
+      if (found !== null && this.isReadable(found.value)) {
+        isStored = true;
+        next.overMonoMs = clock.now().monoMs + 1;
+        return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
+      }
+      next.met = again.seen;
+      // A local caller that saw a newer version has started its own load. Share that load if the second read saw the same
+      // version.
+      const { flight } = interest;
+      if (flight !== null && flight !== next && isShareable(flight, next.met)) return await flight.end;
+      const end = await this.flights.fly(
+        request,
+        { ...looked, met: again.seen, forgotten: again.forgotten },
+        next,
+      );
+      ({ isStored } = end);
+      return end;
+    } finally {
+      loadTurns.end(key, isStored);
+    }
+  }
+
+  /** Whether this node can decode the stored value. If not, a load replaces it. */
+  private isReadable(stored: string): boolean {
+    try {
+      const { json } = decodeStored(stored);
+      if (json !== null) this.node.values.decode(json);
+      return true;
+    } catch (error) {
+      if (error instanceof UnreadableValueError) return false;
+      throw error;
+    }
+  }
+
   /** Waits for another caller's load. Returns undefined if one of its tags was deleted after its loader was called. */
-  async function sharedEnd(flight: Flight, { whenUnavailable }: LoadRequest): Promise<FlightEnd | undefined> {
+  private async sharedEnd(flight: Flight, { whenUnavailable }: LoadRequest): Promise<FlightEnd | undefined> {
     if (flight.tags.length === 0) return flight.end;
-    const [end, now] = await Promise.all([flight.end, tagsOf(flight.tags)]);
+    const [end, now] = await Promise.all([flight.end, this.flights.tagsOf(flight.tags)]);
     if (end.found !== undefined) return end;
     // If the tags cannot be read, still share the load to spare the source, unless the caller chose `whenUnavailable: "fail"`.
     const isSure = now !== null || whenUnavailable === "load";
     return isSure && haveSameTags(flight.generations, now) ? end : undefined;
   }
 
-  function forgetUnlessNeeded(key: string, interest: Interest): void {
-    if (interest.callers > 0 || interest.flight?.lastCaller === null) return;
-    if (interests.get(key) === interest) interests.delete(key);
-  }
-
-  async function waitFor<T>(
+  private async waitFor<T>(
     { key, deadlineMs, signal }: LoadRequest,
     flight: Flight,
     ending: () => Promise<FlightEnd | undefined>,
     endMs: number,
   ): Promise<Loaded<T> | undefined> {
+    const { operations, clock, values } = this.node;
     // Round up, because the clock may have fractions of a millisecond and a timeout may not.
     const leftMs = Math.max(0, Math.ceil(endMs - clock.now().monoMs));
-    const endWaiting = waits.begin(flight.number);
-    const watched = signal && aborts.watch(signal, key);
+    const endWaiting = this.flights.waits.begin(flight.number);
+    const watched = signal && this.aborts.watch(signal, key);
     try {
       const end = await operations.within(leftMs, () =>
         watched === undefined ? ending() : Promise.race([ending(), watched.raised]),
@@ -210,7 +285,7 @@ export function createLoading(
       if (end === undefined) return undefined;
       const { json, ttlMs, isStored, found } = end;
       // A value that was found in the cache may have expired while this caller waited.
-      if (found !== undefined && !client.isFresh(found)) return undefined;
+      if (found !== undefined && !this.client.isFresh(found)) return undefined;
       // Use at least 1 ms, so that the caller that started the load always gets its value.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
@@ -232,65 +307,10 @@ export function createLoading(
     }
   }
 
-  return {
-    async load<T>(request: LoadRequest): Promise<Loaded<T>> {
-      const { key, deadlineMs, signal } = request;
-      if (signal?.aborted === true) throw new AbortedError(key);
-      const sinceMonoMs = clock.now().monoMs;
-      const endMs = sinceMonoMs + deadlineMs;
-      const interest = interests.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
-      interests.set(key, interest);
-      interest.callers++;
-      const caller: Caller = { number: ++interest.lastCaller, sinceMonoMs };
-      let removeCaller: (() => void) | undefined;
-      try {
-        const operation = client.begin("get", key, Math.min(operationMs, deadlineMs));
-        operation.waitsForGone = request.whenUnavailable === "fail";
-        operation.precedesLoad = true;
-        const reading = client.read<T>(operation, true);
-        const found = await (signal === undefined ? reading : aborts.within(signal, key, reading));
-        request.count(endOf(found.status));
-        if (found.status === "hit" || found.status === "negative") return found;
-        if (found.status === "stale") {
-          if (failures.recent(key, request.pauseMs ?? STALE_PAUSE_MS) === null) {
-            flightFor(request, interest, caller, { met: operation.seen, forgotten: 0, isStale: true });
-          }
-          return found;
-        }
-        // An undecodable value still has a known version, so the load can replace it.
-        const isUnknown = found.status === "unavailable" && !(found.error instanceof UnreadableValueError);
-        if (isUnknown && request.whenUnavailable === "fail") throw found.error;
-        const pauseMs = request.pauseMs ?? 0;
-        const failure = failures.recent(key, pauseMs);
-        if (failure !== null) throw refuseForNow(failure, pauseMs);
-        const last = interest.flight?.number;
-        if (last !== undefined && waits.isWaitingForCaller(last)) throw refuseCircle(key);
-        const met = isUnknown ? undefined : operation.seen;
-        const looked = { met, forgotten: operation.forgotten };
-        removeCaller = limiter?.addCaller(key);
-        for (;;) {
-          const other = interest.flight;
-          const flight = flightFor(request, interest, caller, looked);
-          if (flight === other) request.onWait();
-          const ending = () => (flight === other ? sharedEnd(flight, request) : flight.end);
-          const loaded = await waitFor<T>(request, flight, ending, endMs);
-          if (loaded === undefined) {
-            // The result is expired or invalidated, so no later caller may share this load.
-            if (interest.flight === flight) interest.flight = null;
-          } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
-        }
-      } finally {
-        removeCaller?.();
-        interest.callers--;
-        forgetUnlessNeeded(key, interest);
-      }
-    },
-    group: () => waits.group(),
-    noteWrite(key) {
-      const interest = interests.get(key);
-      if (interest !== undefined) interest.writes++;
-    },
-  };
+  private forgetUnlessNeeded(key: string, interest: Interest): void {
+    if (interest.callers > 0 || interest.flight?.lastCaller === null) return;
+    if (this.interests.get(key) === interest) this.interests.delete(key);
+  }
 }
 
 /** Whether a caller that saw the version `own` may use this load's result. */

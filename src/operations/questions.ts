@@ -62,85 +62,115 @@ const ATTEMPTS_AT_ONCE = 3;
 /** The prefix that escapes a program's topic if the cache has a topic of the same name. */
 const MARK = "\u0000";
 
+type QuestionsKit = Pick<
+  PolicyKit,
+  | "self"
+  | "state"
+  | "membership"
+  | "rpc"
+  | "incarnation"
+  | "incarnations"
+  | "timing"
+  | "reply"
+  | "clock"
+  | "underWay"
+>;
+
 export function createQuestions(
-  kit: Pick<
-    PolicyKit,
-    | "self"
-    | "state"
-    | "membership"
-    | "rpc"
-    | "incarnation"
-    | "incarnations"
-    | "timing"
-    | "reply"
-    | "clock"
-    | "underWay"
-  >,
+  kit: QuestionsKit,
   operations: Pick<Operations, "within" | "aside">,
   limits: Limits,
 ): Questions {
-  const { self, state, membership, rpc, incarnation, timing, clock, underWay } = kit;
-  const answers = new Map<string, AnswerQuestion>();
-  const ownTopics = new Set<string>();
-  const ownBytesMax = ownBodyBytesMax(limits);
+  const endpoint = new QuestionEndpoint(kit, limits);
+  const ask = endpoint.askWithin(operations.within);
+  return {
+    ask,
+    askAside: endpoint.askWithin(operations.aside),
+    onAsk(topic, answer) {
+      endpoint.ownTopics.add(topic);
+      return endpoint.onAsk(topic, answer);
+    },
+    programs: {
+      ask(node, topic, body, options) {
+        requireKey(topic, limits, "topic");
+        return ask(node, endpoint.marked(topic), body, options);
+      },
+      onAsk: (topic: unknown, answer) => endpoint.onAsk(endpoint.marked(String(topic)), answer),
+    },
 
-  /** Escapes a program's topic if it collides with one of the cache's. An already escaped name gets another mark, to stay distinct. */
-  function marked(topic: string): string {
-    let bare = topic;
-    while (bare.startsWith(MARK)) bare = bare.slice(MARK.length);
-    return ownTopics.has(bare) ? MARK + topic : topic;
+    answer(from, request) {
+      void endpoint.answerHere(request.key, request.body, from).then(
+        (answer) => kit.reply(from, replyTo(kit, request, { answer })),
+        (error: unknown) => kit.reply(from, replyTo(kit, request, { problem: messageOf(error) })),
+      );
+      return null;
+    },
+  };
+}
+
+/** Sends this node's questions, and holds the handler of each topic. */
+class QuestionEndpoint {
+  /** The topics that the cache itself handles. */
+  readonly ownTopics = new Set<string>();
+  private readonly kit: QuestionsKit;
+  private readonly limits: Limits;
+  private readonly ownBytesMax: number;
+  private readonly answers = new Map<string, AnswerQuestion>();
+
+  constructor(kit: QuestionsKit, limits: Limits) {
+    this.kit = kit;
+    this.limits = limits;
+    this.ownBytesMax = ownBodyBytesMax(limits);
   }
 
-  /** Throws unless the node is a peer or a member. A new member may be known before there is a connection to it. */
-  function requireNode(node: string): void {
-    const known = new Set([self, ...state.deref().nodes.keys(), ...nodesOf(membership.configuration)]);
-    if (known.has(node)) return;
-    const problem = `"${node}" is no node of the cluster: ${[...known].join(", ")}`;
-    throw new InvalidArgumentError("invalid-members", problem);
+  askWithin(limit: Operations["within"]): AskQuestion {
+    const { self, timing } = this.kit;
+    return async (node, topic, body, options) => {
+      const { deadlineMs = timing.deadlineMs } = options ?? {};
+      requireOptions("", options, ["deadlineMs"]);
+      requireDeadline(deadlineMs);
+      this.requireBody(topic, body);
+      this.requireNode(node);
+      const within = (work: Work): Promise<Json> => limit(deadlineMs, work);
+      try {
+        if (node !== self) return await this.askPeer(node, topic, body, within);
+        return await within(() => this.askHere(topic, body));
+      } catch (error) {
+        if (error instanceof EffectInterruptedError) throw new StoppedError();
+        if (!(error instanceof EffectTimeoutError || error instanceof ConnectionResetError)) throw error;
+        const problem = error instanceof EffectTimeoutError ? `within ${deadlineMs} ms` : "since it is gone";
+        throw new UnavailableError(`${node} did not answer a question of ${quoted(topic)} ${problem}`);
+      }
+    };
   }
 
-  function answerOf(topic: string): AnswerQuestion {
-    const answer = answers.get(topic);
-    if (answer === undefined) throw new Error(`no program answers questions of ${quoted(topic)} there`);
-    return answer;
+  onAsk(topic: string, answer: AnswerQuestion): () => void {
+    this.answers.set(topic, answer);
+    return () => {
+      if (this.answers.get(topic) === answer) this.answers.delete(topic);
+    };
   }
 
-  function requireBody(topic: string, body: Json): void {
-    const bytes = Buffer.byteLength(textOf(body));
-    const [bytesMax, reason] = ownTopics.has(topic)
-      ? [ownBytesMax, "what fits into one message between nodes"]
-      : [limits.valueBytesMax, "limits.valueBytesMax"];
-    if (bytes <= bytesMax) return;
-    throw new InvalidArgumentError(
-      "invalid-value",
-      `a question or an answer has ${bytes} bytes; at most ${bytesMax} (${reason})`,
-    );
-  }
-
-  async function answerHere(topic: string, body: Json, from: string): Promise<Json> {
-    const given = await answerOf(topic)(body, from);
-    requireBody(topic, given);
+  async answerHere(topic: string, body: Json, from: string): Promise<Json> {
+    const given = await this.answerOf(topic)(body, from);
+    this.requireBody(topic, given);
     return given;
   }
 
-  /** Runs the local handler, and reports its failure in the same way as a remote handler's. */
-  async function askHere(topic: string, body: Json): Promise<Json> {
-    try {
-      return await answerHere(topic, body, self);
-    } catch (error) {
-      if (error instanceof StoppedError || error instanceof UnavailableError) throw error;
-      return answerIn(self, topic, { problem: messageOf(error) });
-    }
+  /** Escapes a program's topic if it collides with one of the cache's. An already escaped name gets another mark, to stay distinct. */
+  marked(topic: string): string {
+    let bare = topic;
+    while (bare.startsWith(MARK)) bare = bare.slice(MARK.length);
+    return this.ownTopics.has(bare) ? MARK + topic : topic;
   }
 
-  type Within = (typeof operations)["within" | "aside"];
-
-  async function askPeer(
+  private async askPeer(
     node: string,
     topic: string,
     body: Json,
     within: (work: Work) => Promise<Json>,
   ): Promise<Json> {
+    const { rpc, incarnation, timing, clock, underWay } = this.kit;
     let request = 0;
     const endUnderWay = underWay.begin(clock.now().monoMs);
     try {
@@ -168,60 +198,43 @@ export function createQuestions(
     }
   }
 
-  function askWithin(limit: Within): AskQuestion {
-    return async (node, topic, body, options) => {
-      const { deadlineMs = timing.deadlineMs } = options ?? {};
-      requireOptions("", options, ["deadlineMs"]);
-      requireDeadline(deadlineMs);
-      requireBody(topic, body);
-      requireNode(node);
-      const within = (work: Work): Promise<Json> => limit(deadlineMs, work);
-      try {
-        if (node !== self) return await askPeer(node, topic, body, within);
-        return await within(() => askHere(topic, body));
-      } catch (error) {
-        if (error instanceof EffectInterruptedError) throw new StoppedError();
-        if (!(error instanceof EffectTimeoutError || error instanceof ConnectionResetError)) throw error;
-        const problem = error instanceof EffectTimeoutError ? `within ${deadlineMs} ms` : "since it is gone";
-        throw new UnavailableError(`${node} did not answer a question of ${quoted(topic)} ${problem}`);
-      }
-    };
+  /** Runs the local handler, and reports its failure in the same way as a remote handler's. */
+  private async askHere(topic: string, body: Json): Promise<Json> {
+    const { self } = this.kit;
+    try {
+      return await this.answerHere(topic, body, self);
+    } catch (error) {
+      if (error instanceof StoppedError || error instanceof UnavailableError) throw error;
+      return answerIn(self, topic, { problem: messageOf(error) });
+    }
   }
 
-  function onAsk(topic: string, answer: AnswerQuestion): () => void {
-    answers.set(topic, answer);
-    return () => {
-      if (answers.get(topic) === answer) answers.delete(topic);
-    };
+  private answerOf(topic: string): AnswerQuestion {
+    const answer = this.answers.get(topic);
+    if (answer === undefined) throw new Error(`no program answers questions of ${quoted(topic)} there`);
+    return answer;
   }
 
-  const ask = askWithin(operations.within);
+  /** Throws unless the node is a peer or a member. A new member may be known before there is a connection to it. */
+  private requireNode(node: string): void {
+    const { self, state, membership } = this.kit;
+    const known = new Set([self, ...state.deref().nodes.keys(), ...nodesOf(membership.configuration)]);
+    if (known.has(node)) return;
+    const problem = `"${node}" is no node of the cluster: ${[...known].join(", ")}`;
+    throw new InvalidArgumentError("invalid-members", problem);
+  }
 
-  return {
-    ask,
-    askAside: askWithin(operations.aside),
-
-    onAsk(topic, answer) {
-      ownTopics.add(topic);
-      return onAsk(topic, answer);
-    },
-
-    programs: {
-      ask(node, topic, body, options) {
-        requireKey(topic, limits, "topic");
-        return ask(node, marked(topic), body, options);
-      },
-      onAsk: (topic: unknown, answer) => onAsk(marked(String(topic)), answer),
-    },
-
-    answer(from, request) {
-      void answerHere(request.key, request.body, from).then(
-        (answer) => kit.reply(from, replyTo(kit, request, { answer })),
-        (error: unknown) => kit.reply(from, replyTo(kit, request, { problem: messageOf(error) })),
-      );
-      return null;
-    },
-  };
+  private requireBody(topic: string, body: Json): void {
+    const bytes = Buffer.byteLength(textOf(body));
+    const [bytesMax, reason] = this.ownTopics.has(topic)
+      ? [this.ownBytesMax, "what fits into one message between nodes"]
+      : [this.limits.valueBytesMax, "limits.valueBytesMax"];
+    if (bytes <= bytesMax) return;
+    throw new InvalidArgumentError(
+      "invalid-value",
+      `a question or an answer has ${bytes} bytes; at most ${bytesMax} (${reason})`,
+    );
+  }
 }
 
 function quoted(topic: string): string {

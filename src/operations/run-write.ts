@@ -33,7 +33,7 @@ export type Written<A> = Promise<A> | { readonly result: A };
 export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => Written<A>;
 
 /** The steps that writes share with reads. */
-interface SharedSteps {
+export interface SharedSteps {
   readonly recordLatency: (operation: PendingOperation) => void;
   /** Converts a timeout, an interruption or a policy bug into the error that the caller receives. */
   readonly explain: (operation: PendingOperation, thrown: unknown) => unknown;

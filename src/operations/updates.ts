@@ -39,12 +39,137 @@ const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
 const hasChanged = (end: End): boolean => end.kind === "done" && end.isChanged;
 
+/** Computes an update from the stored value. An error that it throws is passed to the caller. */
+type ComputeUpdate = (
+  held: StoredValue,
+  remainingMs: number,
+  version: Version | null,
+  times: Times,
+) => PolicyUpdate<End>;
+
+type RunUpdate = (
+  key: string,
+  change: ComputeUpdate,
+  options: OperationOptions | undefined,
+  requireMore: () => void,
+) => Promise<unknown>;
+
+type ReplaceValue = (
+  held: StoredValue,
+  json: string | null,
+  ttlMs: number | undefined,
+  result: unknown,
+) => PolicyUpdate<End>;
+
 export function createUpdates(
   parts: KeyedParts,
-  { check, write, failWrite, jittered }: KeyCalls,
+  calls: KeyCalls,
 ): Pick<KeyedOperations, "update" | "updateEntry" | "increment"> {
-  const { client, generations, policy, policyName, resolved, values } = parts;
-  const { defaultTtlMs, limits, timing } = resolved;
+  const { resolved, values } = parts;
+  const { defaultTtlMs, limits } = resolved;
+  const { jittered } = calls;
+  const run = createRunUpdate(parts, calls);
+
+  /** Builds the update that stores `json`. @param ttlMs undefined keeps the value's remaining time */
+  function replace(
+    held: StoredValue,
+    json: string | null,
+    ttlMs: number | undefined,
+    result: unknown,
+  ): PolicyUpdate<End> {
+    const end: End = { kind: "done", result, isChanged: true };
+    const lifetimeMs = jittered(ttlMs ?? defaultTtlMs);
+    if (json === null) return { value: null, ttlMs: lifetimeMs, keepsEnd: false, result: end };
+    const isKept = ttlMs === undefined;
+    const { tags } = held;
+    const text = encodeStored({ json, staleMs: isKept ? held.staleMs : 0, ...(tags && { tags }) });
+    return { value: text, ttlMs: lifetimeMs, keepsEnd: isKept && held.json !== null, result: end };
+  }
+
+  async function update<T>(
+    key: string,
+    change: (value: T | undefined) => T | undefined,
+    ttlMs?: number,
+    options?: OperationOptions,
+    requireMore: () => void = () => {},
+  ): Promise<T | undefined> {
+    function changed(held: StoredValue): PolicyUpdate<End> {
+      const value = change(held.json === null ? undefined : values.decode<T>(held.json));
+      const json = value === undefined ? null : values.encode(value);
+      if (json === held.json && ttlMs === undefined) {
+        return leave({ kind: "done", result: value, isChanged: false });
+      }
+      return replace(held, json, ttlMs, value);
+    }
+    const updated = await run(key, changed, options, () => {
+      requireChange(change);
+      requireMore();
+      if (ttlMs !== undefined) requireTtl(ttlMs, limits);
+    });
+    return updated as T | undefined;
+  }
+
+  return {
+    update: (key, change, ttlMs, options) => update(key, change, ttlMs, options),
+    updateEntry: createUpdateEntry(parts, run, replace),
+    async increment(key, by = 1, ttlMs, options) {
+      const change = (value: unknown = 0): number => add(key, value, by);
+      const sum = await update<unknown>(key, change, ttlMs, options, () => requireAddend(by));
+      return sum as number;
+    },
+  };
+}
+
+function createUpdateEntry(
+  { client, clock, resolved, values }: KeyedParts,
+  run: RunUpdate,
+  replace: ReplaceValue,
+): KeyedOperations["updateEntry"] {
+  const { limits } = resolved;
+  return async function updateEntry<T, Result>(
+    key: string,
+    change: (entry: Entry<T> | undefined) => EntryChange<Result>,
+    options?: OperationOptions,
+  ): Promise<Result> {
+    function changed(
+      held: StoredValue,
+      leftMs: number,
+      version: Version | null,
+      times: Times,
+    ): PolicyUpdate<End> {
+      const { json } = held;
+      const entry =
+        json === null
+          ? undefined
+          : {
+              value: values.decode<T>(json),
+              remainingMs: publicRemainingMs(leftMs),
+              version: version && formatVersion(version),
+              ...(endIn(options) !== undefined && { [END]: client.wallMsOf(times.endMs) }),
+            };
+      const { next, result } = requireAtOnce(change(entry));
+      if (next === undefined) return leave({ kind: "done", result, isChanged: false });
+      const { value, ttlMs } = next;
+      if (ttlMs !== undefined) requireTtl(ttlMs, limits);
+      const endMs = endIn(next);
+      const lifetimeMs =
+        endMs === undefined || ttlMs === undefined
+          ? ttlMs
+          : updateTtlUntil(endMs, ttlMs, {
+              startedMs: client.wallMsOf(times.startedMs),
+              nowMs: clock.now().wallMs,
+              ttlMsMax: limits.ttlMsMax,
+            });
+      return replace(held, value === undefined ? null : values.encode(value), lifetimeMs, result);
+    }
+    return (await run(key, changed, options, () => requireChange(change))) as Result;
+  };
+}
+
+/** Returns a function that runs an atomic update, and starts it again after it has checked the value's tags. */
+function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCalls): RunUpdate {
+  const { client, generations, policy, policyName } = parts;
+  const { timing } = parts.resolved;
 
   function refuse(): never {
     throw new NotSupportedError(
@@ -52,18 +177,7 @@ export function createUpdates(
     );
   }
 
-  /** Runs an atomic update. @param change computes the new value; an error that it throws is passed to the caller */
-  async function run(
-    key: string,
-    change: (
-      held: StoredValue,
-      remainingMs: number,
-      version: Version | null,
-      times: Times,
-    ) => PolicyUpdate<End>,
-    options: OperationOptions | undefined,
-    requireMore: () => void,
-  ): Promise<unknown> {
+  return async function run(key, change, options, requireMore) {
     const { deadlineMs = timing.deadlineMs } = options ?? {};
     const { update: apply = refuse } = policy;
     const full = check(key, options, deadlineMs, () => {
@@ -119,92 +233,6 @@ export function createUpdates(
         isOver: await isDeleted(generations.now, end.tags, time.leftMs).catch(failWrite),
       };
     }
-  }
-
-  /** Builds the update that stores `json`. @param ttlMs undefined keeps the value's remaining time */
-  function replace(
-    held: StoredValue,
-    json: string | null,
-    ttlMs: number | undefined,
-    result: unknown,
-  ): PolicyUpdate<End> {
-    const end: End = { kind: "done", result, isChanged: true };
-    const lifetimeMs = jittered(ttlMs ?? defaultTtlMs);
-    if (json === null) return { value: null, ttlMs: lifetimeMs, keepsEnd: false, result: end };
-    const isKept = ttlMs === undefined;
-    const { tags } = held;
-    const text = encodeStored({ json, staleMs: isKept ? held.staleMs : 0, ...(tags && { tags }) });
-    return { value: text, ttlMs: lifetimeMs, keepsEnd: isKept && held.json !== null, result: end };
-  }
-
-  async function update<T>(
-    key: string,
-    change: (value: T | undefined) => T | undefined,
-    ttlMs?: number,
-    options?: OperationOptions,
-    requireMore: () => void = () => {},
-  ): Promise<T | undefined> {
-    function changed(held: StoredValue): PolicyUpdate<End> {
-      const value = change(held.json === null ? undefined : values.decode<T>(held.json));
-      const json = value === undefined ? null : values.encode(value);
-      if (json === held.json && ttlMs === undefined) {
-        return leave({ kind: "done", result: value, isChanged: false });
-      }
-      return replace(held, json, ttlMs, value);
-    }
-    const updated = await run(key, changed, options, () => {
-      requireChange(change);
-      requireMore();
-      if (ttlMs !== undefined) requireTtl(ttlMs, limits);
-    });
-    return updated as T | undefined;
-  }
-
-  return {
-    update: (key, change, ttlMs, options) => update(key, change, ttlMs, options),
-    async updateEntry<T, Result>(
-      key: string,
-      change: (entry: Entry<T> | undefined) => EntryChange<Result>,
-      options?: OperationOptions,
-    ): Promise<Result> {
-      function changed(
-        held: StoredValue,
-        leftMs: number,
-        version: Version | null,
-        times: Times,
-      ): PolicyUpdate<End> {
-        const { json } = held;
-        const entry =
-          json === null
-            ? undefined
-            : {
-                value: values.decode<T>(json),
-                remainingMs: publicRemainingMs(leftMs),
-                version: version && formatVersion(version),
-                ...(endIn(options) !== undefined && { [END]: client.wallMsOf(times.endMs) }),
-              };
-        const { next, result } = requireAtOnce(change(entry));
-        if (next === undefined) return leave({ kind: "done", result, isChanged: false });
-        const { value, ttlMs } = next;
-        if (ttlMs !== undefined) requireTtl(ttlMs, limits);
-        const endMs = endIn(next);
-        const lifetimeMs =
-          endMs === undefined || ttlMs === undefined
-            ? ttlMs
-            : updateTtlUntil(endMs, ttlMs, {
-                startedMs: client.wallMsOf(times.startedMs),
-                nowMs: parts.clock.now().wallMs,
-                ttlMsMax: limits.ttlMsMax,
-              });
-        return replace(held, value === undefined ? null : values.encode(value), lifetimeMs, result);
-      }
-      return (await run(key, changed, options, () => requireChange(change))) as Result;
-    },
-    async increment(key, by = 1, ttlMs, options) {
-      const change = (value: unknown = 0): number => add(key, value, by);
-      const sum = await update<unknown>(key, change, ttlMs, options, () => requireAddend(by));
-      return sum as number;
-    },
   };
 }
 

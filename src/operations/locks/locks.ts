@@ -22,7 +22,7 @@ import { pause } from "../../base/timers.ts";
 import { slowestRate } from "../../storage/ttl/ttl-clock.ts";
 import { HeldLock, type Lock } from "./held-lock.ts";
 import { lockKeyOf, readLock, writeLock } from "../../base/lock-record.ts";
-import { createSeenLocks } from "./seen-locks.ts";
+import { createSeenLocks, type SeenLocks } from "./seen-locks.ts";
 import type { OperationHost, OperationSettings } from "../host.ts";
 import { resultOf } from "../key-calls.ts";
 
@@ -51,40 +51,127 @@ const PAUSE = { firstMs: 10, maxMs: 250 };
 export function createLocks(
   node: OperationHost,
   client: ClientOperations,
-  { clockDriftPpm, eviction, limits, random, timing }: OperationSettings,
+  settings: OperationSettings,
 ): TakeLock {
-  const { clock, operations, policy, policyName } = node;
-  const seen = createSeenLocks(clock, sizeOf(node.hooks, "locksSeen"));
-  const held = new Set<HeldLock>();
-  node.hooks.holds?.("locks", () => held.size);
-  let hasEnded = false;
-  operations.onEnd(() => {
-    hasEnded = true;
-    for (const lock of held) lock.lose();
-  });
+  const locks = new Locks(node, client, settings);
+  return (key, options) => locks.acquire(key, options);
+}
 
-  function requireUpdates(): void {
+class Locks {
+  private readonly node: OperationHost;
+  private readonly client: ClientOperations;
+  private readonly settings: OperationSettings;
+  private readonly seen: SeenLocks;
+  private readonly held = new Set<HeldLock>();
+  private hasEnded = false;
+
+  constructor(node: OperationHost, client: ClientOperations, settings: OperationSettings) {
+    this.node = node;
+    this.client = client;
+    this.settings = settings;
+    this.seen = createSeenLocks(node.clock, sizeOf(node.hooks, "locksSeen"));
+    node.hooks.holds?.("locks", () => this.held.size);
+    node.operations.onEnd(() => {
+      this.hasEnded = true;
+      for (const lock of this.held) lock.lose();
+    });
+  }
+
+  async acquire(key: string, options: LockOptions | undefined): Promise<Lock | undefined> {
+    const { clock } = this.node;
+    const { limits, timing, random } = this.settings;
+    const {
+      ttlMs = Math.min(LOCK_TTL_MS, limits.ttlMsMax),
+      waitMs = 0,
+      deadlineMs = timing.deadlineMs,
+    } = options ?? {};
+    this.client.admit(() => {
+      requireKey(key, limits);
+      requireOptions("", options, OPTIONS);
+      requireTtl(ttlMs, limits);
+      // A lock needs a finite TTL, or it could never be taken over from a dead holder.
+      requireSpan("the ttlMs of a lock", ttlMs, limits);
+      requireSpan("waitMs", waitMs, limits);
+      requireDeadline(deadlineMs);
+      this.requireUpdates();
+    });
+    const untilMs = clock.now().monoMs + waitMs;
+    for (let longestMs = PAUSE.firstMs; ; longestMs = Math.min(longestMs * 2, PAUSE.maxMs)) {
+      const lock = await this.take(key, ttlMs, deadlineMs);
+      if (lock !== null) return lock;
+      const leftMs = untilMs - clock.now().monoMs;
+      if (leftMs <= 0) return undefined;
+      await this.leaveAlone(Math.min(leftMs, longestMs * (0.5 + random() / 2)));
+    }
+  }
+
+  private requireUpdates(): void {
+    const { policy, policyName } = this.node;
     if (policy.update === undefined) {
       throw new NotSupportedError(
         `the policy ${policyName} cannot keep locks; the policies paxos and multi-paxos can`,
       );
     }
-    if (eviction === "refuse") return;
+    if (this.settings.eviction === "refuse") return;
     throw new NotSupportedError(
       "a cache that evicts values cannot keep locks; use a separate cache without eviction for locks",
     );
   }
 
+  private async take(key: string, ttlMs: number, deadlineMs: number): Promise<HeldLock | null> {
+    const { clock } = this.node;
+    const sinceMs = clock.now().monoMs;
+    // Ignore `limits.ttlMsMax` here: with a short record TTL, mutual exclusion would depend on wall clocks.
+    const keptMs = Math.max(KEPT_MS, 2 * ttlMs);
+    const put = (token: number, renewal: number) => {
+      return { value: writeLock({ token, ttlMs, renewals: renewal }), ttlMs: keptMs, keepsEnd: false };
+    };
+    const token = await this.change<number | null>(key, deadlineMs, (text, counter) =>
+      text === null || this.seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
+    );
+    if (token === null) return null;
+    // The node has stopped, so it could neither renew the lock nor tell the holder that it is lost.
+    if (this.hasEnded) throw new StoppedError();
+    let renewals = 0;
+    const lock = new HeldLock({
+      // The renewal timers must not keep an otherwise idle process alive.
+      clock: inBackground(clock),
+      key,
+      token,
+      heldMs: ttlMs * slowestRate(this.settings.clockDriftPpm),
+      sinceMs,
+      renew: (leftMs) => {
+        // Failed renewals use up a number too. Contenders may have seen their record, and would time an identical one from then.
+        const renewal = ++renewals;
+        return this.change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
+          text !== null && readLock(text).token === token
+            ? { ...put(token, renewal), result: true }
+            : leave(false),
+        );
+      },
+      release: () =>
+        this.change<void>(key, deadlineMs, (text) => {
+          const isOurs = text !== null && readLock(text).token === token;
+          return isOurs ? { value: null, ttlMs: 0, keepsEnd: false, result: undefined } : leave(undefined);
+        }),
+    });
+    if (lock.signal.aborted) return null;
+    this.held.add(lock);
+    lock.signal.addEventListener("abort", () => void this.held.delete(lock));
+    return lock;
+  }
+
   /** Updates the lock's record atomically. */
-  function change<Result>(
+  private change<Result>(
     key: string,
     deadlineMs: number,
     decide: (text: string | null, counter: number) => PolicyUpdate<Result>,
   ): Promise<Result> {
-    const operation = client.begin("update", lockKeyOf(key), deadlineMs);
+    const { policy } = this.node;
+    const operation = this.client.begin("update", lockKeyOf(key), deadlineMs);
     const trail = { operation: operation.id, key: operation.key };
     return resultOf(
-      client.write({
+      this.client.write({
         operation,
         started: () => ({ type: "cache.update.started", ...trail }),
         completed: () => ({ type: "cache.update.completed", ...trail, isChanged: true }),
@@ -94,79 +181,12 @@ export function createLocks(
     );
   }
 
-  async function take(key: string, ttlMs: number, deadlineMs: number): Promise<HeldLock | null> {
-    const sinceMs = clock.now().monoMs;
-    // Ignore `limits.ttlMsMax` here: with a short record TTL, mutual exclusion would depend on wall clocks.
-    const keptMs = Math.max(KEPT_MS, 2 * ttlMs);
-    const put = (token: number, renewal: number) => {
-      return { value: writeLock({ token, ttlMs, renewals: renewal }), ttlMs: keptMs, keepsEnd: false };
-    };
-    const token = await change<number | null>(key, deadlineMs, (text, counter) =>
-      text === null || seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
-    );
-    if (token === null) return null;
-    // The node has stopped, so it could neither renew the lock nor tell the holder that it is lost.
-    if (hasEnded) throw new StoppedError();
-    let renewals = 0;
-    const lock = new HeldLock({
-      // The renewal timers must not keep an otherwise idle process alive.
-      clock: inBackground(clock),
-      key,
-      token,
-      heldMs: ttlMs * slowestRate(clockDriftPpm),
-      sinceMs,
-      renew(leftMs) {
-        // Failed renewals use up a number too. Contenders may have seen their record, and would time an identical one from then.
-        const renewal = ++renewals;
-        return change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
-          text !== null && readLock(text).token === token
-            ? { ...put(token, renewal), result: true }
-            : leave(false),
-        );
-      },
-      release: () =>
-        change<void>(key, deadlineMs, (text) => {
-          const isOurs = text !== null && readLock(text).token === token;
-          return isOurs ? { value: null, ttlMs: 0, keepsEnd: false, result: undefined } : leave(undefined);
-        }),
-    });
-    if (lock.signal.aborted) return null;
-    held.add(lock);
-    lock.signal.addEventListener("abort", () => void held.delete(lock));
-    return lock;
-  }
-
-  async function leaveAlone(pauseMs: number): Promise<void> {
+  private async leaveAlone(pauseMs: number): Promise<void> {
+    const { clock, operations } = this.node;
     try {
       await operations.task((context) => pause(clock, context, pauseMs), null);
     } catch (error) {
       throw error instanceof EffectInterruptedError ? new StoppedError() : error;
     }
   }
-
-  return async (key, options) => {
-    const {
-      ttlMs = Math.min(LOCK_TTL_MS, limits.ttlMsMax),
-      waitMs = 0,
-      deadlineMs = timing.deadlineMs,
-    } = options ?? {};
-    client.admit(() => {
-      requireKey(key, limits);
-      requireOptions("", options, OPTIONS);
-      requireTtl(ttlMs, limits);
-      // A lock needs a finite TTL, or it could never be taken over from a dead holder.
-      requireSpan("the ttlMs of a lock", ttlMs, limits);
-      requireSpan("waitMs", waitMs, limits);
-      requireDeadline(deadlineMs);
-      requireUpdates();
-    });
-    const untilMs = clock.now().monoMs + waitMs;
-    for (let longestMs = PAUSE.firstMs; ; longestMs = Math.min(longestMs * 2, PAUSE.maxMs)) {
-      const lock = await take(key, ttlMs, deadlineMs);
-      if (lock !== null) return lock;
-      const leftMs = untilMs - clock.now().monoMs;
-      if (leftMs <= 0) return undefined;
-      await leaveAlone(Math.min(leftMs, longestMs * (0.5 + random() / 2)));
-    }
-  };
 }

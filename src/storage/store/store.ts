@@ -122,6 +122,13 @@ const ANY_ENTRY: CacheRecord = {
   operation: ENTRY.new,
 };
 
+interface StoreParts {
+  readonly state: Atom<CacheState>;
+  readonly ttl: Pick<TtlClock, "nowMs" | "asSetNow">;
+  readonly room: Room;
+  readonly writer: StoreWriter;
+}
+
 export function createStore(
   state: Atom<CacheState>,
   ttl: Pick<TtlClock, "nowMs" | "asSetNow">,
@@ -142,6 +149,66 @@ export function createStore(
     () => writer.evictor?.differencesFrom(recordsOf(state).observed()) ?? 0,
   );
 
+  const parts: StoreParts = { state, ttl, room, writer };
+  // Policies may copy or destructure the store, so its methods are own properties that do not use `this`.
+  return {
+    evicts: writer.evictor !== null,
+    ...readMethods(parts),
+    ...capacityMethods(parts),
+    ...writeMethods(parts),
+    ...removalMethods(parts, graceMs),
+    forgotten: () => state.deref().forgotten,
+    forgottenEver: () => Math.max(state.deref().forgotten, recoveredUpTo),
+    promisedUpTo: () => state.deref().promisedUpTo,
+    noteForgotten: (counter) => raise(state, counter, counter),
+    notePromised: (counter) => raise(state, 0, counter),
+  };
+}
+
+function readMethods({ state, ttl, writer }: StoreParts) {
+  function peek(key: string): CacheRecord | undefined {
+    // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key would expire early.
+    const nowMs = ttl.nowMs();
+    const record = (writer.pending ?? state.deref()).records.get(key);
+    return record === undefined || writer.isPastGrace(record, nowMs) ? undefined : ttl.asSetNow(record);
+  }
+
+  return {
+    get(key) {
+      const record = peek(key);
+      if (record === undefined) return undefined;
+      writer.evictor?.noteUsed(writer.latest(), key);
+      return record;
+    },
+    peek,
+    observed: () => writer.latest().observed(),
+    recentKeys: (skipped) => writer.evictor?.recentKeys(recordsOf(state), skipped) ?? [],
+    isStub({ key, value, expireAtMs }) {
+      return (
+        writer.evictor !== null &&
+        value === null &&
+        expireAtMs > ttl.nowMs() &&
+        key !== LOG_KEY &&
+        !isGenerationKey(key)
+      );
+    },
+    wants(record) {
+      const records = writer.latest();
+      const held = records.get(record.key);
+      return writer.isWanted(record, held, ttl.nowMs()) && writer.hasCapacityFor(records, record, held);
+    },
+    wanted(records) {
+      const nowMs = ttl.nowMs();
+      const held = state.deref().records;
+      return records.filter(
+        (record) =>
+          writer.isWanted(record, held.get(record.key), nowMs) && !writer.isPastGrace(record, nowMs),
+      );
+    },
+  } satisfies Partial<Store>;
+}
+
+function capacityMethods({ state, ttl, room, writer }: StoreParts) {
   /** Returns the records, after freeing some expired values if a lack of heap would otherwise reject a write. */
   function withRoom(): RecordMap {
     const records = writer.latest();
@@ -152,61 +219,7 @@ export function createStore(
     return draft.records;
   }
 
-  function raise(forgotten: number, promisedUpTo: number): void {
-    const next = raised(state.deref(), forgotten, promisedUpTo);
-    if (next !== state.deref()) state.reset(next);
-  }
-
-  function peek(key: string): CacheRecord | undefined {
-    // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key would expire early.
-    const nowMs = ttl.nowMs();
-    const record = (writer.pending ?? state.deref()).records.get(key);
-    return record === undefined || writer.isPastGrace(record, nowMs) ? undefined : ttl.asSetNow(record);
-  }
-
-  function isStub({ key, value, expireAtMs }: CacheRecord): boolean {
-    return (
-      writer.evictor !== null &&
-      value === null &&
-      expireAtMs > ttl.nowMs() &&
-      key !== LOG_KEY &&
-      !isGenerationKey(key)
-    );
-  }
-
   return {
-    evicts: writer.evictor !== null,
-    get(key) {
-      const record = peek(key);
-      if (record === undefined) return undefined;
-      writer.evictor?.noteUsed(writer.latest(), key);
-      return record;
-    },
-    peek,
-    observed: () => writer.latest().observed(),
-    recentKeys: (skipped) => writer.evictor?.recentKeys(recordsOf(state), skipped) ?? [],
-    restore(records) {
-      const nowMs = ttl.nowMs();
-      const draft = writer.begin();
-      for (const { key, version, value } of records) {
-        const held = draft.records.get(key);
-        if (value === null || held?.value !== null || held.expireAtMs <= nowMs) continue;
-        if (compareMaybeVersions(held.version, version) === 0 && room.fits({ key, value }))
-          writer.put(draft, held, { ...held, value });
-      }
-      writer.commitWrites(draft, [], nowMs);
-    },
-    isStub,
-    evictLike(stubs) {
-      const draft = writer.begin();
-      for (const { key, version } of stubs) {
-        const held = draft.records.get(key);
-        if (held === undefined || held.value === null || compareMaybeVersions(held.version, version) !== 0)
-          continue;
-        writer.freeValue(draft, key);
-      }
-      writer.commit(draft, countEvictions(state.deref(), draft.changes.length));
-    },
     isFull: (held) => room.isFull(withRoom(), held),
     fits(record) {
       const fits = room.fits(record);
@@ -233,23 +246,41 @@ export function createStore(
     freeStubShare: () => room.freeStubShare(recordsOf(state)),
     stubShare: () => room.stubShare(recordsOf(state)),
     isHeapShort: () => room.isHeapShort(recordsOf(state)),
+  } satisfies Partial<Store>;
+}
+
+function writeMethods({ state, ttl, room, writer }: StoreParts) {
+  return {
     apply: (record) => writer.apply(record),
     together: (work) => writer.together(work),
     commit: () => writer.commitPending(),
     applyAll: (records) => writer.applyAll(records),
-    wants(record) {
-      const records = writer.latest();
-      const held = records.get(record.key);
-      return writer.isWanted(record, held, ttl.nowMs()) && writer.hasCapacityFor(records, record, held);
-    },
-    wanted(records) {
+    restore(records) {
       const nowMs = ttl.nowMs();
-      const held = state.deref().records;
-      return records.filter(
-        (record) =>
-          writer.isWanted(record, held.get(record.key), nowMs) && !writer.isPastGrace(record, nowMs),
-      );
+      const draft = writer.begin();
+      for (const { key, version, value } of records) {
+        const held = draft.records.get(key);
+        if (value === null || held?.value !== null || held.expireAtMs <= nowMs) continue;
+        if (compareMaybeVersions(held.version, version) === 0 && room.fits({ key, value }))
+          writer.put(draft, held, { ...held, value });
+      }
+      writer.commitWrites(draft, [], nowMs);
     },
+    evictLike(stubs) {
+      const draft = writer.begin();
+      for (const { key, version } of stubs) {
+        const held = draft.records.get(key);
+        if (held === undefined || held.value === null || compareMaybeVersions(held.version, version) !== 0)
+          continue;
+        writer.freeValue(draft, key);
+      }
+      writer.commit(draft, countEvictions(state.deref(), draft.changes.length));
+    },
+  } satisfies Partial<Store>;
+}
+
+function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | null) {
+  return {
     dropForgotten(countMax) {
       const endMs = ttl.nowMs() - (graceMs ?? Infinity);
       const draft = writer.begin();
@@ -295,12 +326,12 @@ export function createStore(
     },
     dropAllBut(keys) {
       const { counterMax } = recordsOf(state);
-      raise(counterMax, counterMax);
+      raise(state, counterMax, counterMax);
       writer.keepOnly(keys);
     },
 
     noteFlush(keys) {
-      raise(recordsOf(state).counterMax, 0);
+      raise(state, recordsOf(state).counterMax, 0);
       if (keys !== null) writer.keepOnly(keys);
     },
     freeValues(keys) {
@@ -308,12 +339,12 @@ export function createStore(
       for (const key of keys) writer.freeValue(draft, key);
       writer.commit(draft);
     },
-    forgotten: () => state.deref().forgotten,
-    forgottenEver: () => Math.max(state.deref().forgotten, recoveredUpTo),
-    promisedUpTo: () => state.deref().promisedUpTo,
-    noteForgotten: (counter) => raise(counter, counter),
-    notePromised: (counter) => raise(0, counter),
-  };
+  } satisfies Partial<Store>;
+}
+
+function raise(state: Atom<CacheState>, forgotten: number, promisedUpTo: number): void {
+  const next = raised(state.deref(), forgotten, promisedUpTo);
+  if (next !== state.deref()) state.reset(next);
 }
 
 function raised(state: CacheState, forgotten: number, promisedUpTo: number): CacheState {

@@ -119,96 +119,11 @@ const FRAME_BYTES_MAX = 0xffff_ffff;
 
 export function createLogFormat(): LogFormat {
   const writer = frameWriter;
-  const reader = createFrameReader(FRAME_BYTES_MAX);
-
-  /** The version of the log being read, which its first entry sets. */
-  let version = LOG_VERSION;
-
-  function decodeRecord(frame: Uint8Array): CacheRecord {
-    try {
-      const record = readRecord(reader);
-      reader.close();
-      if (version > LOG_VERSION_MEMBERS || record.version.revision?.node !== "") return record;
-    } catch (error) {
-      if (version > LOG_VERSION_MEMBERS || !(error instanceof WireError)) throw error;
-    }
-    reader.open(frame);
-    requireNoUnnamedRevision(reader, version);
-    throw new WireError("malformed", "a record that no release wrote");
-  }
-
-  function decode(frame: Uint8Array): LogEntry {
-    reader.open(frame);
-    const type = reader.byte();
-    if (type === RECORD) return { type: "record", record: decodeRecord(frame) };
-    if (type !== INCARNATION) throw new WireError("type", `log entry type ${type} is unknown`);
-    const named = reader.varint();
-    if (named === LOG_VERSION_PATCH) return readPatch(reader);
-    if (named === LOG_VERSION_ENTRIES) return readEntries(reader);
-    version = named;
-    if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
-      throw new InvalidArgumentError(
-        "invalid-options",
-        `option disk: its log has version ${version}, and this release knows ${LOG_VERSION}; ` +
-          "start the release that wrote it",
-      );
-    }
-    const incarnationState: IncarnationState = {
-      node: reader.text(),
-      incarnation: reader.varint(),
-      isWhole: reader.flag(),
-      known: readKnown(reader),
-      membership: version === LOG_VERSION_FIRST ? null : readMembership(reader),
-      forgotten: reader.remaining() > 0 ? reader.varint() : 0,
-      ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
-    };
-    reader.close();
-    return { type: "life", life: withStamp(withPromised(incarnationState)) };
-  }
+  const decode = createDecoder();
 
   return {
-    life({
-      node,
-      incarnation,
-      isWhole,
-      known,
-      membership,
-      forgotten,
-      promised = 0,
-      votes = [],
-      policyState,
-      cluster,
-    }) {
-      const counter = Math.max(forgotten, promised);
-      const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION_PROMISED;
-      const withMembers = counter === 0 ? LOG_VERSION_REVISIONS : withCounter;
-      writer.begin();
-      writer.byte(INCARNATION);
-      writer.varint(
-        membership === null ? LOG_VERSION_FIRST : policyState === undefined ? withMembers : LOG_VERSION,
-      );
-      writer.text(node);
-      writer.varint(incarnation);
-      writer.byte(isWhole ? 1 : 0);
-      const incarnations =
-        promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
-      writer.varint(incarnations.length + (cluster === undefined ? 0 : 1));
-      if (cluster !== undefined) {
-        writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.peers]));
-        writer.varint(cluster.sequence);
-      }
-      for (const entry of incarnations) {
-        writer.text(entry.node);
-        writer.varint(entry.incarnation);
-      }
-      if (membership !== null) {
-        writeConfiguration(writer, membership.configuration);
-        writeVotes(writer, membership.votes);
-        if (counter > 0 || policyState !== undefined) writer.varint(counter);
-        if (policyState !== undefined) writer.text(policyState);
-      }
-      return prefixed(writer);
-    },
+    life: (state) => encodeNodeState(writer, state),
+
     record(record) {
       writer.begin();
       writer.byte(RECORD);
@@ -248,6 +163,89 @@ export function createLogFormat(): LogFormat {
         throw error;
       }
     },
+  };
+}
+
+function encodeNodeState(writer: FrameWriter, state: IncarnationState): Uint8Array {
+  const { node, incarnation, isWhole, known, membership, forgotten, policyState, cluster } = state;
+  const { promised = 0, votes = [] } = state;
+  const counter = Math.max(forgotten, promised);
+  const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION_PROMISED;
+  const withMembers = counter === 0 ? LOG_VERSION_REVISIONS : withCounter;
+  writer.begin();
+  writer.byte(INCARNATION);
+  writer.varint(
+    membership === null ? LOG_VERSION_FIRST : policyState === undefined ? withMembers : LOG_VERSION,
+  );
+  writer.text(node);
+  writer.varint(incarnation);
+  writer.byte(isWhole ? 1 : 0);
+  const incarnations =
+    promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
+  writer.varint(incarnations.length + (cluster === undefined ? 0 : 1));
+  if (cluster !== undefined) {
+    writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.peers]));
+    writer.varint(cluster.sequence);
+  }
+  for (const entry of incarnations) {
+    writer.text(entry.node);
+    writer.varint(entry.incarnation);
+  }
+  if (membership !== null) {
+    writeConfiguration(writer, membership.configuration);
+    writeVotes(writer, membership.votes);
+    if (counter > 0 || policyState !== undefined) writer.varint(counter);
+    if (policyState !== undefined) writer.text(policyState);
+  }
+  return prefixed(writer);
+}
+
+/** Returns a function that decodes the frames of one log in order. It throws a `WireError` for a damaged frame. */
+function createDecoder(): (frame: Uint8Array) => LogEntry {
+  const reader = createFrameReader(FRAME_BYTES_MAX);
+  /** The version of the log being read, which its first entry sets. */
+  let version = LOG_VERSION;
+
+  function decodeRecord(frame: Uint8Array): CacheRecord {
+    try {
+      const record = readRecord(reader);
+      reader.close();
+      if (version > LOG_VERSION_MEMBERS || record.version.revision?.node !== "") return record;
+    } catch (error) {
+      if (version > LOG_VERSION_MEMBERS || !(error instanceof WireError)) throw error;
+    }
+    reader.open(frame);
+    requireNoUnnamedRevision(reader, version);
+    throw new WireError("malformed", "a record that no release wrote");
+  }
+
+  return function decode(frame: Uint8Array): LogEntry {
+    reader.open(frame);
+    const type = reader.byte();
+    if (type === RECORD) return { type: "record", record: decodeRecord(frame) };
+    if (type !== INCARNATION) throw new WireError("type", `log entry type ${type} is unknown`);
+    const named = reader.varint();
+    if (named === LOG_VERSION_PATCH) return readPatch(reader);
+    if (named === LOG_VERSION_ENTRIES) return readEntries(reader);
+    version = named;
+    if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
+      throw new InvalidArgumentError(
+        "invalid-options",
+        `option disk: its log has version ${version}, and this release knows ${LOG_VERSION}; ` +
+          "start the release that wrote it",
+      );
+    }
+    const incarnationState: IncarnationState = {
+      node: reader.text(),
+      incarnation: reader.varint(),
+      isWhole: reader.flag(),
+      known: readKnown(reader),
+      membership: version === LOG_VERSION_FIRST ? null : readMembership(reader),
+      forgotten: reader.remaining() > 0 ? reader.varint() : 0,
+      ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
+    };
+    reader.close();
+    return { type: "life", life: withStamp(withPromised(incarnationState)) };
   };
 }
 

@@ -72,7 +72,7 @@ const VOTES: PropertyDescriptor = {
  * @param giveWay yields to the event loop during long work
  * @throws InvalidArgumentError if a newer release wrote the log, or UnopenedError if the file cannot be opened
  */
-export async function readLog(
+export function readLog(
   disk: Disk,
   format: LogFormat,
   bytesPerRead: number = SIZES.journalBytesPerRead,
@@ -80,110 +80,147 @@ export async function readLog(
   makeRoom: (records: RecordMap) => RecordMap = (records) => records,
   giveWay?: Clock["giveWay"],
 ): Promise<FoundLog> {
-  const replayed = new ReplayedRecords();
-  let life = null as IncarnationState | null;
-  let policyEntries: PolicyEntries | undefined;
-  let offset = 0;
-  /** The bytes that were read but not yet decoded, because they end within an entry. */
-  let rest: Uint8Array = NO_BYTES;
+  return new LogReplay({ disk, format, bytesPerRead, keptKeys, makeRoom, giveWay }).run();
+}
 
-  const patches = new PatchReader(disk, format);
-  let unpatched: string | null = null;
+interface ReplayOptions {
+  readonly disk: Disk;
+  readonly format: LogFormat;
+  readonly bytesPerRead: number;
+  readonly keptKeys: KeptKeys;
+  readonly makeRoom: (records: RecordMap) => RecordMap;
+  readonly giveWay: Clock["giveWay"];
+}
 
-  async function applyPatches(chain: PatchChain): Promise<void> {
-    const records = await replayed.all(giveWay);
-    try {
-      replayed.records = await patches.apply(chain, records);
-    } catch (error) {
-      if (error instanceof UnopenedError) throw error;
-      unpatched ??= error instanceof Error ? error.message : String(error);
-      replayed.records = records.remove(chain.last.key);
-    }
-    replayed.records = makeRoom(replayed.records);
+class LogReplay {
+  private readonly options: ReplayOptions;
+  private readonly replayed = new ReplayedRecords();
+  private readonly patches: PatchReader;
+  private life: IncarnationState | null = null;
+  private policyEntries: PolicyEntries | undefined;
+  /** How many bytes have been read from the disk. */
+  private offset = 0;
+  /** Why the first patch chain that failed could not be applied, or null. */
+  private unpatched: string | null = null;
+
+  constructor(options: ReplayOptions) {
+    this.options = options;
+    this.patches = new PatchReader(options.disk, options.format);
   }
 
-  async function result(
+  async run(): Promise<FoundLog> {
+    const { disk, format, bytesPerRead, makeRoom, giveWay } = this.options;
+    // The bytes that were read but not yet decoded, because they end within an entry.
+    let rest: Uint8Array = NO_BYTES;
+    for (let isLast = false; !isLast;) {
+      let piece: Uint8Array;
+      try {
+        piece = await disk.read(this.offset, bytesPerRead);
+      } catch (error) {
+        // This must not count as damage, or the caller would overwrite a log that may be intact.
+        if (error instanceof UnopenedError) throw error;
+        return this.result("damaged", rest.length, error instanceof Error ? error.message : String(error));
+      }
+      this.offset += piece.length;
+      isLast = piece.length < bytesPerRead;
+      const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
+      let position = 0;
+      for (;;) {
+        const size = format.sizeAt(bytes, position);
+        if (size === "incomplete") break;
+        const entry = size === "damaged" ? null : format.entryAt(bytes, position, size);
+        // A log starts with the node state. If another entry comes first, the beginning of the log is lost.
+        if (entry === null || size === "damaged" || (this.life === null && entry.type !== "life")) {
+          const left = bytes.subarray(position);
+          const isBlank =
+            entry === null &&
+            this.life !== null &&
+            (await isBlankToTheEnd(disk, left, this.offset, bytesPerRead));
+          if (isBlank) return this.result("whole", left.length, null);
+          const place = this.offset - bytes.length + position;
+          const lastByte = place + (size === "damaged" ? PREFIX_BYTES : size) - 1;
+          const lastSector = left.subarray(Math.max(0, lastByte - (lastByte % SECTOR_BYTES) - place));
+          const isTorn =
+            this.life !== null && (await isBlankToTheEnd(disk, lastSector, this.offset, bytesPerRead));
+          return this.result(
+            "damaged",
+            left.length,
+            `the entry at byte ${place} is not as it was written`,
+            isTorn,
+          );
+        }
+        if (entry.type === "record") {
+          const ended = this.patches.noteWhole(entry.record, this.offset - bytes.length + position, size);
+          if (ended !== null) await this.applyPatches(ended);
+          this.replayed.add(entry.record, this.life?.promised !== undefined);
+        } else if (entry.type === "patch") {
+          const record = this.patches.notePatch(entry);
+          if (record !== null) this.replayed.add(record, this.life?.promised !== undefined);
+        } else if (entry.type === "entries") {
+          if (!(this.policyEntries ??= new PolicyEntries()).apply(entry.change))
+            return this.result("damaged", bytes.length - position, "the policy's log has a gap");
+        } else {
+          const { votes: signed = [], ...nodeState } = entry.life;
+          await this.moveOn(nodeState);
+          for (const sign of signed) this.replayed.vote(sign);
+        }
+        position += size;
+      }
+      rest = bytes.subarray(position);
+      this.replayed.records = makeRoom(
+        this.replayed.isFull ? await this.replayed.all(giveWay) : this.replayed.records,
+      );
+    }
+    if (this.offset === 0) return this.result("none", 0, null);
+    // A new log is written atomically with its first entry, so a crash cannot have truncated that entry.
+    if (this.life === null) return this.result("damaged", rest.length, "the log ends within its first entry");
+    return this.result("whole", rest.length, null);
+  }
+
+  private async applyPatches(chain: PatchChain): Promise<void> {
+    const { makeRoom, giveWay } = this.options;
+    const records = await this.replayed.all(giveWay);
+    try {
+      this.replayed.records = await this.patches.apply(chain, records);
+    } catch (error) {
+      if (error instanceof UnopenedError) throw error;
+      this.unpatched ??= error instanceof Error ? error.message : String(error);
+      this.replayed.records = records.remove(chain.last.key);
+    }
+    this.replayed.records = makeRoom(this.replayed.records);
+  }
+
+  private async result(
     status: FoundLog["status"],
     droppedBytes: number,
     problem: string | null,
     isTorn = false,
   ): Promise<FoundLog> {
-    for (const chain of patches.open()) await applyPatches(chain);
+    const { makeRoom, giveWay } = this.options;
+    for (const chain of this.patches.open()) await this.applyPatches(chain);
     const found = {
-      status: unpatched === null ? status : "damaged",
-      life,
-      records: makeRoom(await replayed.all(giveWay)),
+      status: this.unpatched === null ? status : "damaged",
+      life: this.life,
+      records: makeRoom(await this.replayed.all(giveWay)),
       droppedBytes,
-      ...(droppedBytes > 0 && { droppedAt: offset - droppedBytes }),
-      ...(policyEntries && { policyEntries }),
-      ...(patches.hasPatches && { hasPatches: true }),
-      ...(isTorn && unpatched === null && { isTorn }),
-      problem: problem ?? unpatched,
+      ...(droppedBytes > 0 && { droppedAt: this.offset - droppedBytes }),
+      ...(this.policyEntries && { policyEntries: this.policyEntries }),
+      ...(this.patches.hasPatches && { hasPatches: true }),
+      ...(isTorn && this.unpatched === null && { isTorn }),
+      problem: problem ?? this.unpatched,
     };
     return Object.defineProperty(found, "votes", VOTES) as FoundLog;
   }
 
-  async function moveOn(next: IncarnationState): Promise<void> {
-    const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
-    life = next;
+  private async moveOn(next: IncarnationState): Promise<void> {
+    const { keptKeys, giveWay } = this.options;
+    const [from, to] = [this.life?.membership?.configuration, next.membership?.configuration];
+    this.life = next;
     const isKept =
       from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
-    if (isKept !== null) replayed.records = await (await replayed.all(giveWay)).only(isKept, giveWay);
+    if (isKept !== null)
+      this.replayed.records = await (await this.replayed.all(giveWay)).only(isKept, giveWay);
   }
-
-  for (let isLast = false; !isLast;) {
-    let piece: Uint8Array;
-    try {
-      piece = await disk.read(offset, bytesPerRead);
-    } catch (error) {
-      // This must not count as damage, or the caller would overwrite a log that may be intact.
-      if (error instanceof UnopenedError) throw error;
-      return result("damaged", rest.length, error instanceof Error ? error.message : String(error));
-    }
-    offset += piece.length;
-    isLast = piece.length < bytesPerRead;
-    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
-    let position = 0;
-    for (;;) {
-      const size = format.sizeAt(bytes, position);
-      if (size === "incomplete") break;
-      const entry = size === "damaged" ? null : format.entryAt(bytes, position, size);
-      // A log starts with the node state. If another entry comes first, the beginning of the log is lost.
-      if (entry === null || size === "damaged" || (life === null && entry.type !== "life")) {
-        const left = bytes.subarray(position);
-        const isBlank =
-          entry === null && life !== null && (await isBlankToTheEnd(disk, left, offset, bytesPerRead));
-        if (isBlank) return result("whole", left.length, null);
-        const place = offset - bytes.length + position;
-        const lastByte = place + (size === "damaged" ? PREFIX_BYTES : size) - 1;
-        const lastSector = left.subarray(Math.max(0, lastByte - (lastByte % SECTOR_BYTES) - place));
-        const isTorn = life !== null && (await isBlankToTheEnd(disk, lastSector, offset, bytesPerRead));
-        return result("damaged", left.length, `the entry at byte ${place} is not as it was written`, isTorn);
-      }
-      if (entry.type === "record") {
-        const ended = patches.noteWhole(entry.record, offset - bytes.length + position, size);
-        if (ended !== null) await applyPatches(ended);
-        replayed.add(entry.record, life?.promised !== undefined);
-      } else if (entry.type === "patch") {
-        const record = patches.notePatch(entry);
-        if (record !== null) replayed.add(record, life?.promised !== undefined);
-      } else if (entry.type === "entries") {
-        if (!(policyEntries ??= new PolicyEntries()).apply(entry.change))
-          return result("damaged", bytes.length - position, "the policy's log has a gap");
-      } else {
-        const { votes: signed = [], ...rest } = entry.life;
-        await moveOn(rest);
-        for (const sign of signed) replayed.vote(sign);
-      }
-      position += size;
-    }
-    rest = bytes.subarray(position);
-    replayed.records = makeRoom(replayed.isFull ? await replayed.all(giveWay) : replayed.records);
-  }
-  if (offset === 0) return result("none", 0, null);
-  // A new log is written atomically with its first entry, so a crash cannot have truncated that entry.
-  if (life === null) return result("damaged", rest.length, "the log ends within its first entry");
-  return result("whole", rest.length, null);
 }
 
 /** Drops the records and policy entries of a damaged log, since the unreadable part may have replaced or deleted any of them. */

@@ -1,0 +1,142 @@
+/** The steps of a single-key read: run the policy, check the value's tags and freshness, then count and audit the outcome. */
+import { CacheError, messageOf } from "../base/errors.ts";
+import { countGetError, countLoading, failureKind } from "../base/observe/counting.ts";
+import type { Lookup, Stale } from "../base/results.ts";
+import type { Found } from "../policies/policy.ts";
+import type { PendingOperation } from "../replication/operation.ts";
+import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
+import { publicRemainingMs } from "../storage/ttl/forever.ts";
+import type { OperationHost } from "./host.ts";
+import type { SharedSteps } from "./run-write.ts";
+import { type GenerationNow, isDeleted } from "./tags.ts";
+
+export class ReadRunner {
+  private readonly host: OperationHost;
+  private readonly steps: SharedSteps;
+  private readonly generationNow: GenerationNow;
+
+  constructor(host: OperationHost, steps: SharedSteps, generationNow: GenerationNow) {
+    this.host = host;
+    this.steps = steps;
+    this.generationNow = generationNow;
+  }
+
+  async read<T>(operation: PendingOperation, acceptStale: boolean): Promise<Lookup<T> | Stale<T>> {
+    const { policy, operations, emit, isAudited, ttl, near } = this.host;
+    const { id, key } = operation;
+    if (isAudited()) emit({ type: "cache.get.started", operation: id, key });
+    let found: Found | null;
+    try {
+      let held = policy.alone?.get(operation);
+      const turn = held === undefined ? null : this.steps.yieldIfDue();
+      if (turn !== null) {
+        await turn;
+        // The value may have expired during the yield. Read it again, because it may have been replaced first.
+        const expireAtMs = held?.expireAtMs ?? Number.POSITIVE_INFINITY;
+        if (ttl.remainingMs({ expireAtMs }) <= 0) held = policy.alone?.get(operation);
+      }
+      found = held === undefined ? await operations.run(operation, policy.get) : held;
+      if (found !== null && !isPlain(found.value)) found = await this.unlessDeleted(operation, found);
+    } catch (thrown) {
+      return this.failed(operation, this.steps.explain(operation, thrown));
+    } finally {
+      this.steps.recordLatency(operation);
+    }
+    if (near !== null && operation.seen !== null) near.noteNewer(key, operation.seen);
+    if (found === null) {
+      this.missed(operation);
+      return { status: "miss" };
+    }
+    try {
+      return this.reportHit<T>(operation, found, acceptStale);
+    } catch (error) {
+      return this.failed(operation, error);
+    }
+  }
+
+  /** Returns the found value, or null if one of its tags has been deleted since it was written. */
+  async unlessDeleted(operation: PendingOperation, first: Found): Promise<Found | null> {
+    const { policy, operations, clock, ttl } = this.host;
+    const { key, untilMonoMs, waitsForGone } = operation;
+    const leftMs = (): number => Math.max(1, Math.ceil(untilMonoMs - clock.now().monoMs));
+    let found = first;
+    for (;;) {
+      const { tags } = decodeStored(found.value);
+      if (tags === undefined) return found;
+      const isOver = await isDeleted(this.generationNow, tags, leftMs(), waitsForGone);
+      const { expireAtMs = Number.POSITIVE_INFINITY, version } = found;
+      if (!isOver && ttl.remainingMs({ expireAtMs }) > 0) return found;
+      // Read again: the value may have been replaced before its tag was deleted, and then a miss would be wrong.
+      const again = operations.begin("get", key, leftMs());
+      again.waitsForGone = waitsForGone;
+      again.precedesLoad = operation.precedesLoad;
+      let next: Found | null;
+      try {
+        next = await operations.run(again, policy.get);
+      } finally {
+        // An error should name the replicas that did not respond to this second read.
+        operation.gather = again.gather;
+      }
+      operation.seen = again.seen;
+      operation.forgotten = again.forgotten;
+      if (next === null || (isOver && next.version === version)) return null;
+      found = next;
+    }
+  }
+
+  /** Turns a found record into the caller's result: a hit, a stale value, or a negative entry (a cached "no value"). */
+  private reportHit<T>(
+    operation: PendingOperation,
+    found: Found,
+    acceptStale: boolean,
+  ): Lookup<T> | Stale<T> {
+    const { state, emit, isAudited, counted, ttl, values, near, noteHit } = this.host;
+    const { id, key } = operation;
+    const { source, version, heldAs = operation.seen, expireAtMs } = found;
+    const { json, staleMs, tags } = decodeStored(found.value);
+    noteHit?.(key);
+    if (json === null) {
+      state.swap((current) => countLoading(current, "negatives"));
+      this.missed(operation);
+      return { status: "negative" };
+    }
+    if (staleMs > 0 && expireAtMs !== undefined && ttl.remainingMs({ expireAtMs }) <= staleMs) {
+      if (!acceptStale) {
+        this.missed(operation);
+        return { status: "miss" };
+      }
+      const value = values.decode<T>(json);
+      counted.hits++;
+      state.swap((current) => countLoading(current, "stale"));
+      emit({ type: "cache.get.hit", operation: id, key, source, version, isStale: true });
+      return { status: "stale", value, source, version };
+    }
+    const value = values.decode<T>(json);
+    if (expireAtMs !== undefined) {
+      operation.remainingMs = publicRemainingMs(ttl.remainingMs({ expireAtMs }) - staleMs);
+      operation.endMs = expireAtMs - staleMs;
+    }
+    // Tagged values get no near copy, because deleting a tag does not invalidate near copies.
+    if (near !== null && heldAs !== null && tags === undefined) {
+      near.offer(key, json, heldAs, version, staleMs);
+    }
+    counted.hits++;
+    if (isAudited()) emit({ type: "cache.get.hit", operation: id, key, source, version });
+    return { status: "hit", value, source, version };
+  }
+
+  private missed({ id, key }: PendingOperation): void {
+    const { counted, emit, isAudited } = this.host;
+    counted.misses++;
+    if (isAudited()) emit({ type: "cache.get.miss", operation: id, key });
+  }
+
+  private failed({ id, key }: PendingOperation, error: unknown): Lookup<never> {
+    const { state, emit } = this.host;
+    const code = failureKind(error);
+    state.swap((current) => countGetError(current, code));
+    emit({ type: "cache.get.error", operation: id, key, code, error: messageOf(error) });
+    if (error instanceof CacheError) return { status: "unavailable", error };
+    throw error;
+  }
+}
