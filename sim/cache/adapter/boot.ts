@@ -1,4 +1,4 @@
-/** Starts a cache node on a simulated machine, in the way that the plan asks for. */
+/** Starts a cache node on a simulated machine, configured according to the plan. */
 import {
   type Cache,
   type CacheOptions,
@@ -43,7 +43,7 @@ import {
 import { withLargeStore } from "./large-store.ts";
 import { unmetered } from "./work-meter.ts";
 
-/** The keys of a plan have up to 1024 characters of up to three bytes each. */
+/** A plan's keys have up to 1024 characters, each of up to three bytes. */
 const KEY_BYTES_MAX = 3072;
 
 type Ending = ReturnType<typeof createEnding>;
@@ -68,7 +68,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     contentsOf(incarnation, watches, ending, starts.serializer ?? given.serializer, () => policyNode),
   );
   const performerFor = createPerformers(machine, plan, policy, {
-    // Other releases may know only those of the computer.
+    // Other releases may support only the real file system, so they get no simulated files.
     files: machine.release === PRESENT ? files : null,
     look: (key) => monitor?.look?.(key),
   });
@@ -78,7 +78,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     listen?.(cache);
     return performerFor(cache);
   };
-  // The node does not know this, but its memory is lost whether it finds out or not.
+  // Report the memory loss on the node's behalf, since the node itself may never detect it.
   if (!incarnation.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
     machine.hooks.sometimes("memory-lost");
   }
@@ -88,17 +88,18 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
     return {
       ...lateNode(machine, plan, contents, performerOf, start),
-      // However long it takes: a node that nobody relieves is still there when the run ends.
+      // Allow the whole run for the handover. A node whose keys nobody takes over is then still up when the run ends.
       leave: () => joined?.leave({ limitMs: Math.ceil(plan.phases.endMs) }) ?? null,
     };
   }
   if (journal !== null) {
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
-    // A single node on a replaced or damaged disk has nobody to catch up from, so it rightly serves at once, without its old records.
+    // A single node on a replaced or damaged disk has no peer to catch up from, so it may serve immediately without its old
+    // records.
     const hasLostOnlyDisk =
       plan.cluster.machines.length === 1 && (machine.disk.number > 1 || hasRotted(plan, machine));
     const performerAfter = (cache: Cache) => {
-      // The node goes on, and the run breaks `no-unhandled-rejection`.
+      // If this check rejects, the node keeps running, and the run violates `no-unhandled-rejection`.
       if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);
@@ -181,7 +182,7 @@ function contentsOf(
     forgetsEarly: forgetsEarly(plan, policy),
   };
   return {
-    // Not every policy can change its members.
+    // Only policies with fixed replicas track the membership.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache, changes) : null),
     hasRecovered: awaitsCatchUp(policy.background)
       ? (cache) => cache.getStateSnapshot().catchUp.isDone
@@ -199,9 +200,9 @@ function contentsOf(
   };
 }
 
-/** Reads the disk first, like a service does before it listens. */
+/** Opens the cache from its write-ahead log, as a service does before it starts listening. */
 function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts: Starts): Promise<Cache> {
-  // Whoever replaces a disk knows that the last one had a journal.
+  // An operator who replaces a disk knows that the old one held data, and so starts the node with "rejoin".
   const start = number === 1 ? {} : ({ start: "rejoin" } as const);
   return starts.openCache({ durability: "journal", disk, ...options, ...start });
 }
@@ -209,10 +210,10 @@ function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts:
 const BEFORE = 3;
 const BEHIND = 5;
 const OTHER_BYTE = 0xa5;
-/** Small frames share a chunk of this size. Memory of its own for each one would take longer than to read it. */
+/** Small frames share a buffer of this size, because allocating one per frame would cost more than decoding it. */
 const CHUNK_BYTES = 4096;
 
-/** Frames as TCP brings them to a node: each is a part of what has arrived, with other bytes before and behind it. */
+/** Delivers each frame as a slice of a larger buffer with other bytes around it, as happens with TCP. */
 function withInnerFrames(network: NetworkPort): NetworkPort {
   let buffer = new ArrayBuffer(0);
   let chunk = new Uint8Array(buffer);

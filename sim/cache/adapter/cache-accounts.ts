@@ -1,4 +1,4 @@
-/** The counters and levels of a cache, in the form in which the harness checks them. */
+/** Converts a cache's counters and resource levels into the tallies and gauges that the simulator checks. */
 import type { Cache } from "../../../src/index.ts";
 import type { ServerCounts } from "../../../src/server/host.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
@@ -12,22 +12,22 @@ import { evicts, type Keeping, refuses } from "./cache-settings.ts";
 import { corrupts, mayChangeEpoch } from "./uses.ts";
 import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
-/** The answer of a node that has not read its disk yet. */
+/** The error with which a node rejects requests until it has read its disk. */
 export const STARTING = "starting";
-/** Whoever answers that counts nothing. */
+/** Errors that a node returns without counting the operation. */
 const UNCOUNTED: ReadonlySet<string | null> = new Set([STARTING, "stopped"]);
 
 const isSuccess = ({ result }: Operation): boolean => result === "ok";
 const isFailure = ({ result, error }: Operation): boolean => result !== "ok" && !UNCOUNTED.has(error ?? null);
 
-/** If the client knows no version, compareAndSet may be a look-up. Otherwise it is a write. */
+/** `compareAndSet` is in both lists: a client that knows no version may do a lookup instead of a write. */
 const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
 
 const ASKED = [...new Set([...READS, ...WRITES])];
-/** Writes by their names in the audit log. */
+/** The write operations, as the audit log names them. */
 const WRITTEN = ["set", "delete", "touch", "compare_and_set", "update"];
-/** By kind of operation: the entries that report its end. */
+/** For each kind of operation, the audit log events that mark its end. */
 const TIMED = {
   get: ["cache.get.hit", "cache.get.miss", "cache.get.error"],
   set: ["cache.set.completed", "cache.set.error"],
@@ -36,7 +36,7 @@ const TIMED = {
   compareAndSet: ["cache.compare_and_set.completed", "cache.compare_and_set.error"],
   update: ["cache.update.completed", "cache.update.error"],
 } as const;
-/** Kinds of failures that say how a client's operation has ended. */
+/** The failure kinds that also appear as the errors of client operations. */
 const ERROR_KINDS = ["unavailable", "indeterminate", "store-full"] as const;
 
 function isRead(operation: Operation): boolean {
@@ -44,8 +44,8 @@ function isRead(operation: Operation): boolean {
 }
 
 /**
- * Whether a read found a value. For a load this is unknown, because the value may come from the cache or from
- * another client's loader.
+ * Whether a read was a hit. For a load this can be unknown, since the value may come from the cache or from another client's
+ * loader.
  */
 function foundSomething(read: Operation): boolean | "perhaps" {
   const { kind, value, effect, found = null } = read;
@@ -74,7 +74,7 @@ function failedToWrite(write: Operation): boolean {
 
 export function talliesOf(cache: Cache): Tally[] {
   const { near, loading, disk, failover, ...stats } = cache.getStats();
-  /** Earlier releases do not report it. */
+  /** Earlier releases do not report these two statistics. */
   const { failuresByKind, latencies }: Partial<typeof stats> = stats;
   const tallies: Tally[] = [
     { name: "hits", count: stats.hits, entries: ["cache.get.hit"] },
@@ -116,13 +116,13 @@ export function talliesOf(cache: Cache): Tally[] {
   }
   for (const kind of ERROR_KINDS) {
     if (failuresByKind === undefined) break;
-    // A load that is given up has not failed to read or write by then.
+    // The error of an abandoned load does not show whether one of its reads or writes failed.
     const counts = ({ kind: asked, error }: Operation): boolean | "perhaps" =>
       asked === "getOrLoad" ? "perhaps" : error === kind;
     const count = failuresByKind[kind] ?? 0;
     tallies.push({ name: `failures that are "${kind}"`, count, answers: { kinds: ASKED, counts } });
   }
-  // Without them, its journal must report nothing of the kind.
+  // If a counter is absent, it counts as 0, so the audit log must have no such events.
   const counts: readonly [string, number | undefined, string][] = [
     ["loads", loading?.loads, "cache.load.completed"],
     ["shed loads", loading?.shed, "cache.load.shed"],
@@ -135,12 +135,12 @@ export function talliesOf(cache: Cache): Tally[] {
   return tallies;
 }
 
-/** For clients that make additional calls, whose answers cannot be compared with the counters. */
+/** Returns tallies without their comparison to client responses, for clients that make extra calls outside the history. */
 export function talliesWithoutAnswers(cache: Cache): Tally[] {
   return talliesOf(cache).map(({ answers: _answers, ...tally }) => tally);
 }
 
-/** A server makes one operation of the commands that wait for the same key. So only its own counters match what its clients got. */
+/** The server merges commands that wait for the same key into one operation, so only its own counters match the clients' responses. */
 export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "misses">): Tally[] {
   return [
     { name: "hits of GET", count: hits, answers: { kinds: ["get"], counts: foundSomething } },
@@ -149,14 +149,17 @@ export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "m
 }
 
 /**
- * How much background work may have open at any time, and how much of it for each other node. Whoever follows changes asks them all,
- * and all ask it. Each of these questions has a timer at both ends.
+ * The bound on open background requests: a fixed number, plus a number per node. A change feed subscriber polls every node, and
+ * every node may poll it. Each poll also has a timer at both ends.
  */
 const REQUESTS = { ofAll: 3, ofEach: 1 };
-/** Five background tasks, the renewal of near copies, and three of a cluster over connections: its pings, look-ups and maintenance. */
+/**
+ * The bound on timers. The fixed part covers five background tasks, near copy renewal, and a cluster's pings, DNS lookups and
+ * maintenance.
+ */
 const TIMERS = { ofAll: 9, ofEach: 2 };
 
-/** Earlier releases do not report it. */
+/** Reads the number of open requests, which earlier releases do not report. */
 const unansweredIn = ({ unanswered }: { readonly unanswered?: number }): number => unanswered ?? 0;
 
 export function leftoversOf(
@@ -181,7 +184,7 @@ export function leftoversOf(
   ).length;
   const backgroundWork = [
     { name: "requests without an answer", level: unansweredIn(stats), max: maxOf(REQUESTS) },
-    // The node is one of those that it asks.
+    // Add one more node's worth of timers, because the node also polls itself.
     { name: "timers", level: timers.count(), max: maxOf(TIMERS) + TIMERS.ofEach + calledCount },
   ];
   return [
@@ -207,8 +210,8 @@ export function leftoversOf(
 const HELD_PER_MACHINE_MAX = 3;
 
 /**
- * The leak check for a policy whose background work is unknown. At rest, its timers and open requests may grow with the cluster and
- * with the stored records, but not with the number of finished operations.
+ * The leak check for a policy whose background work is unknown. When idle, its timers and open requests may grow with the cluster
+ * size and the stored records, but not with the number of finished operations.
  */
 export function growthOf(
   cache: Cache,
@@ -222,12 +225,12 @@ export function growthOf(
   ];
 }
 
-/** Whether it still keeps silent about some keys, as others do not remember enough of what it had confirmed. */
+/** Whether the node is still catching up, and so does not vote on some keys. */
 function isBehind(cache: Cache): boolean {
   return !cache.getStateSnapshot().catchUp.isDone;
 }
 
-/** `count` of Immutable.js builds a lazy sequence first, which takes several times as long. */
+/** Counts the matching values. Immutable.js's own `count` builds a lazy sequence first, which is several times slower. */
 export function countIn<Value>(
   map: { forEach(visit: (value: Value) => void): unknown },
   counts: (value: Value) => boolean,
@@ -239,10 +242,10 @@ export function countIn<Value>(
   return count;
 }
 
-/** No clock of a machine is as early as 2001. */
+/** A wall-clock time in 2001, earlier than any simulated machine's clock. */
 const EARLIEST_MS = 1e12;
 
-/** What an operator sees of other nodes are times of day, and not the time since this machine started. */
+/** Counts peers whose health timestamps look monotonic. Operators must be shown wall-clock times, not the time since boot. */
 function heardAtNoTime(cache: Cache): number {
   return countIn(
     cache.getStateSnapshot().nodes,
@@ -250,13 +253,13 @@ function heardAtNoTime(cache: Cache): number {
   );
 }
 
-/** Without those that hold the generations of namespaces and tags, which stay. */
+/** Counts the node's tombstones, except the generations of namespaces and tags, which are permanent. */
 function deletedIn(cache: Cache): number {
   const records = [...cache.getStateSnapshot().records.values()];
   return records.filter(({ key, value }) => value === null && namedKeyOf(key) !== null).length;
 }
 
-/** Nobody else tells a node to drop them. While members change, it may hold them. */
+/** Counts records of keys that the node does not own, which no peer would ever purge. They are allowed during a membership change. */
 function othersIn(cache: Cache, replication: number): number {
   const { records, membership } = cache.getStateSnapshot();
   const { members, previous } = membership.configuration;
@@ -270,41 +273,44 @@ function othersIn(cache: Cache, replication: number): number {
   return count;
 }
 
-/** A write is made again if its primary has changed meanwhile. */
+/** An allowance for repeated writes, since a write is redone when its primary changes. */
 const WRITES_PER_OPERATION_MAX = 10;
 
-/** Why a message is refused that is none, whoever sends it, and when. */
+/** The frame rejection reasons that mean a frame was malformed, regardless of its sender or timing. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
-/** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
+/** Counts the frames that the node could not decode, unless corruption or mixed releases explain them. */
 function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "network" | "releases">): number {
   const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0);
   return count > 0 && plan.releases === undefined && !corrupts(plan) ? count : 0;
 }
 
-/** A disk that is full, slow or without power has not failed. */
+/** Counts disk failures that no injected sync failure explains. A full or slow disk, or a power loss, does not count as a failure. */
 function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): number {
   const count = disk?.failures ?? 0;
   return count === 0 || faults.some(({ kind }) => kind === "sync-failure") ? 0 : count;
 }
 
-/** Whether the node has no room for the write that shows progress: a deletion where it refuses, or else a value. */
+/**
+ * Whether the node lacks capacity for the progress check's write, which is a delete if full nodes reject writes, and otherwise a
+ * set.
+ */
 export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
   const { recordsMax, stubsMax = 0 } = plan.thresholds ?? {};
   if (recordsMax === undefined) return false;
-  // To clear a group is to write a value, which may not use the reserve.
+  // Under the "groups" protocol, a delete clears a namespace. That writes a value, which may not use the reserve.
   const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
-  // A full node excuses failed operations, so its own count and its own limit do not decide.
+  // Being full excuses failed operations, so count the records here instead of trusting the node's own count and limit.
   return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
-/** A node takes over whatever the others hold when it starts again, and in each new epoch: after a change of members, or a flush. */
+/** Whether the node may have pulled its peers' records, which it does after a restart, a membership change or a flush. */
 export function hasTakenOverIn(cache: Cache, plan: Plan, incarnation: number): boolean {
   if (incarnation > 1) return true;
   return mayChangeEpoch(plan) && cache.getStateSnapshot().membership.configuration.epoch > 1;
 }
 
-/** How much the node uses of each of its limits. A node cannot raise a limit that the plan has set. */
+/** Returns the node's usage of each limit. A limit set by the plan applies even if the node reports a higher one. */
 export function usageOf(
   cache: Cache,
   plan: Pick<Plan, "thresholds" | "cluster">,
@@ -320,18 +326,18 @@ export function usageOf(
   };
   return cache.getUsage().map(({ what, level, max: reportedMax }) => {
     const max = Math.min(reportedMax, planned[what] ?? Infinity);
-    // A node that evicts has the same reserve for tombstones.
+    // A node that evicts also has a reserve above its record limit, for tombstones.
     const mayBeFull = refuses(plan) || (evicts(plan) && what === "records");
     return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, holderCount) : max };
   });
 }
 
-/** @param stats those of the cache now: computing them takes long */
+/** @param stats the cache's current statistics. Pass them if available, because they are expensive to compute. */
 export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats = cache.getStats()): Gauge[] {
   const { failover } = stats;
   const usage = usageOf(cache, plan, hasTakenOver);
   const unread = { name: "messages that it could not read", level: unreadIn(stats, plan), max: 0 };
-  // Each failure has a code of the cache.
+  // Every failure must have one of the cache's error codes.
   const unexpected = { name: "unexpected failures", level: stats.failuresByKind?.unexpected ?? 0, max: 0 };
   const longest = {
     name: "milliseconds of the longest operation",
@@ -340,14 +346,14 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
   };
   const broken = { name: "failures of a disk that works", level: diskFailuresIn(stats, plan), max: 0 };
   const gauges = [...usage, unread, unexpected, longest, broken];
-  // The writes of an application are not in the plan.
+  // The plan does not list an application's writes, so it gives no bound on lost writes.
   if (failover === undefined || plan.application !== undefined) return gauges;
-  // Nobody can lose more than clients have written.
+  // A node cannot lose more writes than clients have made.
   const max = planOperationCount(plan) * WRITES_PER_OPERATION_MAX;
   return [...gauges, { name: "writes lost in failovers", level: failover.writesLost, max }];
 }
 
-/** The clock of a machine may run fast, but not so fast. */
+/** An upper bound on how fast a drifting clock can run, as a factor. */
 const FAST = 2;
 
 function longestIn({ latencies = {} }: Stats): number {
@@ -357,9 +363,9 @@ function longestIn({ latencies = {} }: Stats): number {
   return longestMs;
 }
 
-/** For deletions, and for what others hold already. */
+/** The factor by which a full node may exceed its limit, to store deletions and records that its peers already hold. */
 const RESERVE = 1.5;
-/** A key and the longest value that clients write. What is accepted last may exceed the limit. */
+/** The size of a key plus the longest client value. The last accepted record may exceed the byte limit by this much. */
 const LAST_BYTES = 20;
 
 function boundWhereFull(what: keyof typeof NAMES, max: number, holderCount: number): number {
@@ -377,5 +383,5 @@ const NAMES = {
   nearCopies: "near copies",
 } as const;
 
-/** Other releases lack some. */
+/** The cache's statistics, all optional because other releases lack some. */
 type Stats = Partial<ReturnType<Cache["getStats"]>>;

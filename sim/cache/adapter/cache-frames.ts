@@ -1,4 +1,4 @@
-/** Describes the messages of the cache for traces. */
+/** Decodes the cache's wire messages for traces, and defines a simulated future wire format. */
 import {
   type CacheRecord,
   createCodec,
@@ -15,10 +15,10 @@ import { workOf } from "./message-work.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;
-/** It ends with a field that it may lack. */
+/** This message type stays unchanged in the future format, because it already ends with an optional field. */
 const UNCHANGED = "pull-reply";
 
-/** Nearly all messages have another field at their end. */
+/** A simulated future wire format, which appends one byte to almost every message. */
 const LATER: WireFormat = {
   version: VERSION,
   write(writer, message) {
@@ -32,13 +32,12 @@ const LATER: WireFormat = {
   },
 };
 
-/** All that any node of a simulation speaks. */
+/** Every wire format that a simulated node may use. */
 export const ALL_FORMATS: readonly WireFormat[] = [...WIRE_FORMATS, LATER];
 
 /**
- * A release to come, which speaks a later version of messages too. In a cluster of both releases, two nodes use the latest version
- * that both know.
- * Undefined for a machine with this release. It keeps its release in all of its incarnations.
+ * Returns the wire formats of a machine that simulates a future release, or undefined for the current release. Two nodes use the
+ * latest version that both support. A machine keeps its release across restarts.
  */
 export function wireFormatsOf(
   { cluster, thresholds }: Pick<Plan, "cluster" | "thresholds">,
@@ -51,14 +50,14 @@ export function wireFormatsOf(
 
 export const FRAME_BYTES_MAX = 16_777_216;
 
-/** All frames share it, because creating a codec takes longer than reading a frame. */
+/** One codec shared by all traced frames, because creating a codec takes longer than decoding a frame. */
 export const tracedFrames = createCodec({ frameBytesMax: FRAME_BYTES_MAX, formats: ALL_FORMATS });
 
 export function workOfFrame(frame: Uint8Array): MessageWork {
   try {
     return workOf(tracedFrames.decode(withoutStamp(frame)));
   } catch {
-    // The network has damaged it.
+    // The network corrupted this frame.
     return { kind: "", records: 0 };
   }
 }

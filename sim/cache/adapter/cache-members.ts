@@ -1,4 +1,4 @@
-/** Who belongs to a cluster of caches: as a plan says it, as a node knows it, and how an operator changes it. */
+/** Reads a cache cluster's membership from a plan or a node, and changes it as an operator would. */
 import type { Cache, Member } from "../../../src/index.ts";
 import type { KnownMembers, MembersChange } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -8,7 +8,6 @@ import { messageOf } from "../../../src/base/errors.ts";
 
 const CHANGE_DEADLINE_MS = 2500;
 
-/** The zone of each machine. */
 export function zonesOf({ cluster }: Plan): ReadonlyMap<string, string> {
   const zones = new Map<string, string>();
   for (const [zone, machines] of Object.entries(cluster.zones ?? {})) {
@@ -22,7 +21,10 @@ export function membersOf(plan: Plan, ids: readonly string[]): Member[] {
   return ids.map((id) => ({ id, zone: zones.get(id) ?? null }));
 }
 
-/** A change on which the node has voted has begun, though nobody may know yet whether it was decided. */
+/**
+ * Returns the node's view of the membership. A change that it has voted for counts as in progress, even if it may not be decided
+ * yet.
+ */
 export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBeside">): KnownMembers {
   const { configuration, votes } = cache.getStateSnapshot().membership;
   const { epoch, members, previous } = configuration;
@@ -33,12 +35,12 @@ export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBes
     members: ids,
     ...(members.some(({ id }, index) => id !== ids[index]) && { names: members.map(({ id }) => id) }),
     ...(standbys.length > 0 && { standbys }),
-    // A machine that is a member under two names has not yet replaced its former self.
+    // A machine that is a member under two names is still replacing its old identity.
     isChanging: previous !== null || votes.accepted !== null || new Set(ids).size < ids.length,
   };
 }
 
-/** Only asks for changes that have not been made yet, like a tool for operators that may run again. */
+/** Applies a membership change idempotently, by requesting only the parts that are not yet done. Returns a problem, or null. */
 export async function administer(
   cache: Cache,
   plan: Plan,

@@ -1,4 +1,4 @@
-/** A cache on a machine, as the harness finds it. */
+/** Wraps a cache as the `SystemNode` that the simulator drives and inspects. */
 import { ms } from "@phyxius/clock";
 import { ProblemError } from "../../../src/cluster/problems.ts";
 import { type Cache, CacheError, InvalidArgumentError } from "../../../src/index.ts";
@@ -20,10 +20,10 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheState } from "../../../src/base/state.ts";
 
 const RESTART_MS = 100;
-/** Errors with which a node does not start that has right options. */
+/** Startup errors that indicate a bug, since a correctly configured node never throws them. */
 const MISTAKES = [CacheError, ProblemError, TypeError, RangeError, ReferenceError];
 
-/** What the harness finds in a cache. */
+/** The functions through which the simulator inspects and stops a cache. */
 export interface Contents {
   readonly members: (cache: Cache) => KnownMembers | null;
   readonly hasRecovered: (cache: Cache) => boolean;
@@ -37,7 +37,7 @@ export interface Contents {
   readonly policyNode: () => PolicyNode | undefined;
 }
 
-/** A node that takes a while to start, and refuses requests until then. */
+/** Creates a node that starts asynchronously, and rejects requests until it has started. */
 export function lateNode(
   machine: MachineEnv,
   plan: Plan,
@@ -56,7 +56,7 @@ export function lateNode(
         // The node stays down until its operator replaces the disk.
         if (rejectsForeignDisk(error, machine, plan)) return;
         if (MISTAKES.some((kind) => error instanceof kind)) throw error;
-        // The process ends because it cannot write to the disk, and its supervisor starts it again.
+        // Simulate a process that exits because it cannot write to its disk, and is restarted by its supervisor.
         await machine.clock.sleep(ms(RESTART_MS));
       }
     }
@@ -83,32 +83,32 @@ function rejectsForeignDisk(error: unknown, machine: MachineEnv, { faults }: Pla
       nowMs <= fault.endMs,
   );
   if (!hasForeignDisk) return false;
-  // A node that has a new name finds its former one on that disk.
+  // A renamed node rejects the disk because it finds its old name there.
   if (machine.newName !== undefined && error instanceof InvalidArgumentError) return true;
   return error instanceof ProblemError && error.problem.code === "other-cluster";
 }
 
 const firstIncarnations = new WeakMap<Cache, number>();
 
-/** Earlier releases may not report it. */
+/** Returns the node's incarnation number, or 1 for an earlier release that does not report it. */
 function incarnationOf(cache: Cache): number {
   const { incarnations }: Partial<CacheState> = cache.getStateSnapshot();
   return incarnations?.get(cache.self) ?? 1;
 }
 
-/** Remembers the present one at the first call. */
+/** Returns the incarnation that this cache had at the first call. */
 function firstIncarnationOf(cache: Cache): number {
   return memoized(firstIncarnations, cache, () => incarnationOf(cache));
 }
 
-/** A node that others have declared over goes on in another incarnation, with an empty memory. */
+/** Whether the node was declared dead by its peers, and is now catching up in a new incarnation with empty memory. */
 function isStartingOver(cache: Cache): boolean {
   return incarnationOf(cache) !== firstIncarnationOf(cache) && !cache.getStateSnapshot().catchUp.isDone;
 }
 
 function talliesIn(cache: Cache, plan: Plan): Tally[] {
   const own = countsOthers(plan) ? talliesWithoutAnswers(cache) : talliesOf(cache);
-  // The hits of a pipeline or a transaction are not those of operations.
+  // Skip the server's counters if there are pipelines or transactions, whose hits do not correspond to single operations.
   const server = sendsSeveralCommands(plan) ? undefined : serverCountsOf(cache);
   return [
     ...own.filter(({ name }) => name !== "hits" || !mayPeekAlone(plan)),
@@ -116,7 +116,7 @@ function talliesIn(cache: Cache, plan: Plan): Tally[] {
   ];
 }
 
-/** @param present returns null while the cache has not started */
+/** @param present returns the cache, or null until it has started */
 export function nodeOf(
   plan: Plan,
   { members, hasRecovered, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode }: Contents,

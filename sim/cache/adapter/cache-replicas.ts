@@ -1,4 +1,4 @@
-/** What a node stores of each key, in the form in which checks compare it with other nodes. */
+/** Converts a node's records into the entries that the checkers compare across replicas. */
 import {
   type CacheRecord,
   type CacheState,
@@ -14,15 +14,15 @@ import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { storedKeyOf } from "./protocols.ts";
 
-/** The cache bears messages that take up to such a share of the grace, so the clocks of replicas may end it so far apart. */
+/** The cache tolerates message delays up to this fraction of the grace period, so replicas may end that period this far apart. */
 const ENDING_SHARE = 1 / 8;
 
-/** What decides when a record ends. */
+/** The settings that determine when a record expires and is purged. */
 interface Ends {
   readonly graceMs: number;
   readonly clockSkewMs: number;
   readonly ttlMode: TtlMode;
-  /** See `cache-settings.ts`. */
+  /** Whether replicas purge tombstones before the grace period ends. See `forgetsEarly` in `cache-settings.ts`. */
   readonly forgetsEarly: boolean;
 }
 
@@ -37,13 +37,13 @@ export function replicasOf(
   const entries: ReplicaEntry[] = [];
   const endingMs = nowMs + graceMs * ENDING_SHARE;
   for (const held of state.records.values()) {
-    // Replicas free an expired value at different times.
+    // Treat an expired value as already freed, because replicas free it at different times.
     const hasExpired = held.value !== null && !isLive(held, nowMs);
     const record = hasExpired ? { ...held, value: null } : held;
     // The cache treats a record as absent once its grace period is over, even before it is removed.
     if (isForgotten(record, nowMs, graceMs)) continue;
     const named = namedKeyOf(record.key);
-    // What API operations write is no key of the plan, even if it has the name of one. Groups move their keys.
+    // Skip records that are not the plan's keys: API operations may reuse their names, and the "groups" protocol moves them.
     if (named === null || plan.protocol === "groups" || storedKeyOf(plan, named.key) !== record.key) continue;
     const json = record.value === null ? null : decodeStored(record.value).json;
     const value = json === null ? null : decode<string>(json);
@@ -62,7 +62,7 @@ export function replicasOf(
   return entries.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** With relative times, each machine stores another expiry time for the same record. */
+/** Returns a record's text for comparing replicas. With relative TTLs it omits the expiry, which differs on each machine. */
 export function fingerprint({ version, value, expireAtMs }: CacheRecord, ttlMode: TtlMode): string {
   const content = `${formatVersion(version)} ${value ?? "deleted"}`;
   return ttlMode === "relative" ? content : `${content} until ${expireAtMs}`;

@@ -1,4 +1,4 @@
-/** What a plan may set of the cache: intervals, thresholds and sizes, and how small worlds draw them. */
+/** The cache settings that a plan can set (intervals, thresholds and sizes), and the ranges from which small worlds draw them. */
 import type {
   DEFAULT_TIMING,
   Eviction,
@@ -16,7 +16,7 @@ import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
 
-/** The parts of `Timing` that a plan may set. The deadline belongs to each operation. */
+/** The `Timing` fields that a plan may set. The deadline is excluded, because each operation has its own. */
 export const TIMINGS = {
   retryMs: "After how long a silent replica is asked again.",
   retryMsMax: "The longest wait between two retries.",
@@ -101,7 +101,7 @@ const LIMITS = {
   logSlackBytes: "Bytes by which a journal may exceed twice its size after the last rewrite.",
 } satisfies Partial<Record<keyof Limits, string>>;
 
-/** How the program that has the cache is made. */
+/** Settings of the program that embeds the cache. */
 const PROGRAM = {
   workPerTurn:
     "How many tasks a node runs before it yields to timers and messages. If set, the node uses the clock code of a real process.",
@@ -117,7 +117,7 @@ const PROGRAM = {
     "Simulates mixed releases: with the value n, one machine in every n + 1 also supports a future wire format.",
 };
 
-/** See `large-store.ts`. */
+/** Settings for runs with a large store. See `large-store.ts`. */
 const LARGE_STORE = {
   keysAtStart:
     "Keys that the first members hold when the run begins, besides those of the clients. It implies toldNew.",
@@ -126,7 +126,7 @@ const LARGE_STORE = {
     "Bytes of keys, frames and log entries that a node may hash at one instant. More break the invariant bounds.",
 };
 
-/** Parameters of policies. Those that a plan names itself count more, and policies without them ignore them. */
+/** Policy parameters. Parameters written in the plan's policy name take precedence, and policies ignore those that they lack. */
 const PARAMETERS = {
   [HEDGE.name]: "Percentile of answer times after which a read asks more owners than it needs.",
   read: "The read quorum R. With N replicas, a write then needs N - R + 1 of them, and at least a majority.",
@@ -142,19 +142,19 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
 };
 
 const {
-  /** If it remembers fewer keys than are changed at a time, a replica refuses ballots that nobody has outbid. */
+  /** Not drawn: a replica that remembers fewer promises than there are concurrently changed keys rejects uncontested ballots. */
   promisedKeys: _promisedKeys,
-  /** Catch-up by Merkle trees takes more round trips than most scenarios allow for. */
+  /** Not drawn: catching up by Merkle trees takes more round trips than most scenarios allow. */
   recordsPerStep: _recordsPerStep,
   ...DRAWN_SIZES
 } = SIZE_TEXTS;
 
-/** More than clients write in any run. */
+/** A byte limit higher than the clients of any run can reach. */
 const BYTES_OF_NO_RUN = 10_000_000;
 
 /**
- * Upper and lower case, hyphens and dots come in one order by their codes and in another one in a dictionary. Keys are any text:
- * some look alike and differ, and some are the names of what every object has.
+ * Awkward names for small worlds. The machine names sort differently by code unit and by locale. Some keys look alike but differ,
+ * and some collide with properties of `Object`.
  */
 const NAMES = {
   machines: [
@@ -185,7 +185,7 @@ const NAMES = {
   ],
 };
 
-/** Pages of one to three records, and rings of two. */
+/** Ranges for tiny size limits, so that pages and batches hold only one to three records. */
 export const SMALL_SIZES: SmallWorld["thresholds"] = {
   ...Object.fromEntries(Object.keys(DRAWN_SIZES).map((name) => [name, { min: 1, max: 3 }])),
   charactersPerPage: { min: 1, max: 225 },
@@ -198,7 +198,7 @@ export const SMALL_SIZES: SmallWorld["thresholds"] = {
   strangerMs: { min: 300, max: 3000 },
 };
 
-/** Small sizes and short periods. */
+/** Ranges for a "small world": tiny size limits and short periods, so that short runs reach the edge cases. */
 export const SMALL_WORLD: SmallWorld = {
   timing: {
     retryMs: { min: 20, max: 200 },
@@ -211,9 +211,9 @@ export const SMALL_WORLD: SmallWorld = {
     suspectedAfter: { min: 1, max: 3 },
     healthyAfter: { min: 1, max: 3 },
     ...SMALL_SIZES,
-    // There is always room, and a node counts only what is limited.
+    // This limit is never reached. It is set because a node tracks its size in bytes only if that is limited.
     bytesMax: { min: BYTES_OF_NO_RUN, max: 2 * BYTES_OF_NO_RUN },
-    // Who finds no place asks again after `retryMs`. With one place, the readers of a key would not all get a turn before their deadline.
+    // Requests that find the queue full retry after `retryMs`. With one slot, some readers of a key would miss their deadline.
     requestsWaiting: { min: 2, max: 3 },
     hintsMax: { min: 1, max: 3 },
     logSlackBytes: { min: 1, max: 300 },
@@ -229,8 +229,8 @@ export const SMALL_WORLD: SmallWorld = {
 };
 
 /**
- * Whether a replica finds from the beginning that room is short. Each then forgets deleted records at a moment of its own, as soon
- * as all of them know of the deletion.
+ * Whether replicas are under memory pressure from the start. Each then purges a tombstone at its own time, once all replicas have
+ * it.
  */
 export function forgetsEarly(
   { thresholds }: Plan,
@@ -239,27 +239,24 @@ export function forgetsEarly(
   return endsWithOperations && (thresholds?.["shortPercent"] ?? 0) > 100;
 }
 
-/** Whether a node may find that it is short of capacity at some time. */
+/** Whether a node may come under memory pressure at some point in the run. */
 export function mayLackCapacity({ thresholds = {} }: Plan): boolean {
   const { recordsMax, bytesMax = BYTES_OF_NO_RUN, shortPercent = 0 } = thresholds;
   return recordsMax !== undefined || bytesMax < BYTES_OF_NO_RUN || shortPercent >= 100;
 }
 
-/** No small world clears away what has ended so often. */
+/** An expiry period shorter than any that a small world draws. */
 const SOON_MS = 50;
 
-/** What the nodes of a cluster at rest still hold. */
+/** Settings that determine what an idle cluster's nodes may still hold, for the leak checks. */
 export interface Keeping {
-  /**
-   * Whether all replicas of a key find that room is short, whatever they hold, and look for what they may forget all the time.
-   * Then they have no deleted records after a few seconds.
-   */
+  /** Whether all replicas are always under memory pressure and scan very often, so that no tombstone lasts more than a few seconds. */
   readonly forgetsSoon: boolean;
-  /** Null where keys have no fixed replicas. */
+  /** The replication factor, or null if keys have no fixed replicas. */
   readonly replication: number | null;
-  /** Whether a disk may be full at some time. */
+  /** Whether a disk may become full during the run. */
   readonly fillsDisks: boolean;
-  /** With discovery, a node goes on calling these machines when they are no members, and has a timer for each. */
+  /** The seed addresses under discovery. A node keeps calling those that are not members, with one timer each. */
   readonly addresses?: readonly string[];
   /** Whether timers and open requests are compared with the numbers that the built-in background tasks need. Default: true. */
   readonly countsBackgroundWork?: boolean;
@@ -292,7 +289,7 @@ export function keepingOf(
   };
 }
 
-/** Whether a full node evicts values. Then any read may miss. */
+/** Whether the plan makes full nodes evict values, in which case any read may miss. */
 export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
 }
@@ -302,22 +299,25 @@ export function usesLru(plan: Pick<Plan, "thresholds" | "nodeOptions">): boolean
   return evicts(plan) || plan.nodeOptions?.eviction === "lru";
 }
 
-/** Whether nodes announce the values that they lose. A server does not: it listens to its node by itself. */
+/** Whether nodes announce expired and evicted values to the simulator. This is off with the Redis server, which subscribes itself. */
 export function announces({ thresholds, protocol }: Pick<Plan, "thresholds" | "protocol">): boolean {
   return thresholds?.["announces"] !== undefined && protocol !== "redis";
 }
 
-/** Undefined for the server's default. */
+/** Returns the plan's `--pipeline-order` setting, or undefined for the server's default. */
 export function pipelineOrderOf({ thresholds }: Pick<Plan, "thresholds">): "batched" | "node" | undefined {
   return ([undefined, "batched", "node"] as const)[thresholds?.["pipelineOrder"] ?? 0];
 }
 
-/** Whether a full node refuses new keys, and the plan leaves little room. Then some replicas of a key may lack it for good. */
+/**
+ * Whether the plan sets a record limit without eviction, so that full nodes reject new keys. Some replicas may then never get a
+ * key.
+ */
 export function refuses({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["recordsMax"] !== undefined && thresholds["stubsMax"] === undefined;
 }
 
-/** Whether a full node refuses values that are longer than those before them, and the plan leaves little room. */
+/** Whether the plan sets a reachable byte limit, so that a full node rejects overwriting a value with a longer one. */
 export function refusesLonger({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return refuses({ thresholds }) && (thresholds?.["bytesMax"] ?? BYTES_OF_NO_RUN) < BYTES_OF_NO_RUN;
 }
@@ -325,32 +325,32 @@ export function refusesLonger({ thresholds }: Pick<Plan, "thresholds">): boolean
 /** How long a near copy may be served after its value has been replaced. */
 export const NEAR_STALE_MS = 200;
 
-/** Where there is little room for near copies at first, there never is much, and the oldest give way to others. */
+/** Returns the near copy options. A plan that sets a small initial capacity also gets a small maximum, so that copies are evicted. */
 export function nearCopiesOf({ thresholds = {} }: Pick<Plan, "thresholds">): NearCopiesOptions {
   const { nearSlots } = thresholds;
   return { staleMsMax: NEAR_STALE_MS, ...(nearSlots !== undefined && { recordsMax: 4 * nearSlots }) };
 }
 
 /**
- * How long a program that follows changes may keep what has been replaced. If it cannot reach a node, it hears every
- * 10 s that everything may have changed, and finds out 3 s after asking that the node is silent.
+ * How long a change feed subscriber may keep a replaced value. It notices an unreachable node 3 s after polling it, and is told
+ * that everything may have changed every 10 s.
  */
 export const OUTSIDE_STALE_MS = 14_000;
 
-/** The same where nothing goes wrong. */
+/** How long a change feed subscriber may keep a replaced value in a run without faults. */
 export const OUTSIDE_STALE_CALM_MS = 1000;
 
 /** The longest time that a reply takes from the server to a client on the same machine. */
 const SERVING_MS = 10;
 
-/** The server gives up early enough for its answer to reach the client in time. */
+/** Returns the server's deadline, which is short enough for its response to reach the client within the plan's deadline. */
 export function servingTiming({ deadlineMs }: Plan): { readonly deadlineMs: number } {
   return { deadlineMs: Math.max(1, Math.floor(deadlineMs - SERVING_MS)) };
 }
 
 type Thresholds = NonNullable<Plan["thresholds"]>;
 
-/** The parameters that a plan gives its policy. All others have their usual values. */
+/** Returns the policy parameters that the plan sets. All others keep their defaults. */
 export function parametersOf(
   { thresholds = {}, policy, cluster: { replication } }: Pick<Plan, "thresholds" | "policy" | "cluster">,
   parameters: Policy["parameters"] = [],
@@ -362,7 +362,7 @@ export function parametersOf(
   const drawn: Readonly<Record<string, number | undefined>> = {
     [HEDGE.name]: thresholds[HEDGE.name],
     read: readers,
-    // So every read meets every write, and so do two writes.
+    // Choose the write quorum so that it intersects every read quorum and every other write quorum.
     write: readers === undefined ? undefined : Math.max(replication - readers + 1, majorityOf(replication)),
   };
   const known = parameters.flatMap(({ name }): [string, number][] => {
@@ -372,7 +372,7 @@ export function parametersOf(
   return { ...Object.fromEntries(known), ...named };
 }
 
-/** The thresholds of a plan or a scenario, as the options of a node take them. */
+/** Splits the thresholds of a plan or scenario into the groups that a node's options expect. */
 export function settingsOf(
   plan: Pick<Plan, "thresholds" | "nodeOptions" | "policy" | "cluster">,
   { parameters }: Pick<Policy, "parameters"> = {},

@@ -8,10 +8,10 @@ import { valueText } from "./cache-words.ts";
 import type { Snapshot } from "../../engine/contract/system-node.ts";
 
 /**
- * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is a reference to
- * it, and recorded states share the parts that they have in common.
+ * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is just a reference to it, and recorded
+ * states share their common parts.
  *
- * @param read returns the present state, or null before there is one
+ * @param read returns the current state, or null before the node has started
  * @param policyNode returns the running policy, whose variables are mutable and therefore copied
  * @returns a function to call after every event
  */
@@ -20,7 +20,7 @@ export function createSnapshots(
   policyNode: () => PolicyNode | undefined,
   plan: Plan,
 ): () => Snapshot | null {
-  // A part that occurs in many states is described once, so that descriptions share parts like the states do.
+  // Describe each shared part of the state only once, so that the descriptions share structure as the states do.
   const described = new WeakMap<object, unknown>();
   let last: { readonly state: CacheState; readonly json: string | null; readonly snapshot: Snapshot } | null =
     null;
@@ -55,13 +55,16 @@ export function createSnapshots(
   };
 }
 
-/** The failing key is known only after the run, so `copyOf` is called for all keys after each event. */
+/**
+ * The most keys whose copies are recorded. The failing key is known only after the run, so `copyOf` runs for each key after every
+ * event.
+ */
 const COPIED_KEYS_MAX = 100;
 
 /** The results of a policy's `variables` and `copyOf`. */
 type Exposed = Partial<Record<"variables" | "copies", Readonly<Record<string, unknown>>>>;
 
-/** An error is shown in place of the variables. Throwing it would make a recorded run differ from the run that failed. */
+/** Serializes the policy's variables and copies. Errors are recorded instead of thrown, so that recording cannot change the run. */
 function exposedJson(node: PolicyNode | undefined, keys: readonly string[]): string | null {
   if (node?.variables === undefined && node?.copyOf === undefined) return null;
   try {
@@ -119,7 +122,7 @@ function describeParts(value: object, described: WeakMap<object, unknown>): unkn
   return fields(Object.entries(value), described);
 }
 
-/** A value with tags, for example, is stored as a text that is no JSON. */
+/** Parses a stored value, or returns the raw text if it is not JSON, as with tagged values. */
 function valueIn(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -128,7 +131,7 @@ function valueIn(text: string): unknown {
   }
 }
 
-/** Names come from clients, so one of them may be `__proto__`. */
+/** Builds an object from entries. `Object.fromEntries` is required because a client's key may be `__proto__`. */
 function fields(
   entries: readonly (readonly [unknown, unknown])[],
   described: WeakMap<object, unknown>,

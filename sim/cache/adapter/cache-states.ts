@@ -1,4 +1,4 @@
-/** Reads states, for the abstract state of a cluster, mistakes and health checks from the events of the cache. */
+/** Extracts state changes, internal errors and health check results from the cache's events. */
 import type { CacheEvent } from "../../../src/index.ts";
 import type { AspectChange, CheckedPeer } from "../../engine/contract/system-note.ts";
 
@@ -32,7 +32,7 @@ const READINGS: { readonly [Type in CacheEvent["type"]]?: Reading<Type> } = {
   "cache.background.restarted": ({ process }) => ({ aspect: "background", of: process, state: "running" }),
 };
 
-/** The new state that an event reports. Undefined for most events. */
+/** Returns the state change that an event reports. Most events report none. */
 export function stateIn<Type extends CacheEvent["type"]>(
   event: Extract<CacheEvent, { readonly type: Type }>,
 ): AspectChange | undefined {
@@ -40,13 +40,13 @@ export function stateIn<Type extends CacheEvent["type"]>(
   return READINGS[type]?.(event);
 }
 
-/** The text of an error that only a defect in the code of the cache or its policy explains. */
+/** Describes the event if it reports an error that can only be a bug in the cache or its policy. */
 export function mistakeIn(event: CacheEvent): string | undefined {
   if (event.type === "cache.policy.error") return `its policy threw ${event.error}`;
   return event.type === "cache.node.failed" ? `it has ended its life, since ${event.error}` : undefined;
 }
 
-/** What a node has found out about its peers, if the event reports that. */
+/** Returns the peer health results of a completed health check event, or undefined for other events. */
 export function checkedIn(event: CacheEvent): CheckedPeer[] | undefined {
   if (event.type !== "cache.health_check.completed") return undefined;
   return event.nodes.map(({ nodeId, latencyMs, status, avgLatencyMs }) => {

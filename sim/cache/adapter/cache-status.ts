@@ -5,17 +5,17 @@ import { isDiskFull } from "../../../src/storage/wal/disk.ts";
 import type { NodeStatus } from "../../engine/contract/node-status.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
-/** The readiness probe sends messages of its own, so only plans that check the status start it. */
+/** Whether the plan checks node status. Only such plans start the readiness probe, because it sends its own messages. */
 export function reportsStatus({ invariants }: Plan): boolean {
   return invariants.includes("honest-readiness") || invariants.includes("no-silent-failure");
 }
 
 export interface StatusWatch {
-  /** The same disk, with its rejections counted. */
+  /** Wraps a disk to count the writes that it rejects. */
   counted(disk: Disk): Disk;
   note(event: CacheEvent): void;
   started(cache: Cache): void;
-  /** Null until the node has started. */
+  /** Returns the node's current status, or null until it has started. */
   read(): NodeStatus | null;
 }
 
@@ -25,13 +25,13 @@ export function createStatusWatch(): StatusWatch {
   let isWriteAlarmOn = false;
   let rejectedWrites = 0;
   /**
-   * Appends that found the disk full, since the last poll and in the interval before it. They count only after that, and not at all if
-   * the node has compacted its log by then: such a node can write.
+   * Appends that hit a full disk, in the current and the previous polling interval. They count as rejected only after that, and
+   * not at all if the node has compacted its log by then, since it can then write again.
    */
   let withoutSpace = { latest: 0, earlier: 0 };
 
   function count(writing: Promise<void>): Promise<void> {
-    // A node that cannot write during its start ends with that error.
+    // Ignore failures during startup, because the node then exits with that error.
     if (running !== null)
       writing.catch((error) => (isDiskFull(error) ? withoutSpace.latest++ : rejectedWrites++));
     return writing;

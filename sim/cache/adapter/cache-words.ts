@@ -4,16 +4,13 @@ import { briefData } from "../../campaign/explain/brief-data.ts";
 import { counted } from "../../engine/check/wording.ts";
 
 /**
- * Describes the actions of the cache in plain words, for the explanation of a failure. Unknown messages of
- * policies are described by the name of their kind.
+ * Describes the cache's messages and events in plain words, for failure explanations. A policy's own messages are described by
+ * their kind.
  */
 
 type Data = Readonly<Record<string, unknown>>;
 
-/**
- * The rest of a sentence that begins with "n2 receives from n1" or "n2". Null for events that explain
- * nothing.
- */
+/** Returns the rest of a sentence that starts with "n2 receives from n1" or "n2", or null for an event that is not worth showing. */
 export function describeCacheEvent(event: SystemEvent): string | null {
   const data = fieldsOf(event.data);
   if (data["garbage"] !== undefined) return "a message that is too damaged to read";
@@ -78,7 +75,7 @@ const MESSAGES: Readonly<Record<Message["type"], Words>> = {
   "policy-reply": ({ body, record }) => `the reply${contentText(body, record)}`,
 };
 
-/** The body and the record of a policy's own message. */
+/** Describes the body and the record of a policy-specific message. */
 function contentText(body: unknown = null, record: unknown = null): string {
   return (
     (body === null ? "" : ` ${briefData(body)}`) + (record === null ? "" : `, with ${recordText(record)}`)
@@ -108,7 +105,7 @@ function epochText(configuration: unknown): string {
   return `epoch ${String(fieldsOf(configuration)["epoch"])}`;
 }
 
-/** The keys of records or of versions. A trace stores a version as "KEY VERSION". */
+/** Lists the keys of records or version entries. A trace stores a version entry as "KEY VERSION". */
 function listedKeys(entries: unknown): string {
   const keys = (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
     if (typeof entry === "string") return [entry.replace(/ \S+$/, "")];
@@ -124,7 +121,7 @@ function recordText(record: unknown): string {
   return value === null ? `a tombstone for ${String(key)}` : `${String(key)} = ${valueText(value)}`;
 }
 
-/** Values are JSON texts. */
+/** Formats a stored JSON value, without the quotes if it is a simple string. */
 export function valueText(value: unknown): string {
   return String(value).replace(/^"([\w:.-]*)"$/, "$1");
 }

@@ -1,25 +1,25 @@
-/** How a program ends that is told to: it stops its cache, does other things, and exits. */
+/** Simulates a graceful shutdown: the program stops its cache, does other cleanup, and exits. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../src/index.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { mistakeNote } from "../../engine/contract/system-note.ts";
 
-/** Writes that a stopped cache still confirmed in this time would be lost with its memory. */
+/** How long the program runs after stopping its cache. A write that the cache acknowledged in this time would be lost. */
 const OTHER_THINGS_MS = 200;
 
 export interface Ending {
-  /** The network of the machine, which this hears. */
+  /** The machine's network, wrapped to count messages sent after the cache has stopped. */
   readonly network: NetworkPort;
   end(cache: Cache): Promise<void>;
 }
 
-/** @param hasConnections the program has connections, whose timers are not those of the cache */
+/** @param hasConnections whether the program has its own connections, whose timers would be mistaken for the cache's */
 export function createEnding(machine: MachineEnv, hasConnections: boolean): Ending {
   const { network, clock, timers } = machine;
   let isStopped = false;
   let sent = 0;
 
-  /** The run then breaks `no-unhandled-rejection`. */
+  /** Records a bug, which makes the run violate `no-unhandled-rejection`. */
   function report(survived: string): void {
     machine.journal({ ...mistakeNote(survived), type: "ended" });
   }
@@ -35,7 +35,7 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
     async end(cache) {
       await cache.stop();
       isStopped = true;
-      // Loaders of the program may need so long.
+      // Give the program's running loaders time to finish.
       await clock.sleep(ms(OTHER_THINGS_MS));
       const left = hasConnections ? 0 : timers.count();
       if (left > 0) report(`a cache had ${left} timers after it had been stopped`);

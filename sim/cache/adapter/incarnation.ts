@@ -1,4 +1,4 @@
-/** What a plan sets for one incarnation of a cache node. */
+/** Derives the settings for one incarnation of a cache node from the plan. */
 import {
   createAbsoluteTtlClock,
   createRelativeTtlClock,
@@ -13,11 +13,11 @@ import { servingTiming, settingsOf } from "./cache-settings.ts";
 import { usesNearCopies } from "./uses.ts";
 
 /**
- * The harness receives every entry when it is written. Entries that a node keeps longer outlive the young
- * generation, and collecting them is expensive.
+ * Keeps the audit log short. The simulator receives each entry as it is written, and retained entries would survive V8's young
+ * generation, which makes them expensive to collect.
  */
 export const JOURNAL_ENTRIES_MAX = 100;
-/** A small value, so that most runs rewrite the journal on disk a few times. */
+/** The log slack is small, so that most runs rewrite the write-ahead log a few times. */
 export const LOG_SLACK_BYTES = 1000;
 
 export interface Incarnation {
@@ -27,12 +27,12 @@ export interface Incarnation {
   readonly settings: ReturnType<typeof settingsOf>;
   readonly timing: typeof DEFAULT_TIMING;
   readonly ttlMode: TtlMode;
-  /** The time by which values end on this machine. */
+  /** Returns the time against which TTLs expire on this machine. */
   readonly nowMs: () => number;
-  /** The grace of deleted keys, with what clocks may add to it. */
+  /** The tombstone grace period, plus the allowance for clock skew or drift. */
   readonly graceMs: number;
   readonly hasNear: boolean;
-  /** Whether the node has a journal on disk. */
+  /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
 }
 
@@ -57,12 +57,12 @@ export function incarnationOf(machine: MachineEnv, plan: Plan, policy: Policy): 
   };
 }
 
-/** Whether nodes find and join their cluster. Not every policy can change its members. */
+/** Whether nodes discover and join their cluster, which requires a policy that supports membership changes. */
 export function isJoining({ cluster }: Plan, { hasFixedOwners }: Policy): boolean {
   return cluster.discovery === true && hasFixedOwners;
 }
 
-/** If a policy supports only wall clocks, it uses them even if the plan asks for other ones. */
+/** Returns the plan's TTL mode, or "absolute" if the policy does not support that mode. */
 function ttlModeOf({ cluster }: Plan, { ttlModes = ["absolute"] }: Policy): TtlMode {
   const { ttlMode = "absolute" } = cluster;
   return ttlModes.includes(ttlMode) ? ttlMode : "absolute";

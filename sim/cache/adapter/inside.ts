@@ -1,4 +1,4 @@
-/** What a plan sets inside a server that is a process, and what the simulator hears of it. */
+/** The settings that a plan applies inside a real server process, and how the simulator decodes that process's messages. */
 import { FRAME, FrameParser } from "../../../src/cluster/frames.ts";
 import type { FurtherOptions } from "../../../src/command/start-node.ts";
 import { messageTypeOf, policyNamed } from "../../../src/index.ts";
@@ -10,15 +10,18 @@ import { FRAME_BYTES_MAX } from "./cache-frames.ts";
 import { nearCopiesOf, servingTiming, settingsOf } from "./cache-settings.ts";
 import { findsAll, hasApiOperations, usesNearCopies } from "./uses.ts";
 
-/** They pass as JSON from the simulator to the server. */
+/** The settings that the simulator passes to the server process as JSON. */
 export interface InsideSettings {
   readonly options: Omit<FurtherOptions, "hooks" | "onEvent">;
   readonly sizes: Plan["thresholds"];
-  /** How often each detour is taken. */
+  /** The probability of taking each detour, which is a rare but legal code path. */
   readonly detours: Readonly<Record<string, number>>;
-  /** The probes, crash points and states for which faults wait. */
+  /** The probes, crash points and states that trigger faults. */
   readonly awaited: readonly string[];
-  /** Whether API operations are refused that need a regular policy. Null if there are none at all. */
+  /**
+   * Whether to reject API operations that need regular reads, because this run does not guarantee them. Null if the plan has no
+   * API operations.
+   */
   readonly refusesApiOperations: boolean | null;
   readonly needsFuzzEntry: boolean;
 }

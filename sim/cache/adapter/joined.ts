@@ -1,4 +1,4 @@
-/** Nodes that start like programs that call `joinCluster`. They know addresses, but no members. */
+/** Starts nodes as a program that calls `joinCluster` would: they know seed addresses, but not the members. */
 import { readClusterOptions } from "../../../src/cluster/cluster-options.ts";
 import { type ClusterCache, startMember } from "../../../src/cluster/member.ts";
 import type { Problem } from "../../../src/cluster/problems.ts";
@@ -15,11 +15,11 @@ import { corrupts, hasFault } from "./uses.ts";
 
 const PORT = 7400;
 
-/** Where machines come and go, a run sees what otherwise takes minutes. */
+/** How soon a departed member is removed in plans where machines come and go. In production this takes minutes. */
 export const REMOVE_AFTER_MS = 2000;
 const STRANGER_MS = 1000;
 
-/** Stands in for the node's connection to its peers, which exists only after it has found its cluster. */
+/** A proxy for the node's peer transport, which exists only after the node has found its cluster. */
 interface Relay extends NetworkPort {
   readonly lead: (transport: Transport) => void;
 }
@@ -38,7 +38,7 @@ export function createRelay({ network: { self, peers } }: MachineEnv): Relay {
   };
 }
 
-/** What keeps nodes apart that have the same options, their own names, and clocks that are right enough. */
+/** Problems that must never occur between nodes with equal options, unique names and reasonably accurate clocks. */
 const NEVER: ReadonlySet<string> = new Set<Problem["code"]>([
   "wrong-secret",
   "other-cluster",
@@ -48,14 +48,14 @@ const NEVER: ReadonlySet<string> = new Set<Problem["code"]>([
   "clock-off",
 ]);
 
-/** Whether operators would look for something that is not there. */
+/** Whether the reported problem is a false alarm that would mislead an operator. */
 function isNone({ code }: Problem, plan: Plan): boolean {
   if (code === "other-cluster" && hasFault(plan, "foreign-disk")) return false;
-  // A greeting that was damaged proves nothing.
+  // A corrupted handshake can look like a wrong secret.
   return NEVER.has(code) && !(code === "wrong-secret" && corrupts(plan));
 }
 
-/** The run then breaks `no-unhandled-rejection`. */
+/** Records a false alarm, which makes the run violate `no-unhandled-rejection`. */
 function noteMistake(machine: MachineEnv, { code, message }: Problem): void {
   const survived = `it reported a problem that is none: ${message}`;
   const note = { type: "problem", operation: null, edge: null, data: { code, survived }, survived };
@@ -80,7 +80,7 @@ export function join(
       disk,
       listen: PORT,
       members: membersAtFirst(plan).map((name) => `${name}:${PORT}`),
-      // The smallest possible number, because later nodes join the cluster.
+      // Found the cluster with as few nodes as possible, so that the others have to join it.
       expect: replication,
       replication,
       name: machine.newName ?? machine.id,

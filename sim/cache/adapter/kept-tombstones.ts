@@ -1,4 +1,7 @@
-/** When a cluster may first lose a tombstone. This follows from the plan alone, so that a wrong counter in a node excuses nothing. */
+/**
+ * Computes when a cluster may first lose a tombstone. It uses only the plan, so that a wrong counter in a node cannot excuse
+ * anything.
+ */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
@@ -7,10 +10,10 @@ import { mayFlush, spoilsLog } from "./uses.ts";
 
 type FaultKind = Plan["faults"][number]["kind"];
 
-/** These end a node without leaving it cut off from its peers. */
+/** The faults that restart a node without partitioning it from its peers. */
 const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-loop", "rolling-restart"]);
 
-/** The time of the run until which the cluster must remember every delete. */
+/** Returns the run time until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
   const { cluster, faults, releases, timing } = plan;
   // A flush deletes keys without tombstones. An earlier release cannot tell its peers that it has dropped none.

@@ -1,6 +1,7 @@
 /**
- * Finds work that grows with the store. Virtual time stands still while a node computes, so a step that would block a real process for
- * seconds delays nobody here. Instead a run can start with many keys, and bound what a node touches and hashes in one event.
+ * Detects work that grows with the store. Virtual time does not advance during computation, so a step that would block a real
+ * process for seconds causes no delay here. Instead, a run can start with many keys, and limit what a node touches and hashes in
+ * one event.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
 import type { CacheOptions, Disk, Policy, PolicyKit, Transport } from "../../../src/index.ts";
@@ -9,7 +10,7 @@ import type { Contents } from "./cache-node.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { isMeterPaused, unmetered } from "./work-meter.ts";
 
-/** One key in so many expires, all at the same moment in the middle of the faults. */
+/** One in this many preloaded keys expires, all at the same moment in the middle of the fault phase. */
 const EXPIRING_EVERY = 3;
 const YEAR_MS = 31_536_000_000;
 
@@ -19,7 +20,7 @@ interface LargeStore {
   readonly metered: (disk: Disk) => Disk;
 }
 
-/** Changes nothing unless the plan has the threshold `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`. */
+/** Adds preloading and work metering, if the plan sets `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`. */
 export function withLargeStore(
   { machine, plan }: Incarnation,
   options: CacheOptions,
@@ -46,7 +47,8 @@ export function withLargeStore(
 
   const policy = options.policy as Policy;
   const create = unmetered((kit: PolicyKit) => {
-    // With a journal they are stored after one sync, which is the simulator's doing too.
+    // With a write-ahead log, the preloaded keys are stored after a sync. Reset the meter then, since that work is not the
+    // node's.
     fill(kit, keysAtStart, plan.phases.healMs / 2, () => {
       work.records = work.peak = work.bytes = work.peakBytes = 0;
     });
@@ -75,7 +77,7 @@ export function withLargeStore(
   };
 }
 
-/** Frames of several peers may arrive at one instant. Each is an event of its own. */
+/** Meters each frame as a separate event, even if several arrive at the same instant. */
 function frameByFrame(transport: Transport, onFrame: () => void): Transport {
   return {
     ...transport,
@@ -87,7 +89,10 @@ function frameByFrame(transport: Transport, onFrame: () => void): Transport {
   };
 }
 
-/** A real disk waits between the parts of a journal that is read or rewritten. The simulated one may take them all at one instant. */
+/**
+ * Meters each chunk of a log read or rewrite as a separate event. A real disk yields between chunks, but the simulated one may
+ * not.
+ */
 function partByPart(disk: Disk, onPart: () => void): Disk {
   const compact = disk.compact?.bind(disk);
   return {
@@ -105,7 +110,7 @@ function* announced(parts: Iterable<Uint8Array>, onPart: () => void): Generator<
   }
 }
 
-/** As if a former member had written them. */
+/** Preloads the node's share of `count` keys, as if a former member had written them. */
 function fill({ keep, membership, ttl }: PolicyKit, count: number, ttlMs: number, onKept: () => void): void {
   const prefix = prefixOf(`${API_NAMESPACE}stored`, "");
   for (let number = 1; number <= count; number++) {

@@ -3,7 +3,8 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 
 /**
- * Boots a node that can say which keys it leads. Without `termLed`, the last election that it reported without a group counts.
+ * Boots a node that can report which keys it leads. If the policy has no `termLed`, its last reported election without a group is
+ * used.
  *
  * @param storedKey converts a key of the plan to the key that the policy sees
  */

@@ -1,4 +1,4 @@
-/** Connects the cache's nodes as in production, over the connections of the simulated world. */
+/** Connects the cache's nodes with the production mesh code, over simulated sockets. */
 import { createMesh } from "../../../src/cluster/mesh.ts";
 import { WIRE_FORMATS, WIRE_VERSION } from "../../../src/wire/codec.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
@@ -7,7 +7,7 @@ import { createSimulatedSockets } from "./sockets.ts";
 
 const PORT = 7400;
 
-/** Every node knows the names of the other machines from the start. */
+/** Creates the node's network port. Every node knows the other machines' names from the start. */
 export function createLinks(machine: MachineEnv): NetworkPort {
   const { incarnation, clock } = machine;
   const { self, peers } = machine.network;

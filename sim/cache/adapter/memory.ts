@@ -1,13 +1,14 @@
 /**
- * What a cache node remembers, for `cache-sim orders`. The node has no single value for that, since operations keep their progress
- * in local variables. So this puts it together:
+ * Summarizes a cache node's state for `cache-sim orders`. The node has no single value for this, since operations keep their
+ * progress in local variables. The summary therefore consists of:
  *
- * - its records, the incarnations of nodes that it knows, and which requests of a policy's own it has served, since these may leave promises;
- * - the requests that it has sent, which show its counters and what its operations have decided;
- * - for each request that still awaits answers, those that have come;
- * - the peers that are gone, and how healthy it takes each one to be.
+ * - its records, the incarnations that it knows, and the policy-specific requests that it has served, which may leave Paxos
+ * promises;
+ * - the requests that it has sent, which reveal its counters and its operations' decisions;
+ * - the replies received so far for each pending request;
+ * - the peers that are down, and its view of each peer's health.
  *
- * The search notices if two nodes with the same memory act differently in the steps of its runs, but not if they do so only later.
+ * The search notices if two nodes with the same summary act differently within its runs, but not if they diverge only later.
  */
 import { type Message, type Policy, type PolicyKit, type PolicyNode, WireError } from "../../../src/index.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
@@ -19,16 +20,16 @@ import { tracedFrames } from "./cache-frames.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 
 export interface MemoryWatch {
-  /** The node must start with these two. */
+  /** The instrumented machine and policy with which the node must be started. */
   readonly machine: MachineEnv;
   readonly policy: Policy;
   readonly recall: () => Memory;
 }
 
-/** A request of this node. */
+/** A request that this node has sent, and the replies received so far. */
 interface Asked {
   readonly heard: Set<string>;
-  /** The call has the node's own answer too. */
+  /** The quorum call behind the request, which also holds the node's own reply. */
   gathering?: { readonly operation: number; readonly call: QuorumCall };
 }
 
@@ -50,7 +51,7 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
   const sent = new Set<string>();
   const gone = new Set<string>();
   const asked = new Map<number, Asked>();
-  /** Most of the traffic of a run comes after the last `recall`, and is never read. */
+  /** Traffic that has not been decoded yet. Decoding is deferred because most traffic comes after the last `recall`. */
   const unread: Traffic[] = [];
   let present: PolicyKit | null = null;
 
@@ -110,7 +111,7 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
       own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
-      // Without health checks, nodes have not met yet, and even a late answer reports another incarnation.
+      // Without health checks, nodes have not met yet, so even a late reply matters: it reveals the sender's incarnation.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };
   }

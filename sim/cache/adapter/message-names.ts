@@ -1,4 +1,4 @@
-/** Names the messages of a policy's own protocol. Only the start of a frame is read, because this runs for every message. */
+/** Names the messages of a policy's own protocol. Only a frame's header is decoded, because this runs for every message. */
 import { messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import { ANSWER } from "../../engine/contract/program-steps.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -6,7 +6,7 @@ import type { System } from "../../engine/contract/system.ts";
 const KIND_BYTES_MAX = 256;
 const utf8 = new TextDecoder();
 
-/** The request number of a message. `kind` has a meaning only in a message of the type `policy`. */
+/** Reads a frame's request number. `kind` is meaningful only for messages of type `policy`. */
 function headerOf(stamped: Uint8Array): { readonly request: number; readonly kind: () => string | null } {
   const frame = withoutStamp(stamped);
   let position = 1;
@@ -38,10 +38,10 @@ export function ownKindOf(frame: Uint8Array): string | null {
   return messageTypeOf(frame) === "policy" ? headerOf(frame).kind() : null;
 }
 
-/** Health checks and Merkle tree comparisons go on all the time, and would draw faults away from the protocol. */
+/** Message types that faults do not target. They are sent constantly, and would draw faults away from the protocol. */
 export const BACKGROUND: ReadonlySet<string> = new Set(["ping", "pong", "tree", "tree-reply"]);
 
-/** A reply has no kind of its own, so it is named after its request. */
+/** Creates a function that names each message. A policy reply has no kind of its own, so it is named after its request. */
 export const createMessageNamer: NonNullable<System["createMessageNamer"]> = () => {
   const requests = new Map<string, string | null>();
   return (from, to, frame) => {

@@ -2,8 +2,8 @@ import type { Message } from "../../../src/index.ts";
 import type { MessageWork } from "../../engine/world/machines/cpu-costs.ts";
 
 /**
- * What a message counts as, when its cost is measured and when it is charged. A policy may put its records into the body, so the
- * longest list counts.
+ * Returns a message's kind and record count for the CPU cost model. A policy may put records in the body, so its longest list
+ * counts.
  */
 export function workOf(message: Message): MessageWork {
   const kind = message.type === "policy" ? `policy ${message.kind}` : message.type;

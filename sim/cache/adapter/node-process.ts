@@ -1,7 +1,6 @@
 /**
- * The cache's own server as a process beside the simulator. It follows the settings of a plan that no flag has,
- * and tells the simulator about its hook points. Where a fault waits for one, the server waits there until the
- * fault has begun.
+ * Runs the cache's real server as a process under the simulator's control. It applies the plan settings that have no command-line
+ * flag, and reports its hook points. At a hook point that triggers a fault, it blocks until the fault has started.
  */
 import { readSync } from "node:fs";
 import { createSystemClock } from "@phyxius/clock";
@@ -28,7 +27,7 @@ import { mistakeIn, stateIn } from "./cache-states.ts";
 import type { InsideSettings } from "./inside.ts";
 import process from "node:process";
 
-/** Longer than any run. */
+/** A time limit for leaving the cluster that is longer than any run. */
 const LEAVE_MS = 3_600_000;
 const CHANGE_MS = 2500;
 
@@ -61,7 +60,7 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
     const node = await startNode(given, log, onProblem, further);
     ({ cache } = node);
     if (settings.refusesApiOperations !== null) answerPeers(cache, createSystemClock());
-    // Whoever leaves in a plan has handed over everything.
+    // In a plan, a node must hand over all its keys before it leaves, however long that takes.
     return { ...node, leave: () => node.leave({ limitMs: LEAVE_MS }) };
   });
 }
@@ -95,7 +94,7 @@ function hooksOf(
   };
 }
 
-/** Does an operation of a client that embeds the cache. */
+/** Executes an operation for a client that embeds the cache. */
 async function answerTo(
   request: CacheRequest,
   cache: Cache | null,
@@ -107,7 +106,7 @@ async function answerTo(
     return { result: "fail", error: REFUSED };
   const clock = createSystemClock();
   const { loader } = request;
-  // Functions do not pass to another process.
+  // The loader's callbacks cannot cross the process boundary, so replace them with stubs.
   const own = loader === undefined ? {} : { loader: { ...loader, began() {}, ended() {} } };
   try {
     if (isApiOperation) {
@@ -124,14 +123,14 @@ async function answerTo(
     }
     return await perform(cache, clock, { ...request, ...own }, options.nearCopies !== undefined);
   } catch (error) {
-    // An answer of the cache was wrong.
+    // An exception here means that the cache gave a wrong response.
     const survived = `an operation threw ${String(error)}`;
     send({ kind: "note", note: { ...mistakeNote(survived), data: {} }, waits: false });
     return { result: "indeterminate", error: survived };
   }
 }
 
-/** Resolves with null, or with what went wrong. */
+/** Removes the members. Resolves with an error message, or null on success. */
 async function remove(members: readonly string[], cache: Cache | null): Promise<string | null> {
   if (cache === null) return "it is starting";
   try {

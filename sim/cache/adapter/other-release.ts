@@ -1,4 +1,4 @@
-/** Another release of the cache. This uses only what its package exports, like a program that runs on it. */
+/** Runs nodes of another release of the cache, using only the exports of its package. */
 import * as present from "../../../src/index.ts";
 import { type Cache, CacheError, type CacheOptions, type Policy } from "../../../src/index.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
@@ -7,7 +7,7 @@ import { ReleaseError } from "../../engine/contract/release.ts";
 import type { LoadedRelease } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 
-/** How to start a node. */
+/** The functions that start a node of one release. */
 export interface Starts {
   /** The serializer that these functions give to a node. The checks need it to read what the node stores. */
   readonly serializer?: CacheOptions["serializer"];
@@ -15,7 +15,7 @@ export interface Starts {
   readonly openCache: (options: CacheOptions) => Promise<Cache>;
 }
 
-/** The most incarnations that may begin within a millisecond. */
+/** The number of incarnation numbers available per millisecond. */
 const INCARNATIONS_PER_MS = 1024;
 
 interface Exports extends Starts {
@@ -23,15 +23,14 @@ interface Exports extends Starts {
   readonly policies: readonly Policy[];
 }
 
-/** Returns how to start a node on a machine. */
+/** Returns the start functions for a node on this machine. */
 export type StartsOn = (machine: Pick<MachineEnv, "incarnation" | "clock">) => Starts;
 
 /**
- * How to start nodes in a cluster of several releases, as docs/upgrading.md describes it. Nodes of
- * earlier releases must be told that they have lived before. If they cannot know their incarnation number, it
- * is computed from the time, like the present release does.
+ * Starts nodes in a mixed-release cluster as docs/upgrading.md describes. Nodes of earlier releases must be told that they are
+ * rejoining. If they cannot know their incarnation number, it is derived from the time, as the current release does.
  *
- * @param findsOut whether a node without a journal finds out by itself
+ * @param findsOut whether a node without a write-ahead log detects its own restart
  */
 export function amongReleases({ createCache, openCache }: Starts, findsOut: boolean): StartsOn {
   return ({ clock, incarnation }) => {
@@ -46,7 +45,7 @@ export function amongReleases({ createCache, openCache }: Starts, findsOut: bool
           return await openCache({ ...options, incarnation: undefined });
         } catch (error) {
           if (!(error instanceof CacheError)) throw error;
-          // There is no journal, or it has lost the number.
+          // The write-ahead log is missing, or has lost the incarnation number.
           return openCache({ ...options, incarnation: nextIncarnation() });
         }
       },
@@ -55,10 +54,10 @@ export function amongReleases({ createCache, openCache }: Starts, findsOut: bool
 }
 
 /**
- * How to start nodes of another release.
+ * Returns the start functions of another release.
  *
- * @param policy the policy of the present release; a user's own policy is the same in all releases
- * @throws ReleaseError if it is no release of the cache or lacks the policy
+ * @param policy the current release's policy. A user-defined policy is shared by all releases.
+ * @throws ReleaseError if the module is not a release of the cache, or lacks the policy
  */
 export function startsOf({ path, module }: LoadedRelease, policy: Policy): StartsOn {
   const { createCache, openCache, policies, CacheError: OwnError } = exportsOf(path, module);
@@ -76,10 +75,10 @@ export function startsOf({ path, module }: LoadedRelease, policy: Policy): Start
 
 type ErrorClass = abstract new (...args: never) => Error;
 
-/** The classes of other releases, by that of this release. */
+/** Maps each error class of this release to its counterparts in other releases. */
 const counterparts = new Map<ErrorClass, Set<ErrorClass>>();
 
-/** Lets code that checks for errors of the cache, as clients do, recognize those of another release too. */
+/** Makes `instanceof` checks against this release's error classes also match the other release's errors. */
 function recognizeErrors(module: object): void {
   for (const [name, own] of Object.entries(present)) {
     if (!isErrorClass(own)) continue;
@@ -87,7 +86,7 @@ function recognizeErrors(module: object): void {
     const others = counterparts.get(own) ?? new Set();
     if (isErrorClass(other)) others.add(other);
     counterparts.set(own, others);
-    // A class would inherit this from its base, so each gets its own, even if the other release lacks it.
+    // Define this on every class, even one that the other release lacks. Otherwise it would inherit its base class's check.
     Object.defineProperty(own, Symbol.hasInstance, {
       configurable: true,
       value: (error: unknown) =>

@@ -1,4 +1,4 @@
-/** The replicas of a policy that keeps its data outside `kit.store`, and shows it through `copyOf`. */
+/** Reads the replicas of a policy that keeps its data outside `kit.store`, and exposes it through `copyOf`. */
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { PolicyNode } from "../../../src/index.ts";
 import type { Values } from "../../../src/storage/store/serializer.ts";
@@ -8,7 +8,10 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { compareTexts, memoized } from "../../engine/kernel/collections.ts";
 import { storedKeyOf } from "./protocols.ts";
 
-/** By key, the values that any node was asked to store. `copyOf` cannot list keys, and the plan of a script names none. */
+/**
+ * The values that any node was asked to store, by key. This is needed because `copyOf` cannot list keys, and a script's plan has
+ * none.
+ */
 const writtenByPlan = new WeakMap<Plan, Map<string, Set<string>>>();
 
 export function notingWrites(node: PolicyNode, plan: Plan): PolicyNode {
@@ -31,7 +34,7 @@ export function notingWrites(node: PolicyNode, plan: Plan): PolicyNode {
   };
 }
 
-/** Null if the policy has no `copyOf`. */
+/** Returns the node's replica entries, or null if the policy has no `copyOf`. */
 export function ownCopiesOf(
   node: PolicyNode | undefined,
   plan: Plan,
@@ -45,7 +48,8 @@ export function ownCopiesOf(
     if (copy === null) return [];
     const { text, values } = copy;
     const [value] = values;
-    // The rest of a copy, such as its time of arrival, may rightly differ between nodes.
+    // Compare only the value if it can be identified. Other fields, such as an arrival time, may legitimately differ between
+    // nodes.
     return value !== undefined && values.size === 1
       ? [{ key, fingerprint: value, value: decode<string>(decodeStored(value).json ?? "null") }]
       : [{ key, fingerprint: text, value: text, isOpaque: true }];
@@ -58,7 +62,10 @@ interface Copy {
   readonly values: ReadonlySet<string>;
 }
 
-/** Null for a missing key or a tombstone. An error of `copyOf` also counts as no copy, and `replay --state` shows it. */
+/**
+ * Reads a key's copy, or returns null for a missing key or tombstone. An error in `copyOf` also gives null; `replay --state`
+ * shows it.
+ */
 function readCopy(node: PolicyNode, key: string, written: ReadonlySet<string>): Copy | null {
   try {
     const copy = node.copyOf?.(key) ?? null;
@@ -69,7 +76,7 @@ function readCopy(node: PolicyNode, key: string, written: ReadonlySet<string>): 
   }
 }
 
-/** A copy as JSON that does not depend on the order of its fields, and the written values that it contains. */
+/** Returns a copy as JSON with sorted fields, and the written values that it contains. */
 function describeCopy(copy: unknown, written: ReadonlySet<string>): Copy {
   const values = new Set<string>();
   const text = JSON.stringify(copy, (_name, part: unknown) => {

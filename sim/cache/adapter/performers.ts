@@ -1,4 +1,4 @@
-/** What becomes of the requests of clients: which form of the cache they use, and how. */
+/** Routes each client request to the interface that the plan's protocol selects, such as the API, a namespace or the Redis server. */
 import { presentNameOf } from "../../../src/policies/index.ts";
 import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
@@ -36,17 +36,17 @@ import {
   usesNearCopies,
 } from "./uses.ts";
 
-/** The machines whose programs answer questions. One that has not read its disk yet loses them. */
+/** The machines that have started, and so respond to `ask`. A machine that is still reading its disk drops such requests. */
 const startedOf = sharedInRun(() => new Set<string>());
 
 export interface Surroundings {
-  /** To which nodes export their values; null where there are only those of the computer. */
+  /** The simulated files for exports, or null if the node can use only the real file system. */
   readonly files: SnapshotFiles | null;
   /** Called before a client reads the near copy of a key. */
   readonly look: (key: string) => void;
 }
 
-/** Returns what makes the performer of a cache. */
+/** Returns a factory that creates the request handler for a cache. */
 export function createPerformers(
   machine: MachineEnv,
   plan: Plan,
@@ -73,9 +73,12 @@ export function createPerformers(
   const policyName = presentNameOf(policy.name);
   const canChange = policyName === "paxos" || policyName === "multi-paxos";
   const { recordsMax = Infinity, bytesMax } = plan.thresholds ?? {};
-  /** The server splits a transaction that would evict its own keys. Ours write up to three. */
+  /** The server splits a transaction that would evict its own keys. The workload's transactions write up to three keys. */
   const fitsTransactions = recordsMax > 3 && bytesMax === undefined;
-  /** These are judged by what reads find, so reads must find every acknowledged write. Only transactions allow for eviction. */
+  /**
+   * Pipelines and transactions are checked through reads, so reads must be regular. Only the transaction checker tolerates
+   * eviction.
+   */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&
     isRegular(plan, policy) &&

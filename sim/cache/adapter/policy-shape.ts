@@ -3,7 +3,7 @@ import type { Policy } from "../../../src/index.ts";
 import { aFunction, shapeProblem, smallName } from "../../engine/contract/module-shape.ts";
 import { NEEDS } from "../../engine/contract/system.ts";
 
-/** Policy files are checked when they are loaded, because they may not have been compiled against the types. */
+/** Validates policy files at load time, because they may not have been type-checked. */
 const names = z.array(z.string().min(1).max(64)).max(100);
 
 const roundTrips = z.number().int().min(0).max(100);
@@ -73,10 +73,7 @@ const policySchema = z.looseObject({
 
 export type CheckedPolicy = { readonly policy: Policy } | { readonly problem: string };
 
-/**
- * Returns the policy that a module exports as `policy` or by default, or one line that says what is wrong
- * with it.
- */
+/** Returns the policy that a module exports as `policy` or by default, or a one-line description of what is wrong with it. */
 export function checkPolicyModule(module: {
   readonly default?: unknown;
   readonly policy?: unknown;

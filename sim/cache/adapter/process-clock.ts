@@ -1,4 +1,4 @@
-/** The clock that a program gets from its own process, on a simulated machine. */
+/** Runs the production system clock on a simulated machine's timers. */
 import { type Clock, createSystemClock, type ProcessTime } from "@phyxius/clock";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { mistakeNote } from "../../engine/contract/system-note.ts";
@@ -6,7 +6,10 @@ import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 
-/** The same machine with that clock, if the plan says so. A node at rest must not keep its process from ending. */
+/**
+ * Gives the machine the production clock if the plan sets `workPerTurn`. An idle node must then have no timer that keeps its
+ * process alive.
+ */
 export function withProcessClock(
   machine: MachineEnv,
   { thresholds }: Pick<Plan, "thresholds">,
@@ -17,7 +20,7 @@ export function withProcessClock(
   return changedEnv(machine, { clock: createProcessClock(machine, workPerTurn, add) });
 }
 
-/** @param atOnce how many pieces of work are done in one turn of the event loop. Others wait for the next one */
+/** @param atOnce how many tasks run in one event loop turn. Further tasks wait for the next turn. */
 function createProcessClock(
   machine: Pick<MachineEnv, "timers" | "journal">,
   atOnce: number,
@@ -34,7 +37,7 @@ function createProcessClock(
   const time: ProcessTime = {
     monoMs: () => timers.now().monoMs,
     wallMs: () => timers.now().wallMs,
-    // Node.js counts whole milliseconds, so a timer that is set within one of them rings that much too early.
+    // Node.js timers count whole milliseconds, so a timer set partway through a millisecond fires that fraction early.
     startTimer(ring, delayMs, argument, keepsAlive) {
       const timer = startIn(Math.max(1, delayMs) - (timers.now().monoMs % 1), () => {
         keepingAlive.delete(timer);
@@ -49,7 +52,7 @@ function createProcessClock(
       keepingAlive.delete(timer);
       timers.stop(timer);
     },
-    // No time passes until the next event of the machine.
+    // Simulated time does not advance within an event, so a microtask is late enough.
     afterPromises: queueMicrotask,
     nextTurn: (callback) => void startIn(0, callback),
     turnMs: 0,
@@ -70,5 +73,5 @@ function createProcessClock(
   });
 }
 
-/** Times are fractions, whose differences are not exact. */
+/** The tolerance for floating-point error in differences of fractional times. */
 const ROUNDING_MS = 0.0005;

@@ -1,4 +1,4 @@
-/** Runs the nodes of the cache as processes: its own server, and clients that speak the protocol of Redis. */
+/** Runs the cache's nodes as real server processes, with clients that speak the Redis protocol. */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { policyNamed, policyNames, presentNameOf } from "../../../src/policies/index.ts";
@@ -13,10 +13,10 @@ import process from "node:process";
 
 const CLUSTER_PORT = 7400;
 const SECRET = "known-to-this-run";
-/** The policies under which the server can change a value that depends on the present one. */
+/** The policies under which the server supports read-modify-write commands. */
 const CHANGING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
-/** The operations that clients can do over Redis. */
+/** Returns the operations that clients can perform over the Redis protocol with this policy. */
 function ofRedis(policy: string): readonly string[] {
   return CHANGING.has(presentNameOf(subjectBaseName(policy)))
     ? ["get", "set", "delete", "touch", "compareAndSet"]
@@ -49,7 +49,7 @@ export const cachePrograms: Programs = {
     if (!ofRedis(policy).includes(operation.f)) return null;
     const { ttlMs } = inputOf(operation);
     if (ttlMs === undefined) return operation;
-    // Clients of Redis count whole milliseconds.
+    // Redis TTLs are whole milliseconds.
     const input = { ...(operation.input as object), ttlMs: Math.max(1, Math.round(ttlMs)) };
     return { ...operation, input };
   },
@@ -92,20 +92,23 @@ export const cachePrograms: Programs = {
     const { isAnswering } = await import("./real-clients.ts");
     return isAnswering(await incarnation.port("clients"));
   },
-  /** Clients use Redis, or embed the cache if the plan asks for more. A version of one is none of the other. */
+  /**
+   * Clients use the Redis protocol, or the embedded API if the plan needs more. They cannot mix the two, whose versions are
+   * incompatible.
+   */
   async clients(incarnation, { operations, policy }) {
     const known = ofRedis(policy);
     if (!operations.every(({ f }) => known.includes(f))) return incarnation.link.perform;
-    // Loaded late, because simulated runs need no real sockets.
+    // Import lazily, because simulated runs need no real sockets.
     const { createRealClients } = await import("./real-clients.ts");
     return createRealClients(await incarnation.port("clients"));
   },
 };
 
-/** The server needs members that can change, and so fixed replicas. */
+/** The policies that the server supports. It needs membership changes, which require fixed replicas. */
 const SERVED = policyNames.filter((name) => policyNamed(name)?.hasFixedOwners === true);
 
-/** The settings of a server that the user runs are not for these. */
+/** Unsets the user's `PHYXIUS_*` environment variables, so that they do not affect these servers. */
 function withoutSettings(): Record<string, undefined> {
   const names = Object.keys(process.env).filter((name) => name.startsWith("PHYXIUS_"));
   return Object.fromEntries(names.map((name) => [name, undefined]));

@@ -1,4 +1,4 @@
-/** Other ways in which clients ask the cache: by groups, with flushes, and for several keys at once. */
+/** Alternative client protocols: deleting by clearing a namespace, deleting by flushing, and batch calls. */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type KeyedOperations } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -8,26 +8,26 @@ import { generationKeyOf, prefixOf } from "../../../src/base/key-names.ts";
 import { flusherOf } from "../../../src/node/flush.ts";
 import { answerOf, answerOfError, answerOfLoad, perform, runLoader } from "./cache-operations.ts";
 
-/** Copies are read under the name of the key, but these protocols keep the keys of clients in namespaces. */
+/** Whether the operation would look for a copy under the wrong name, because the protocol keeps the plan's keys in namespaces. */
 export function readsMovedKey({ protocol = "" }: Pick<Plan, "protocol">, f: string): boolean {
   return (f === "near" || f === "outside") && ["groups", "flushes", "many"].includes(protocol);
 }
 
-/** The namespace in which clients keep a key of the plan. Null for none. */
+/** Returns the namespace in which clients keep a key of the plan, or null for the root. */
 function namespaceOf({ protocol }: Pick<Plan, "protocol">, key: string): string | null {
-  // API operations use the cache itself, whatever the protocol of the clients.
+  // API operations always use the cache directly, whatever the clients' protocol.
   if (key.startsWith(API_NAMESPACE)) return null;
   if (protocol === "groups") return groupOf(key);
   return protocol === "many" || (protocol === "flushes" && key !== FLUSHED_KEY) ? PART : null;
 }
 
-/** A key of the plan as nodes store it, until its namespace is cleared. */
+/** Returns the name under which nodes store a key of the plan, until its namespace is cleared. */
 export function storedKeyOf(plan: Pick<Plan, "protocol">, key: string): string {
   const namespace = namespaceOf(plan, key);
   return namespace === null ? key : prefixOf(namespace, "") + key;
 }
 
-/** The stored keys that an operation on a key of the plan asks for: in a namespace, also the one that has its generation. */
+/** Returns the stored keys that an operation reads: the key itself and, in a namespace, that namespace's generation key. */
 export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly string[] {
   const namespace = namespaceOf(plan, key);
   return namespace === null ? [key] : [storedKeyOf(plan, key), generationKeyOf(namespace)];
@@ -36,10 +36,8 @@ export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly
 const groupOf = (key: string): string => `${API_NAMESPACE} in group ${key}`;
 
 /**
- * Performs operations on keys that are deleted together with others.
- * Each key has a namespace of its own, and a client that wants to delete the key clears the namespace. This must do what
- * deleting the key does, so the same invariants judge it. They do not judge what machines store, since that also belongs
- * to what was cleared.
+ * Implements the "groups" protocol. Each key has its own namespace, and clients delete the key by clearing that namespace. This
+ * must behave like a delete, so the same invariants check it. They ignore the stored records, which include cleared ones.
  */
 export function createGroupedPerformer(
   cache: Cache,
@@ -63,8 +61,9 @@ export function createGroupedPerformer(
 const FLUSHED_KEY = "k1";
 
 /**
- * Clients delete the first key of the plan by flushing the cluster, as FLUSHALL does with a large store. This must do what deleting the key
- * does, so the usual invariants judge it. The other keys are in a namespace, and must outlive every flush.
+ * Implements the "flushes" protocol. Clients delete the plan's first key by flushing the cluster, as FLUSHALL does with a large
+ * store. This must behave like a delete, so the usual invariants check it. The other keys are in a namespace, and must survive
+ * every flush.
  */
 export function createFlushingPerformer(
   cache: Cache,
@@ -82,16 +81,15 @@ export function createFlushingPerformer(
   return (request) => perform(request.key === FLUSHED_KEY ? flushed : kept, clock, request);
 }
 
-/** The namespace of clients that ask for several keys in one call. */
+/** The namespace that the "many" and "flushes" protocols use. */
 export const PART = "part";
 
 /** No client writes this key. */
 const OTHER_KEY = "a key without a value";
 
 /**
- * Performs an operation of a client as one of several in a call.
- * Reads the key together with one that has no value, and writes it twice in one call, of which the last write
- * counts. Operations that cannot take several keys are performed alone.
+ * Implements the "many" protocol, which runs each operation as part of a batch call. A read also requests a key without a value.
+ * A write sets its key twice in one call, and the last value must win. Operations without a batch form run as usual.
  */
 export async function performAmongMany(
   cache: KeyedOperations,
@@ -138,7 +136,7 @@ export async function performAmongMany(
   return perform(cache, clock, request);
 }
 
-/** A missing result is a defect of the cache, so the operation must not end with an answer. */
+/** Rejects, because a batch call that omits a key's result is a bug in the cache. */
 function missing(key: string): Promise<never> {
   return Promise.reject(new Error(`a call about several keys gave no result for ${key}`));
 }

@@ -1,4 +1,4 @@
-/** Performs the operations of clients with a server that is a process. */
+/** Executes client operations against a real server process. */
 import { readsInsteadOfComparing } from "../../engine/contract/history.ts";
 import { createNodeSockets } from "../../../src/cluster/node-sockets.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
@@ -9,7 +9,7 @@ import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 /** @param port where the server listens on 127.0.0.1 */
 export function createRealClients(port: number): (request: OperationRequest) => Promise<OperationAnswer> {
   const sockets = createNodeSockets();
-  /** Each waiting client has its own connection, because a server answers those of one in order. */
+  /** Idle connections. Each concurrent client needs its own, because the server handles a connection's commands in order. */
   const idle: AskRedis[] = [];
   return async function performOverNetwork(given) {
     const request = given as CacheRequest;
@@ -27,7 +27,7 @@ export function createRealClients(port: number): (request: OperationRequest) => 
   };
 }
 
-/** Whether a server answers there, which it does once its node belongs to the cluster. */
+/** Whether the server on this port responds to PING, which it does once its node has joined the cluster. */
 export function isAnswering(port: number): Promise<boolean> {
   return createRedisClient(
     createNodeSockets(),
@@ -38,7 +38,7 @@ export function isAnswering(port: number): Promise<boolean> {
   );
 }
 
-/** The operations that depend on the present value. Clients know it, because each value is written once. */
+/** Builds the command for a conditional operation. Values are unique, so a client can compare values in place of versions. */
 function changingWordsOf(request: CacheRequest): readonly string[] {
   const { kind, key, value, ttlMs, expected = null } = request;
   if (kind === "touch") return ttlMs === null ? ["PERSIST", key] : ["PEXPIRE", key, String(ttlMs)];

@@ -3,9 +3,10 @@ import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
 import { inputOf, withoutWaiting } from "../../engine/wire/input.ts";
 import { readResp, respCommand, type RespValue } from "../../engine/wire/resp.ts";
 
-/** A line, a number as text, a value, or a list with `items`. Null stands for no value. */
+/** A reply or an error. `text` is the string form of the reply, or null for nil. Arrays also have `items`. */
 export type RedisReply =
-  { readonly text: string | null; readonly items?: RespValue[] } | { readonly error: string };
+  | { readonly text: string | null; readonly items?: RespValue[] }
+  | { readonly error: string };
 
 export class ConnectionLost extends Error {
   /** Whether the server may have run the command. */
@@ -22,10 +23,10 @@ interface Asked {
   readonly reject: (error: ConnectionLost) => void;
 }
 
-/** @throws ConnectionLost */
+/** Sends one command, and resolves with its reply. Rejects with `ConnectionLost` if the connection fails. */
 export interface AskRedis {
   (...words: readonly string[]): Promise<RedisReply>;
-  /** Sends all commands in one write, and passes on each reply as it comes. Resolves with the last one. */
+  /** Sends all commands in one write, and calls `onReply` for each reply as it arrives. Resolves with the last reply. */
   pipeline(
     commands: readonly (readonly string[])[],
     onReply: (reply: RedisReply) => void,
@@ -55,7 +56,7 @@ export function createRedisClient(sockets: Sockets, port: number): AskRedis {
     return connecting;
   }
 
-  /** Returns the reply once all of it has arrived. */
+  /** Removes the next complete reply from the buffer, or returns null if none has fully arrived. */
   function take(): RedisReply | null {
     const input = inputOf(received);
     const value = withoutWaiting(readResp(input));

@@ -1,4 +1,4 @@
-/** Performs the operations of clients through the cache's server for Redis clients. */
+/** Executes client operations through the cache's Redis-compatible server. */
 import { type Cache, DEFAULT_LIMITS } from "../../../src/index.ts";
 import { after } from "../../../src/base/timers.ts";
 import type { ServerCounts } from "../../../src/server/host.ts";
@@ -17,20 +17,22 @@ let server: { readonly startServer: typeof startServer } | null = null;
 
 const countsByCache = new WeakMap<Cache, Readonly<ServerCounts>>();
 
-/** What the server of a node has counted. Undefined before its first client. */
+/** Returns the counters of the node's server, or undefined before its first client command. */
 export function serverCountsOf(cache: Cache): Readonly<ServerCounts> | undefined {
   return countsByCache.get(cache);
 }
 
-/** Few plans have the server, which is a fifth of the code. This reads files, so it must be over before a run begins. */
+/**
+ * Loads the server code on demand, since it is large and few plans need it. This reads files, so it must finish before a run
+ * starts.
+ */
 export async function loadServer(): Promise<void> {
   server ??= await import("../../../src/server/server.ts");
 }
 
 /**
- * Starts the server of a node and calls it. Operations without a Redis command call the cache directly, like
- * a program that embeds it. Deletions do so too if the policy cannot change a key depending on its value,
- * which the server needs for them.
+ * Starts a node's Redis server, and returns a function that sends operations to it. Operations without a Redis command call the
+ * cache directly. So do deletes if the policy lacks read-modify-write, which the server needs for DEL.
  */
 export function serve(
   machine: MachineEnv,
@@ -53,10 +55,7 @@ export function serve(
     pipelineOrder,
     random: () => machine.random(),
   });
-  /**
-   * Each waiting client has its own connection, because the server answers the commands of one connection one
-   * after the other.
-   */
+  /** Idle connections. Each concurrent client needs its own, because the server handles a connection's commands in order. */
   const idle: AskRedis[] = [];
   let received: Set<string> | null = null;
 
@@ -71,7 +70,7 @@ export function serve(
     return messages;
   }
 
-  /** Each command has a deadline of its own at the server, so the client ends the operation by itself. */
+  /** Enforces the operation's deadline on the client side, because the server applies its deadline to each command separately. */
   function sendWithin(deadlineMs: number): Send {
     return (commands, replies) =>
       new Promise((resolve, reject) => {
@@ -109,7 +108,7 @@ export function serve(
   };
 }
 
-/** Null if no Redis command does the same. */
+/** Returns the Redis command for a request, or null if there is no equivalent. */
 export function wordsOf(
   { kind, key, value, ttlMs }: CacheRequest,
   canChange: boolean,

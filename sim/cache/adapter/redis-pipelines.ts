@@ -1,4 +1,4 @@
-/** Sends pipelines and transactions to the server. The invariants `pipeline-order` and `atomic-transactions` judge the replies. */
+/** Sends pipelines and transactions to the server. The `pipeline-order` and `atomic-transactions` invariants check the replies. */
 import type { ServerCounts } from "../../../src/server/host.ts";
 import type { Data, ResultKind } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
@@ -13,7 +13,10 @@ import {
 } from "../workload/redis-input.ts";
 import type { RedisReply } from "./redis-client.ts";
 
-/** Sends the commands in one write, and adds their replies to the list until all are there, or no more can come in time. */
+/**
+ * Sends the commands in one write, and appends their replies to `replies` until all have arrived, the deadline passes or the
+ * connection fails.
+ */
 export type Send = (commands: readonly (readonly string[])[], replies: RedisReply[]) => Promise<void>;
 
 const SCRIPT = `local replies = {}
@@ -60,7 +63,8 @@ export async function performSeveral(
   const keys = keysOf(pipeline);
   const replies: RedisReply[] = [];
   if (f === "pipeline") {
-    // The reply to a failed command may still be on its way when the machine crashes.
+    // After a crash, unanswered commands count as cut off only if the server counted no failure, whose reply may have been in
+    // transit.
     const { failures } = counts;
     request.results = (hasCrashed) =>
       keys.map((_, at) =>
@@ -84,7 +88,7 @@ async function transact(key: string, input: TransactionInput, send: Send): Promi
   const { value, as, steps } = input;
   const named = (name: string): string => `${API_NAMESPACE} transaction ${key} ${name}`;
   const keys = steps.map(([, list]) => named(list));
-  // Every value begins with a space, which tells it from an error among the replies of EXEC.
+  // Every value starts with a space, which distinguishes it from an error among the replies of EXEC.
   const added = steps.map(([step], at) => (step === "r" ? "" : ` ${elementOf(input, at)}`));
   const queued =
     as === "rename"
@@ -144,7 +148,10 @@ async function readClock(key: string, { as }: TransactionInput, send: Send): Pro
   };
 }
 
-/** Records three results, however the operation ends: those of EXEC, of the write, and of the message's delivery. */
+/**
+ * Runs a transaction that writes and publishes. Records three results, however it ends: EXEC, the write, and the message's
+ * delivery.
+ */
 async function writeAndPublish(
   request: CacheRequest,
   send: Send,

@@ -1,9 +1,9 @@
-/** A serializer of the program that has the cache. It keeps what JSON keeps, and bytes, so that clients need not know of it. */
+/** Custom serializers for simulated nodes. They support all JSON values plus byte arrays, so clients need no changes. */
 import type { Serializer } from "../../../src/index.ts";
 import { jsonOf } from "../../../src/storage/store/whole-json.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
-/** JSON has no such value. */
+/** The prefix of a serialized byte array. No JSON text starts with it. */
 const BYTES = "bytes ";
 
 const SERIALIZER: Serializer = {
@@ -15,13 +15,13 @@ const SERIALIZER: Serializer = {
       : (JSON.parse(text) as unknown),
 };
 
-/** Characters that follow each value: none, more than a short field has, and more than nodes reserve for a message. */
+/** Padding lengths for each value: none, more than fits a short length field, and more than a node's message buffer. */
 const FURTHER = [0, 300, 9000];
 
-/** Nobody writes that, so whoever reads it breaks `no-thin-air`. */
+/** Returned for a corrupt value. No client writes this text, so reading it violates `no-thin-air`. */
 const DAMAGED = "a damaged value";
 
-/** The texts have the same end, by which it knows whether they are whole. */
+/** Appends `end` to every serialized value, and uses it to detect truncated values when parsing. */
 function withEnd(serializer: Serializer, end: string): Serializer {
   return {
     stringify: (value) => serializer.stringify(value) + end,

@@ -1,4 +1,4 @@
-/** The files to which nodes export their values. All machines of a run have the same ones, as on a network drive. */
+/** The file system for exports, which all machines of a run share like a network drive. */
 import { createSnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { FileTree } from "../../engine/world/disks/file-tree.ts";
 import { sharedInRun } from "./shared-in-run.ts";

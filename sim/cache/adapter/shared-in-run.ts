@@ -1,8 +1,8 @@
-/** What all machines of a run share, and no other run sees. */
+/** Creates state that all machines of one run share, and that no other run sees. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 
-/** Call this once for each incarnation of a machine. */
+/** Returns the run's shared state. Call this exactly once for each incarnation of a machine. */
 export type SharedInRun<Shared> = (plan: Plan, machine: Pick<MachineEnv, "id" | "incarnation">) => Shared;
 
 interface Run<Shared> {
@@ -12,11 +12,12 @@ interface Run<Shared> {
 }
 
 export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun<Shared> {
-  // Runs take turns, so this holds only the latest. Otherwise each plan that a caller keeps would keep its cluster.
+  // Runs execute one at a time, so keep only the latest. Otherwise every plan that a caller retains would retain its cluster.
   let latest = new WeakMap<Plan, Run<Shared>>();
   return (plan, { id, incarnation }) => {
     let run = latest.get(plan);
-    // The same plan may have run before. The first incarnations of its machines may have had another release.
+    // A repeated incarnation means that the same plan is running again. It need not be number 1, which another release may have
+    // run.
     if (run === undefined || incarnation <= (run.incarnations.get(id) ?? 0)) {
       run = { incarnations: new Map(), shared: create(plan) };
       latest = new WeakMap([[plan, run]]);

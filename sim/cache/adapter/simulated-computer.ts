@@ -1,17 +1,17 @@
 /**
- * Files and sockets of a simulated machine, as the cache's own journals and snapshots use them. They are on the disk of the machine, so
- * a crash leaves of them what a real one would.
+ * Simulates the file and Unix socket calls that the cache's write-ahead logs and snapshots use. The files live on the machine's
+ * simulated disk, so a crash leaves what a real one would.
  */
 import type { Computer, OpenFile } from "../../../src/storage/wal/file-system.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 
-/** As much as the last block of a file has room for, a disk takes although it is full. More is written and read in pieces. */
+/** The block size. A full disk still accepts bytes that fit in a file's last block. Longer reads and writes are split into blocks. */
 const BLOCK_BYTES = 512;
 const MODE = 0o644;
 
-/** What an operating system says of files. */
+/** The operating system's error codes and messages. */
 const PROBLEMS = {
   ENOENT: "no such file or directory",
   EEXIST: "file already exists",
@@ -28,7 +28,7 @@ function problem(code: keyof typeof PROBLEMS, path = ""): Error {
   return Object.assign(new Error(`${code}: ${PROBLEMS[code]}, '${path}'`), { code });
 }
 
-/** Leads to another file of its folder. */
+/** A symbolic link to another file in the same folder. */
 class Link extends StoredFile {
   target = "";
 
@@ -37,7 +37,7 @@ class Link extends StoredFile {
   }
 }
 
-/** A socket. It stays when the process that listened is gone. */
+/** A Unix socket file, which remains after its listening process has died. */
 class Door extends StoredFile {
   isHeard: () => boolean = () => false;
 }
@@ -51,13 +51,13 @@ interface Place {
 }
 
 export interface SimulatedComputer extends Computer {
-  /** How many files and folders its process has open. A real one may have about a thousand. */
+  /** Returns how many files and folders the process has open. A real process is limited to about a thousand. */
   countOpen(): number;
-  /** Its process has ended. Nothing that it still does has an effect. */
+  /** Kills the process. Its later calls have no effect and never complete. */
   cutOff(): void;
 }
 
-/** Windows has paths of its own. */
+/** Splits a path into its components. Also accepts Windows drive letters and backslashes. */
 function namesIn(path: string): string[] {
   return path
     .replace(/^[a-z]:/i, "")
@@ -68,23 +68,23 @@ function namesIn(path: string): string[] {
 type OwnDisk = Pick<DiskPort, "files" | "sync" | "takeRoom">;
 
 /**
- * The computer as one process uses it.
+ * Creates one process's view of the computer.
  *
- * @param callsMax whoever asks more often without any time passing would never end
+ * @param callsMax the most calls allowed at one instant. More indicate an infinite loop, and throw.
  */
 export function createSimulatedComputer(
   { files: tree, sync, takeRoom }: OwnDisk,
   callsMax = Number.POSITIVE_INFINITY,
 ): SimulatedComputer {
-  /** By number; null for those that were closed. */
+  /** Open files by descriptor number, or null once closed. */
   const opened: (Entry | null)[] = [];
   let openCount = 0;
   let isOver = false;
   let calls = { atUs: 0, count: 0 };
-  /** What is deleted on a full disk leaves room, until somebody else takes it. */
+  /** Space that a deletion has just freed on a full disk. Other programs take it as soon as time advances. */
   let free = { atUs: 0, bytes: 0 };
 
-  /** Follows `/proc/self/fd`, where the folders are that this process has open. */
+  /** Resolves a path, including `/proc/self/fd/N` paths to the folders that this process has open. */
   function find(path: string): Place {
     let place: Place = { folder: tree.root, name: "", entry: tree.root };
     const names = namesIn(path);
@@ -101,7 +101,7 @@ export function createSimulatedComputer(
     return place;
   }
 
-  /** What is there, or what the link that is there leads to. */
+  /** Returns the entry at this path, following a symbolic link. */
   function entryAt(path: string): Entry {
     const { folder, entry } = find(path);
     const found = entry instanceof Link ? folder.entries.get(entry.target) : entry;
@@ -116,7 +116,7 @@ export function createSimulatedComputer(
     if (entry instanceof StoredFile) free = { atUs: tree.nowUs, bytes: entry.length };
   }
 
-  /** How many of these bytes the disk takes at the end of the file. */
+  /** Returns the offset, at most `end`, up to which the disk lets the file be written. */
   function roomFor(file: StoredFile, end: number, path: string): number {
     const wanted = Math.min(end, file.length + BLOCK_BYTES);
     const bytes = wanted - file.length;
@@ -214,7 +214,7 @@ export function createSimulatedComputer(
     });
   }
 
-  /** Functions that never answer once the process has ended. */
+  /** Wraps functions so that calls made after the process has ended never complete. */
   function whileAlive<Parts extends object>(parts: Parts): Parts {
     const guarded = Object.entries(parts).map(([name, part]: [string, unknown]) => {
       if (typeof part !== "function") return [name, part];
@@ -300,7 +300,7 @@ export function createSimulatedComputer(
     },
     async writeFile(path, text) {
       const file = open(path, "w+");
-      // What is under way goes on, and whoever waits for it hears when it is written.
+      // The write has already started, so closing the file before it resolves is safe.
       const writing = file.writeFile(text);
       void file.close();
       return writing;
@@ -334,7 +334,7 @@ export function createSimulatedComputer(
   };
 }
 
-/** Files that are on no disk of a machine. */
+/** Creates a computer whose files are on no machine's disk, so syncs are instant and space is unlimited. */
 export function computerOf(files: FileTree): Computer {
   return createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
 }

@@ -1,4 +1,4 @@
-/** Connections of the simulated world, in the form that the cache's cluster and server expect. */
+/** Adapts the simulator's sockets to the interface that the cache's cluster and server code expect. */
 import {
   type Connection,
   type ConnectionHandlers,
@@ -9,7 +9,7 @@ import {
 } from "../../../src/cluster/sockets.ts";
 import type { Listening, Socket, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
 
-/** A writer should wait above this number of bytes, which is Node's own default. */
+/** The high-water mark above which a writer should wait, which is Node's default. */
 const WAITING_BYTES_MAX = 16_384;
 
 export function createSimulatedSockets(port: SocketsPort): Sockets {

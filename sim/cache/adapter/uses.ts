@@ -1,4 +1,4 @@
-/** What a plan uses of the cache and its policy. */
+/** Predicates that say which features and guarantees of the cache a plan exercises. */
 import type { Policy } from "../../../src/index.ts";
 import { fewestMembers } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -12,7 +12,7 @@ import { isRedisOperation } from "../workload/redis-input.ts";
 
 const names = new WeakMap<Plan["operations"], readonly string[]>();
 
-/** The name of each kind of operation in a plan. Every start of a node asks for them several times. */
+/** Returns the distinct operation names in a plan. The result is cached, because every node start needs it several times. */
 function namesIn({ operations, traffic }: Plan): readonly string[] {
   return memoized(names, operations, () => [
     ...new Set([...operations.map(({ f }) => f), ...Object.keys(traffic?.mix ?? {})]),
@@ -29,12 +29,15 @@ export function sendsSeveralCommands(plan: Plan): boolean {
   return namesIn(plan).some(isRedisOperation);
 }
 
-/** Whether the cache counts other operations than clients ask for. */
+/** Whether the cache performs and counts operations beyond those in the clients' history. */
 export function countsOthers(plan: Plan): boolean {
   return plan.protocol !== undefined || hasApiOperations(plan);
 }
 
-/** A node that is alone answers a `peek` by itself, which its journal does not record. The server and API operations peek. */
+/**
+ * Whether hits may be missing from the audit log. A single node serves `peek` without logging it, and the server and API
+ * operations use `peek`.
+ */
 export function mayPeekAlone(plan: Plan): boolean {
   return mayBeAlone(plan) && countsOthers(plan);
 }
@@ -45,12 +48,15 @@ export function mayBeAlone(plan: Plan): boolean {
   return discovery ? replication === 1 : fewestMembers(plan) === 1;
 }
 
-/** Not with a protocol: its clients could not tell a near copy, or an outdated generation of a namespace, from what is present. */
+/**
+ * Whether nodes keep near copies. They never do under a client protocol, whose clients could not recognize stale copies or
+ * generations.
+ */
 export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean {
   return acknowledgedBy !== undefined && namesIn(plan).includes("near") && plan.protocol === undefined;
 }
 
-/** Whether near copies can be judged: what was replaced must not come back, at least until the policy is excused. */
+/** Whether near copies can be checked, which requires that replaced values never come back, at least until the guarantee is waived. */
 export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (
     usesNearCopies(plan, guarantees) &&
@@ -58,15 +64,15 @@ export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   );
 }
 
-/** Whether nothing goes wrong in the whole run, and no message is lost. Members may change. */
+/** Whether the run has no faults and no message loss. Membership changes are allowed. */
 export function isCalm(plan: Plan): boolean {
   return plan.faults.length === 0 && steadyLoss(plan) === 0;
 }
 
-/** Whoever waits for an answer that was lost asks again after three seconds, and a little later. */
+/** How long nodes need to recover after a fault. A poll whose response was lost is repeated after a little more than three seconds. */
 const NOTICED_MS = 5000;
 
-/** Whether nothing goes wrong for as long as a client waits from now on, and everybody has got over what went wrong before. */
+/** Whether the cluster has recovered from all earlier faults, and no fault occurs within one client deadline from now. */
 export function isCalmAt(plan: Plan, nowMs: number): boolean {
   const isOver = ({ startMs, endMs, when }: Plan["faults"][number]): boolean =>
     when === undefined && (endMs + NOTICED_MS < nowMs || startMs > nowMs + plan.deadlineMs);
@@ -74,14 +80,14 @@ export function isCalmAt(plan: Plan, nowMs: number): boolean {
   return steadyLoss(plan) === 0 && plan.faults.every((fault) => !mayBeKept && isOver(fault));
 }
 
-/** Whether a read finds every write that was confirmed before, whatever happens. */
+/** Whether every read in this run is guaranteed to see all previously acknowledged writes. */
 export function findsAll(plan: Plan, guarantees: Policy): boolean {
   const isUndisturbed = plan.faults.length === 0 && plan.changes === undefined;
   const isPromised = isUndisturbed && promisedUntil(guarantees).includes("linearizable");
   return (isPromised || isRegular(plan, guarantees)) && !evicts(plan);
 }
 
-/** Whether no read finds anything older than what was confirmed before, whatever happens. */
+/** Whether the policy guarantees regular reads, which never return anything older than the last acknowledged write. */
 export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolean {
   return promisesOf(
     guarantees,
@@ -112,17 +118,17 @@ export function spoilsLog({ kind }: Plan["faults"][number]): boolean {
   return kind === "bit-rot" || kind === "older-disk" || kind === "foreign-disk";
 }
 
-/** A script injects faults and calls the cache as it goes, so its plan does not say what happens. */
+/** Whether the plan belongs to a script, which injects faults and calls the cache without listing them in the plan. */
 function isScripted({ clients, application, traffic }: Plan): boolean {
   return clients.length === 0 && application === undefined && traffic === undefined;
 }
 
-/** Whether keys may be deleted all at once, which leaves no tombstones. */
+/** Whether the run may flush the cluster, which deletes keys without leaving tombstones. */
 export function mayFlush(plan: Plan): boolean {
   return plan.protocol === "flushes" || isScripted(plan);
 }
 
-/** Whether the cluster may leave its first epoch: by a change of members, by a flush, or to fence off an absent node. */
+/** Whether the cluster may leave its first epoch, through a membership change, a flush, or fencing off an absent node. */
 export function mayChangeEpoch(plan: Plan): boolean {
   return plan.changes !== undefined || plan.cluster.discovery === true || mayFlush(plan) || usesLru(plan);
 }

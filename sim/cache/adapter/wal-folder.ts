@@ -1,4 +1,4 @@
-/** Journals that are files in folders, as programs have them that call `createFileDisk`. */
+/** Stores a simulated node's write-ahead log in a folder, using the same code as `createFileDisk`. */
 import { noteCopies, readCopies } from "../../../src/storage/wal/copies-file.ts";
 import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { UnopenedError } from "../../../src/storage/wal/disk.ts";
@@ -9,25 +9,28 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "./simulated-computer.ts";
 
-/** More than any start of a node needs. */
+/** A limit on system calls at one instant, which is higher than any node start needs. */
 const CALLS_AT_ONCE_MAX = 10_000;
 const FOLDER = "/data/journal";
-/** The journal, its folder, and while it is written anew the new one and the folder again. */
+/** The most open files: the log and its folder, plus the new log and the folder again during a rewrite. */
 const OPEN_MAX = 4;
-/** A program may start a node again and again, and leave the disks of those before as they are. */
+/** How many abandoned disks to open first, as a program does that restarts a node without closing the earlier disks. */
 const EARLIER_DISKS = 2;
-/** Incarnations are short here, and few. So the second one finds what the ninth would have left, and is the first with two digits. */
+/**
+ * Runs have few restarts, so the first owner's lock link is renamed to the ninth. The next owner then gets the first two-digit
+ * number.
+ */
 const OWNERS = { first: `${FOLDER}/owner-1`, ninth: `${FOLDER}/owner-9` };
 
 export interface JournalFolder {
   readonly disk: Disk;
-  /** Rejects with an Error if another process could use the folder as well, or if it says that there are other copies. */
+  /** Rejects if a second process could also open the folder, or if the folder records the wrong replication factor. */
   requireOwn(): Promise<void>;
   readonly gauges: () => readonly Gauge[];
   cutOff(): void;
 }
 
-/** Where a plan says how journals are written, they are in folders. */
+/** Opens the log folder, or returns null unless the plan sets `journalBytesPerPart`. */
 export function openFolder(
   { thresholds, cluster: { replication }, faults }: Pick<Plan, "thresholds" | "cluster" | "faults">,
   disk: DiskPort,
@@ -55,7 +58,7 @@ export function openFolder(
       const noted = await readCopies(FOLDER, computer);
       await noteCopies(FOLDER, replication, computer);
       const found = await readCopies(FOLDER, computer);
-      // A crash may have left nothing of it, and there may be no room.
+      // The recorded replication factor may be missing after a crash, or because the disk was full.
       const isRight = [noted, found].every((copies) => copies === replication || copies === null);
       if (!isRight || (found === null && !faults.some(({ kind }) => kind === "full-disk"))) {
         throw new Error(
@@ -74,7 +77,7 @@ export function openFolder(
   };
 }
 
-/** Programs may have disks of their own. Only the code of an error counts. */
+/** Rethrows as a plain error with only a code, as a user's own `Disk` might. The cache must not depend on the error's class. */
 function failAsOthers(error: unknown): never {
   throw Object.assign(new Error(String(error)), { code: errorCode(error) });
 }
@@ -82,7 +85,7 @@ function failAsOthers(error: unknown): never {
 async function prepare(computer: SimulatedComputer, open: () => Disk): Promise<void> {
   await computer.rename(OWNERS.first, OWNERS.ninth).catch(() => {});
   for (let count = 0; count < EARLIER_DISKS; count++) {
-    // Whatever is wrong, the node hears of it as well.
+    // Ignore errors here, because the node's own disk will hit them too.
     await open()
       .read(0, 1)
       .catch(() => {});

@@ -1,4 +1,4 @@
-/** Keeps what the simulator does with the records of a node out of that node's work: see `large-store.ts`. */
+/** Pauses the work meter of `large-store.ts` while the simulator itself inspects a node's records. */
 let pauseCount = 0;
 
 export const isMeterPaused = (): boolean => pauseCount > 0;

@@ -18,17 +18,18 @@ const NAME = "atomic-transactions";
 
 let checker: { readonly createIsolation: typeof createIsolation } | null = null;
 
-/** Few plans need it. This reads files, so it must be over before a run begins. */
+/** Loads the transaction checker on demand, since few plans need it. This reads files, so it must finish before a run starts. */
 export async function loadTransactionChecker(): Promise<void> {
   checker ??= await import("../../engine/check/invariants/isolation.ts");
 }
 
 /**
- * Transactions and scripts are strictly serializable: each shows whole or not at all, and nothing comes between its commands. Where the
- * server does not promise that across keys, it must hold for the commands on each key. A single node promises it for those that it
- * acknowledges and that rename nothing. Under every policy, a transaction on one key has one outcome, and reads the clock when it runs.
+ * Transactions and scripts must be strictly serializable: each is visible completely or not at all, and nothing interleaves with
+ * it. Where the server does not guarantee this across keys, it must hold per key. A single node guarantees it for acknowledged
+ * transactions without renames. Under every policy, a single-key transaction has one outcome, and reads the clock when it
+ * executes.
  *
- * One violation: a broken promise if there is one.
+ * Reports at most one violation, and prefers one that breaks a guarantee.
  */
 export const atomicTransactions: Invariant = {
   name: NAME,
@@ -54,7 +55,10 @@ export const atomicTransactions: Invariant = {
   },
 };
 
-/** @param isWhole otherwise the steps on each list count as a transaction of their own */
+/**
+ * @param isWhole whether a transaction must be atomic as a whole. If false, its steps on each list count as a separate
+ * transaction.
+ */
 function anomalyOf(
   run: RunRecord,
   transactions: readonly Operation[],
@@ -65,7 +69,7 @@ function anomalyOf(
   const history = transactions.flatMap((operation, index) => {
     const steps = judged[index] as Data[][];
     const parts = isWhole(operation) ? [steps] : [...groupBy(steps, ([, list]) => list as string).values()];
-    // Real time orders the transactions of a client, and nothing orders the parts of one.
+    // Give each part its own client. Real time already orders a client's transactions, and the parts of one must stay unordered.
     return parts.map((part, at) => ({
       ...operation,
       client: `${operation.id} ${at}`,
@@ -92,8 +96,8 @@ function stepsOf(operation: Operation): Data[][] {
 }
 
 /**
- * An evicted list starts again, so each first element identifies a list of its own. Empty reads and appends that nobody has read
- * cannot be assigned to one, and are left out.
+ * An evicted list restarts empty, so treat each distinct first element as a separate list. Empty reads and unread appends cannot
+ * be assigned to one, and are dropped.
  */
 function splitAtEvictions(transactions: readonly Data[][][]): Data[][][] {
   const firstOf = new Map<Data | undefined, Data>();
@@ -117,7 +121,7 @@ function interrupted(renames: readonly Operation[]): Violation | undefined {
   return { invariant: NAME, key: wrong.key, summary, operations: [wrong], notes: [] };
 }
 
-/** Unless the only write of a transaction is acknowledged, EXEC must fail and publish nothing. */
+/** Finds a transaction whose only write failed, but whose EXEC succeeded or whose message was published. */
 function mixedOutcome(transactions: readonly Operation[]): Violation | undefined {
   for (const operation of transactions) {
     const [exec, write, delivery] = (operation.output ?? []) as CommandResult[];
@@ -129,7 +133,7 @@ function mixedOutcome(transactions: readonly Operation[]): Violation | undefined
   return undefined;
 }
 
-/** In the order of their counter, the times that transactions see go back by no more than the clocks differ. */
+/** Finds a transaction that saw an earlier time than its predecessor in counter order, by more than the clock skew. */
 function timeReversal(run: RunRecord, transactions: readonly Operation[]): Violation | undefined {
   // Expiry times are rounded to milliseconds.
   const toleranceMs = clockBandMs(run.plan.faults) + 1;
@@ -137,7 +141,7 @@ function timeReversal(run: RunRecord, transactions: readonly Operation[]): Viola
   const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
   const acknowledged = transactions.filter(({ result }) => result === "ok");
   for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
-    // An evicted counter starts again, and then only real time orders transactions.
+    // An evicted counter restarts, so after evictions only real time orders the transactions.
     const ordered = ofKey.toSorted((a, b) =>
       hasEvicted ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
     );

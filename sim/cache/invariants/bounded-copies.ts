@@ -10,33 +10,33 @@ import { isCalm } from "../adapter/uses.ts";
 import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
 import { hasReplaced } from "./quiet-operations.ts";
 
-/** The clocks of machines may run slow, by a fifth at most. */
+/** The allowance for slow clocks, which may lose up to a fifth of real time. */
 const SLOW = 1.25;
-/** Clocks round. */
+/** The tolerance for clock rounding. */
 const TICK_US = 10;
 
 interface Copies {
   readonly name: string;
   readonly summary: string;
-  /** The operation that reads them. */
+  /** The name of the operation that reads these copies. */
   readonly f: string;
-  /** How long one may be served after its value has been replaced. */
+  /** How long a copy may be served after its value has been replaced. */
   readonly staleMs: number;
-  /** The same where nothing goes wrong. */
+  /** The staleness limit in a run without faults. */
   readonly calmStaleMs: number;
-  /** Whether that time is measured by the clock of the machine that reads. */
+  /** Whether the limit is measured on the reading machine's clock. */
   readonly isOwnTime: boolean;
 }
 
-/** Whether a read is so long after that time that it must show what was so then. */
+/** Whether the read starts more than the staleness limit after `fromUs`, and so must reflect changes made by then. */
 type Knows = (fromUs: number) => boolean;
 
 /**
- * A read of a copy returns a value that somebody wrote, and that was not replaced or deleted for longer than the
- * limit: no other write began after it had ended, and ended so long before the read. It finds nothing only if the value may
- * be gone, as any value may be where full nodes evict. A near copy is never older than what its machine has written or seen.
+ * Creates an invariant for copies with bounded staleness. A read must return a value that was written, and that no later write or
+ * delete replaced more than the limit before the read. It may miss only if the value may be gone, which eviction always allows. A
+ * near copy must never be older than what its machine has written or seen.
  *
- * One violation for each key: the first wrong read.
+ * Reports the first wrong read of each key.
  */
 function boundedCopies(given: Copies): Invariant {
   return defineInvariant({
@@ -84,7 +84,7 @@ export const outsideCopies: Invariant = boundedCopies({
   isOwnTime: false,
 });
 
-/** A failover may lose a write and so bring back an older value. Eviction explains a miss. */
+/** Whether the read is exempt: a failover may bring back an older value, and an eviction explains a miss. */
 function isExcused({ key, returnUs, output = null }: Operation, run: RunRecord): boolean {
   const { excuses = [] } = run;
   return (
@@ -120,7 +120,7 @@ function judge(
   const write = others.find(({ kind, value }) => kind !== "get" && value === output);
   if (write === undefined)
     return violationOf(read, [], copies, `${JSON.stringify(output)}, which nobody wrote`);
-  // What was not confirmed may happen at any time.
+  // An unacknowledged write may take effect at any later time.
   const writtenUs = effectEndUs(write);
   const next = others.find(
     (other) => hasReplaced(other) && other.callUs > writtenUs && (knows(other.returnUs) || hasMet(other)),
@@ -131,7 +131,7 @@ function judge(
   return violationOf(read, [write, next], copies, what);
 }
 
-/** Whether the machine of the read had made the write, or shown its value after it was confirmed. */
+/** Whether the reading machine had made this write itself, or had already returned its value after it was acknowledged. */
 function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Operation[]): boolean {
   if (write.returnUs >= read.callUs) return false;
   if (write.machine === read.machine) return true;
@@ -146,7 +146,7 @@ function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Opera
   );
 }
 
-/** Whether the write was confirmed so long before the read, and nothing has ended its value or that of a later one. */
+/** Whether the write was acknowledged more than the limit before the read, and no delete or TTL can have removed the key since. */
 function isThereSince(
   write: Operation,
   knows: Knows,

@@ -1,4 +1,7 @@
-/** State Machine Safety and Election Safety (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", figure 3). */
+/**
+ * Raft's State Machine Safety and Election Safety (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
+ * figure 3).
+ */
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import type { Evidence } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
@@ -55,7 +58,7 @@ function describeCommit(claim: Claim, other: Claim): string {
   return `At ${time(claim.atUs)}, ${nodeOf(claim)} committed ${excerpt(claim.value, other.value)}.`;
 }
 
-/** Shortens a long text to the part around its first difference from the other. */
+/** Shortens a long text to the part around its first difference from `other`. */
 function excerpt(text: string, other: string): string {
   if (text.length <= SHOWN_CHARACTERS_MAX) return text;
   let common = 0;

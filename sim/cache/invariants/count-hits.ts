@@ -1,4 +1,4 @@
-/** Detects a cache that never returns a value. Most guarantees about reads hold for it, because they allow a miss. */
+/** Detects a cache that never returns a value. Such a cache satisfies most read guarantees, because they allow misses. */
 import { sampleOf } from "../../engine/check/key-sample.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -14,10 +14,10 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   const run = sampleOf(whole);
   const loads = run.history.filter(({ kind }) => kind === "getOrLoad");
   const loadedUs = new Map(loads.map(({ value, returnUs }) => [value, returnUs]));
-  // A compare-and-set also sees a value, and so does a caller that shares a load. Neither shows that reads work.
+  // Compare-and-set calls and shared loads also see values, but they do not prove that reads work.
   const isServed = ({ asked, value, callUs }: RegisterOperation): boolean =>
     asked?.kind === "getOrLoad" ? (loadedUs.get(value) ?? 0) <= callUs : asked?.kind !== "compareAndSet";
-  // The register view of a script leaves out hits that several writes can explain.
+  // Count separately the script hits that the register view omits because several writes could explain them.
   const isOtherHit = ({ kind, commands }: Operation): boolean =>
     kind !== "get" && commands?.some((each) => each.type === "read" && each.found !== null) === true;
   const hits = decisiveReads(run).hits.filter(isServed).length + run.history.filter(isOtherHit).length;
@@ -49,7 +49,7 @@ interface Miss {
   readonly read: Operation;
 }
 
-/** The misses and failed reads that follow an acknowledged write which no delete or expiry can have removed. */
+/** Returns the misses and failed reads that follow an acknowledged write which no delete or expiry can have removed. */
 function missesOfLiveValues(operations: readonly RegisterOperation[], allowanceUs: number): Miss[] {
   const changes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const lastWrite = lastCalledOf(changes.filter(({ kind, result }) => kind === "set" && result === "ok"));

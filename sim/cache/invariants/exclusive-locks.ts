@@ -12,13 +12,13 @@ import {
 } from "../specification/lock-rules.ts";
 import type { Held } from "../workload/api/locks.ts";
 
-/** Clocks round. */
+/** The tolerance for clock rounding. */
 const TICK_US = 10;
 const MILLION = 1_000_000;
-/** The record of a lock expires an hour after its last renewal. */
+/** The largest clock skew that locks tolerate. A lock's record expires an hour after its last renewal. */
 const SKEW_MS_MAX = 1_800_000;
 
-/** One violation for each lock: see `lock-rules.ts`. */
+/** Checks the rules in `lock-rules.ts`, and reports at most one violation per lock. */
 export const exclusiveLocks = defineInvariant({
   name: "exclusive-locks",
   summary: "No two clients hold a lock at the same time, and fencing tokens increase.",
@@ -46,12 +46,12 @@ export const exclusiveLocks = defineInvariant({
     }),
 });
 
-/** A script can make clocks worse than leases tolerate. */
+/** Whether clock drift or skew exceeds what leases tolerate, which a script can cause. */
 function breaksLeases({ plan: { faults, clockDriftPpm = 0 } }: RunRecord): boolean {
   return clockDriftPpmMax(faults) > clockDriftPpm || clockBandMs(faults) > SKEW_MS_MAX;
 }
 
-/** The clients of a plan measure how long they have held a lock, by clocks that may drift. */
+/** Derives holding intervals from the durations that a plan's clients measured, narrowed to allow for clock drift. */
 function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord): Holding[] {
   const drift = clockDriftPpmMax(plan.faults) / MILLION;
   return operations.flatMap((operation) => {
@@ -64,7 +64,10 @@ function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord)
   });
 }
 
-/** A script holds a lock until its signal aborts or its node crashes. A pause delays the signal, so that time does not count. */
+/**
+ * A script holds a lock until its signal aborts or its node crashes. Time spent paused is excluded, since a pause delays the
+ * signal.
+ */
 function observedHolding({ operation, token, endedUs }: LockCall, run: RunRecord): Holding[] {
   const { machine, result, returnUs: fromUs } = operation;
   if (result !== "ok" || token === undefined) return [];

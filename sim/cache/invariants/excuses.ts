@@ -5,10 +5,10 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 
 /**
- * A policy may make promises until something happens to it, such as a failover. That must have a cause: a policy that
- * gives up its promises while all machines and the network are well would be excused from everything.
+ * A policy may waive its guarantees after an event such as a failover, but that event must have a cause. Otherwise a policy could
+ * waive them in a healthy cluster, and escape every check.
  *
- * One violation for each excuse that came before any fault.
+ * Reports each waiver that precedes the first fault.
  */
 export const excuses = defineInvariant({
   name: "excuses",
@@ -30,7 +30,10 @@ export const excuses = defineInvariant({
   },
 });
 
-/** A node hears nothing while it opens its journal. Where one lost ping is enough, others suspect it until it has answered some. */
+/**
+ * Returns the startup period in which failovers are excused. A node misses pings while it opens its log, and one may be enough to
+ * suspect it.
+ */
 function startingUs({ cluster, thresholds, timing }: Plan): number {
   if (cluster.durability !== "journal" || thresholds?.["suspectedAfter"] !== 1) return 0;
   return 3 * (timing?.["healthMs"] ?? DEFAULT_TIMING.healthMs) * 1000;

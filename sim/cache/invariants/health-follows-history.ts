@@ -5,12 +5,12 @@ import { time } from "../../engine/text/time-text.ts";
 import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 
-/** How many checks in a row change the status of a peer, unless the plan says otherwise. */
+/** The default number of consecutive checks that change a peer's status. */
 const USUAL = { degradedAfter: 1, unhealthyAfter: 4, healthyAfter: 2 };
 
 type Thresholds = typeof USUAL;
 
-/** What a machine must conclude about a peer. */
+/** A machine's expected view of one peer's health. */
 interface Opinion {
   readonly status: string;
   readonly errors: number;
@@ -21,16 +21,16 @@ interface Opinion {
 const AT_FIRST: Opinion = { status: "healthy", errors: 0, answers: 0, meanMs: null };
 
 /**
- * What a machine concludes about a peer depends only on the checks that it has recorded, in their order, and
- * not on earlier states or an earlier incarnation. These are the rules that the cache documents:
+ * A machine's view of a peer must depend only on the sequence of health checks that it recorded in this incarnation. The cache
+ * documents these rules:
  *
- * - A peer is healthy at first. An unanswered check makes it degraded, and the fourth in a row unhealthy.
- * - The second answer in a row makes it healthy again. A single answer makes an unhealthy peer degraded.
+ * - A peer starts healthy. One failed check makes it degraded, and four in a row make it unhealthy.
+ * - Two successful checks in a row make it healthy again. A single one makes an unhealthy peer degraded.
  * - A plan may set other numbers.
- * - Where machines leave for good, they are forgotten. One that comes back later is judged anew.
- * - The mean latency begins with the first one. Each further one moves it half of the way.
+ * - A machine that leaves permanently is forgotten. If it returns, its history starts afresh.
+ * - The mean latency starts at the first sample, and moves halfway towards each later one.
  *
- * There is at most one violation for each incarnation and peer: the first wrong conclusion.
+ * Reports the first wrong conclusion for each incarnation and peer.
  */
 export const healthFollowsHistory = defineInvariant({
   name: "health-follows-history",
@@ -63,7 +63,7 @@ function checkPeer(
   thresholds: Thresholds,
   mayForget: boolean,
 ): Counterexample | null {
-  /** Several, where the machine may have forgotten the peer in between. */
+  /** The possible views. There can be several if the machine may have forgotten the peer in between. */
   let opinions: readonly Opinion[] = [AT_FIRST];
   for (const [index, note] of notes.entries()) {
     const right: Opinion[] = [];
@@ -103,7 +103,7 @@ function next(
   };
 }
 
-/** How many checks a violation shows. */
+/** How many of the last health checks a violation lists. */
 const SHOWN_MAX = 6;
 
 function describe(

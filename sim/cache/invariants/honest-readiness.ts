@@ -1,6 +1,6 @@
 /**
- * Compares a node's readiness with what its clients got. A node on which every operation has failed for longer than the bound must not be
- * ready. The opposite is checked too, because a node that is never ready would pass otherwise.
+ * Compares a node's readiness with its clients' results. A node on which every operation has failed for longer than the bound
+ * must not be ready. The converse is checked too, or a node that is never ready would pass.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
@@ -11,11 +11,11 @@ import type { StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** The bound, in health check periods and deadlines of the node. */
+/** The time that a node gets to update its readiness, in multiples of its health check period plus its deadline. */
 const ROUNDS = 4;
 
 interface Period extends Streak {
-  /** The samples by which the node had had time to notice. */
+  /** The status samples taken after the node had had time to notice. */
   readonly samples: readonly StatusSample[];
 }
 
@@ -30,7 +30,7 @@ export const honestReadiness = defineInvariant({
   check: (run) => [...outagesIn(run).flatMap(readyInOutage), ...servicePeriodsIn(run).flatMap(neverReady)],
 });
 
-/** A node that rejects only writes still serves, so an outage must include a read. */
+/** Finds a node's outages. Each must include failed reads, because a node that rejects only writes is still serving. */
 function outagesIn(run: RunRecord): Period[] {
   return periodsIn(run, ({ result }) => result !== "ok").flatMap((period) => {
     const reads = period.operations.filter(({ kind }) => kind === "get");
@@ -41,8 +41,8 @@ function outagesIn(run: RunRecord): Period[] {
 }
 
 /**
- * Whether failed reads show that no key could be read. If all keys need the same quorum, any key shows that. Otherwise one absent
- * machine may block only some keys, so the reads must have had every member in every position among their replicas.
+ * Whether these failed reads prove that no key was readable. If all keys share one quorum, any key proves it. Otherwise an absent
+ * machine may block only some keys, so the reads must cover every member in every replica position.
  */
 function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: readonly Operation[]): boolean {
   const { replication } = plan.cluster;
@@ -57,7 +57,10 @@ function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: rea
   return positions.size >= memberCount * replication;
 }
 
-/** During a fault, a node may have a reason that its clients have not met yet. */
+/**
+ * Finds periods of full service after the last fault. During a fault, a node may be unready for a reason that clients have not
+ * hit yet.
+ */
 function servicePeriodsIn(run: RunRecord): Period[] {
   const calmUs = 1000 * run.plan.faults.reduce((latest, { endMs }) => Math.max(latest, endMs), 0);
   const members = lastingMembers(run.plan);

@@ -11,16 +11,16 @@ import type { TimeSpan } from "../../engine/kernel/time-span.ts";
 import { announces, evicts } from "../adapter/cache-settings.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
 
-/** These keep a machine from the others, and leave its values as they are until it restarts. */
+/** Faults that isolate a machine without changing its values until it restarts. */
 const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
 
 /**
- * A replica evicts a value only after `recordsMax` others were used. So a miss is wrong if all of this holds:
+ * A replica evicts a value only after `recordsMax` other keys were used. A miss is therefore wrong if all of these hold:
  *
- * - Two hits came before the first fault, so far apart that every replica has heard of the first, and has the value.
- * - Since the first one, clients have used fewer other keys than a node has room for.
- * - Since then, machines have at most crashed, paused or been cut off, and none has restarted.
- * - The key was not deleted since, and none of its values has a time to live.
+ * - Two hits came before the first fault, far enough apart that every replica learned of the first and has the value.
+ * - Since the first hit, clients have used fewer other keys than a node can hold.
+ * - Since then, machines have only crashed, paused or been partitioned, and none has restarted.
+ * - The key was not deleted since, and none of its values has a TTL.
  */
 export const hotKeysSurvive = defineInvariant({
   name: "hot-keys-survive",
@@ -41,7 +41,7 @@ export const hotKeysSurvive = defineInvariant({
   },
 });
 
-/** Whether the history names all keys that nodes use, the plan says when faults happen, and room is counted in keys. */
+/** Whether evictions are predictable: the history names all keys, the plan fixes the fault times, and capacity is counted in keys. */
 function isPredictable(plan: Plan): boolean {
   const { recordsMax, bytesMax } = plan.thresholds ?? {};
   return (
@@ -61,7 +61,7 @@ function overlaps({ fromUs, untilUs }: TimeSpan, startUs: number, endUs: number)
   return fromUs <= endUs && untilUs >= startUs;
 }
 
-/** A load may also have found what the loader of another client gave. */
+/** Whether the operation was a cache hit. A load that overlaps another client's loader may have shared its value instead. */
 function isHit({ kind, key, value, effect, callUs, returnUs }: Operation, { loads }: RunRecord): boolean {
   if (kind === "get") return value !== null;
   const isShared = loads.some((load) => load.key === key && overlaps(load, callUs, returnUs));
@@ -79,7 +79,7 @@ function lossAt(
   run: RunRecord,
 ): Counterexample | null {
   const { plan, history } = run;
-  // A report, a fetch and its answer. At rest, each message takes less than half of the deadline.
+  // Allow for a hit report, a fetch and its reply. Without faults, each message takes less than half the deadline.
   const spreadUs = 1000 * (REPORT_MS + 1.5 * plan.deadlineMs);
   const earlier = hits.filter(({ returnUs }) => returnUs < miss.callUs);
   for (const first of earlier.toReversed()) {

@@ -9,7 +9,7 @@ import { stepsOf } from "../specification/key-steps.ts";
 
 const FOREVER = { minMs: Infinity, maxMs: Infinity };
 
-/** Checks the counters of plans, which are stored apart from the values of their keys. One violation for each counter. */
+/** Checks a plan's counters, which are stored separately from its keys' values. Reports at most one violation per counter. */
 export const increments = defineInvariant({
   name: "increments",
   summary: "Every increment of a number counts exactly once.",

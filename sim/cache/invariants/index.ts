@@ -44,7 +44,7 @@ import { replicationFactor } from "../../engine/check/invariants/replication-fac
 import { statisticsAddUp } from "../../engine/check/invariants/statistics-add-up.ts";
 import { onKeySample } from "../../engine/check/key-sample.ts";
 
-/** Saved plans and scenarios name it. */
+/** A retired invariant, kept because saved plans and scenarios name it. */
 const noEarlyFailures: Invariant = {
   name: "no-early-failures",
   replacedBy: "operations-end",
@@ -52,7 +52,10 @@ const noEarlyFailures: Invariant = {
   check: () => [],
 };
 
-/** The invariants that plans of the cache check by default, or with `monitors: all` if they are internal. To add one, write its file and name it here. */
+/**
+ * The invariants that cache plans check by default. Internal ones need `monitors: all`. To add one, write its file and list it
+ * here.
+ */
 export const invariants: readonly Invariant[] = [
   ...[
     withSpecification(judgingHits(linearizable)),

@@ -1,8 +1,8 @@
 /**
- * Liveness of eviction: a cluster that evicts may reject new keys while it reclaims stubs, but not for long.
+ * Checks that eviction makes progress: an evicting cluster may reject new keys while it purges tombstones, but not for long.
  *
- * A stall is a period in which writes are rejected for capacity, no new key is accepted, and every other operation succeeds, so the
- * cluster has its quorums. At most one crash, pause or partition may last throughout it, and no other fault may touch it.
+ * A stall is a period in which writes are rejected for capacity, no new key is accepted, and all other operations succeed, which
+ * shows that the cluster has its quorums. At most one crash, pause or partition may span it, and no other fault may overlap it.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { compareByTime, inTimeOrder } from "../../engine/check/certificate.ts";
@@ -14,10 +14,10 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { evicts } from "../adapter/cache-settings.ts";
 
 const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
-/** Fewer rejections may belong to separate, short stalls. */
+/** The fewest rejections that count as one stall. Fewer could belong to separate short stalls. */
 const REJECTIONS_MIN = 5;
 
-/** Adds this rule to a liveness invariant. Earlier releases do not follow it. */
+/** Adds the eviction progress check to a liveness invariant. Runs with earlier releases are exempt. */
 export function withContinuedEviction(invariant: Invariant): Invariant {
   return defineInvariant({
     ...invariant,
@@ -31,10 +31,10 @@ export function withContinuedEviction(invariant: Invariant): Invariant {
 
 function findStall({ plan, history }: RunRecord): Counterexample[] {
   const { healthMs, expiryMs, repairMs } = { ...DEFAULT_TIMING, ...plan.timing };
-  // Time to suspect a node, to reconfigure without it, and to settle and drop stubs.
+  // Allow time to suspect a node, to reconfigure without it, and to confirm and purge tombstones.
   const allowanceUs = 1000 * (3 * healthMs + 4 * expiryMs + 2 * repairMs + 4 * plan.deadlineMs);
   const bytesMax = plan.thresholds?.["bytesMax"] ?? Infinity;
-  /** Keys that may have a record already, so that writing them takes no capacity. */
+  /** The keys that may already have a record, so that writing them needs no extra capacity. */
   const used = new Set<string>();
   let rejected: Operation[] = [];
   let served: Operation | null = null;

@@ -4,15 +4,14 @@ import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
 
-/** So many loads in vain may be chance: the replicas of a key may just have forgotten that it was deleted. */
+/** This many unstored loads can happen by chance, for example just after the replicas purged the key's tombstone. */
 const CHANCE_MAX = 2;
 
 /**
- * A value that a loader gave is stored, so that the next caller finds it. If the replicas of a key cannot be reached, the
- * caller gets the value all the same. So a cache that never stores anything looks right to each caller, and every
- * request goes to the source.
+ * A loaded value must be stored for the next caller. Callers get the value even if storing fails, so a cache that never stores
+ * anything looks correct to each of them while sending every request to the source.
  *
- * One violation for a run in which loads ended early before any fault, and not one value was stored.
+ * Reports a run in which several loads finished promptly before any fault, and no load stored its value.
  */
 export const loadsAreStored = defineInvariant({
   name: "loads-are-stored",
@@ -23,7 +22,7 @@ export const loadsAreStored = defineInvariant({
     const loads = run.history.filter(({ kind, result }) => kind === "getOrLoad" && result === "ok");
     if (loads.length <= CHANCE_MAX || loads.some(({ effect }) => effect === "wrote")) return [];
     const faultUs = firstFaultUs(run.plan);
-    // One that took most of its time may have given up storing.
+    // Ignore a load that used over half of its deadline, since it may have given up on storing.
     const hadTime = ({ callUs, returnUs, deadlineUs }: Operation): boolean =>
       returnUs < faultUs && 2 * (returnUs - callUs) < deadlineUs - callUs;
     const isInVain = (load: Operation): boolean =>
@@ -36,8 +35,8 @@ export const loadsAreStored = defineInvariant({
 });
 
 /**
- * Whether somebody else may have changed the key meanwhile. The loaded value is then older, and not stored. Calls only write to
- * keys of their own.
+ * Whether another operation may have changed the key during the load, so that its value is rightly not stored. API calls are
+ * excluded because they write only their own keys.
  */
 function isOvertaken(load: Operation, history: History): boolean {
   return history.some(

@@ -3,7 +3,7 @@ import { quoted } from "../../engine/check/wording.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { time } from "../../engine/text/time-text.ts";
 
-/** The first eviction for which `recountingEvictions` found no reason. */
+/** Reports the first eviction that the `recountingEvictions` monitor found to be unnecessary. */
 export function needlessEvictions({ keyEvents }: Pick<RunRecord, "keyEvents">): Counterexample[] {
   const first = keyEvents?.find(({ event }) => event === "evicted-within-limits");
   if (first === undefined) return [];

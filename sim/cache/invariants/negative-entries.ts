@@ -1,4 +1,4 @@
-/** To the other checks a negative entry is a miss. But it keeps loaders from running, so it must expire in time. */
+/** Checks that negative entries expire in time. Other checks treat them as misses, but they also prevent loaders from running. */
 import type { Counterexample } from "../../engine/check/counterexample.ts";
 import { placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -6,7 +6,7 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { time } from "../../engine/text/time-text.ts";
 
-/** A refresh that may store nothing replaces the stale value with a negative entry of this lifetime. */
+/** The TTL of the negative entry that replaces a stale value when its refresh produces nothing to cache. */
 const SHORTEST_MS = 1;
 
 export function expiredNegativeEntries({ history }: RunRecord): Counterexample[] {

@@ -1,6 +1,6 @@
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 
-/** One violation for each thing that cannot be. */
+/** Reports each distinct contradiction that the monitors found in the nodes' internal state. */
 export const noContradiction = defineInvariant({
   name: "no-contradiction",
   holdsAfterDataLoss: true,

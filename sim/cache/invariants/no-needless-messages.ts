@@ -8,16 +8,16 @@ import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { usesLru } from "../adapter/cache-settings.ts";
 import { roundTripEvidence } from "./round-trip-evidence.ts";
 
-/** The messages that operations need. All others belong to background work. */
+/** The message types that operations send. All others belong to background work. */
 const REQUESTS = ["read", "store", "policy"] as const;
 
 /**
- * When a run has settled, its clients only read. Then each read asks the other replicas of its key as often as the policy needs, and
- * nobody sends anything else. So this finds who asks twice, and what is sent again and again though it was confirmed.
+ * After a run has settled, its clients only read. Each read may contact the key's other replicas as often as the policy needs,
+ * and nothing else may be sent. This detects duplicate requests, and retransmissions of acknowledged messages.
  *
- * Whoever waits for an answer longer than for a retry may ask again. And once for each key, a reader may have to write that the
- * time of its value is over. Runs in which several clients read a key at the same time are left out: they may get in each
- * other's way. So are those in which clients do more than read and write single keys, since that may go on in the background.
+ * A request may be repeated after each retry delay. Once per key, a reader may also have to write that its value has expired.
+ * Runs in which clients read a key concurrently are skipped, since the reads may conflict. So are runs with API operations, which
+ * may continue in the background.
  */
 export const noNeedlessMessages = defineInvariant({
   name: "no-needless-messages",
@@ -30,17 +30,17 @@ export const noNeedlessMessages = defineInvariant({
     const { plan, roundTrips, sentWhenSettled } = run;
     if (roundTrips === undefined || sentWhenSettled === undefined) return [];
     if (plan.protocol !== undefined || hasApiOperations(plan) || steadyLoss(plan) > 0) return [];
-    // Where room is short, nodes also ask each other what they may forget. With LRU eviction, they share their hits.
+    // Skip runs with extra traffic: under memory pressure nodes coordinate purges, and with LRU eviction they share their hits.
     if (plan.thresholds !== undefined || plan.timing !== undefined || usesLru(plan)) return [];
     const { get, set, help = 0, asked = Number.POSITIVE_INFINITY } = roundTrips;
     const settleUs = Math.round(plan.phases.settleMs * 1000);
-    // Requests count when they arrive, so those that earlier operations have sent must not be under way any more.
+    // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in flight.
     if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
-    // Pings decide who the one replica is. Until they have been answered, nodes take a key from each other.
+    // With a single primary, pings decide who leads. Until they are answered, nodes may keep taking keys over from each other.
     if (asked === 1 && isAnyMissed(run, settleUs)) return [];
     const reads = run.history.filter(({ returnUs }) => returnUs >= settleUs);
     if (reads.some(({ kind, result }) => kind !== "get" || result !== "ok")) return [];
-    /** By key, when its last reader had an answer. */
+    /** When the last read of each key returned. */
     const readUs = new Map<string, number>();
     const { retryMs } = DEFAULT_TIMING;
     let needed = 0;
@@ -65,7 +65,10 @@ export const noNeedlessMessages = defineInvariant({
   },
 });
 
-/** Hinted handoff takes two rounds after the faults end. Until then, each writer of a key may owe each other replica one record. */
+/**
+ * Bounds the hints still pending at settle time. Delivery takes two rounds after the faults end, with one hint per writer, key
+ * and replica.
+ */
 function pendingHintsMax(run: RunRecord): number {
   const { faults, phases } = run.plan;
   if (faults.length === 0 || phases.settleMs - phases.healMs >= 2 * DEFAULT_TIMING.repairMs) return 0;
@@ -74,7 +77,7 @@ function pendingHintsMax(run: RunRecord): number {
   return [...distinct.values()].reduce((sum, write) => sum + (othersOf(write, run) ?? 0), 0);
 }
 
-/** Whether a node's last ping before that time got no answer from a machine that is up. */
+/** Whether any node's last ping before `untilUs` went unanswered by a machine that is up. */
 function isAnyMissed({ health = [], machines }: RunRecord, untilUs: number): boolean {
   const up = new Map(machines.filter(({ isUp }) => isUp).map((each) => [each.machine, each.incarnation]));
   return health.some(({ machine, incarnation, notes }) => {
@@ -88,7 +91,7 @@ function isAnyMissed({ health = [], machines }: RunRecord, untilUs: number): boo
   });
 }
 
-/** How many other machines own the key; null if that is not known. */
+/** Returns the number of the key's replicas other than the operation's machine, or null if they are unknown. */
 function othersOf({ key, machine }: Operation, { owners }: RunRecord): number | null {
   return owners(key)?.filter((replica) => replica !== machine).length ?? null;
 }

@@ -8,11 +8,10 @@ import { quietOperationsOf } from "./quiet-operations.ts";
 import { roundTripEvidence } from "./round-trip-evidence.ts";
 
 /**
- * While nothing is wrong, an operation only waits for as many round trips as its policy needs, and for its loader. Whoever
- * waits longer waits for something else: a retry, a period of background work, or the next message on a connection. Clients
- * get right answers all the same, long before their deadline.
+ * Without faults, an operation may wait only for its policy's round trips and its loader. A longer wait reveals a dependence on a
+ * retry, a background period or the next message on a connection, even though the client gets a correct response in time.
  *
- * An operation is late if it takes the time of one more message, or longer. At most one violation for each kind of operation.
+ * An operation is late if it takes at least one message delay more. Reports at most one violation per kind of operation.
  */
 export const noNeedlessWaits = defineInvariant({
   name: "no-needless-waits",
@@ -28,7 +27,7 @@ export const noNeedlessWaits = defineInvariant({
     if (roundTrips === undefined || quiet === null) return [];
     const { journeyUs, operations } = quiet;
     const loaderUs = loaderTimes(run);
-    // Clients that ask for several keys at once have them in a namespace. Whether that was cleared is read first.
+    // The "many" protocol keeps its keys in a namespace, so each operation first reads the namespace's generation.
     const firstly = run.plan.protocol === "many" ? roundTrips.get : 0;
     const following = roundTrips.again === undefined ? null : followingOwn(run.history);
     const late = new Map<string, { readonly needed: number; readonly operations: Operation[] }>();
@@ -47,7 +46,10 @@ export const noNeedlessWaits = defineInvariant({
   },
 });
 
-/** The changes of a key that was changed last through the same machine, and no other at that time. Reads may come in between. */
+/**
+ * Returns the changes whose key was last changed through the same machine, with no concurrent change elsewhere. Reads in between
+ * are allowed.
+ */
 function followingOwn(history: RunRecord["history"]): ReadonlySet<string> {
   const following = new Set<string>();
   const last = new Map<string, { readonly before: Operation; readonly overlapping: readonly Operation[] }>();
@@ -82,7 +84,7 @@ function loaderTimes({ loads }: RunRecord): ReadonlyMap<string, number> {
   return times;
 }
 
-/** Null if that is not known. */
+/** Returns the round trips that the operation needs, or null if that is unknown. */
 function roundTripsOf(
   { kind, result, input }: Operation,
   { get, set, delete: remove, touch, compareAndSet, fill }: RoundTrips,
@@ -98,7 +100,7 @@ function roundTripsOf(
     case "touch":
       return touch;
     case "compareAndSet":
-      // A client that knows no value only reads.
+      // A client that knows no value does only a read.
       return Math.max(get, compareAndSet ?? 0);
     case "getOrLoad":
       return waitsForOthers(input) ? null : get + fill;

@@ -4,7 +4,7 @@ import { regular } from "../../engine/check/invariants/regular.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { hasFault } from "../adapter/uses.ts";
 
-/** What remains of `regular` when data is lost: any read may miss. No fault budget waives it. */
+/** The part of `regular` that still holds after data loss, where any read may miss. Exceeding the fault budget does not waive it. */
 export const noOutdatedHit = defineInvariant({
   name: "no-outdated-hit",
   summary:
@@ -17,7 +17,7 @@ export const noOutdatedHit = defineInvariant({
     const reads = history.filter(
       ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= fromUs,
     );
-    // For example, the fault names a file that does not exist.
+    // The bit rot fault may have changed nothing, for example because it named a file that does not exist.
     const hasMissed = hasFault(plan, "bit-rot") && disks?.bitsFlipped === 0 && disks.bytesWritten > 0;
     return countOperations(reads, () => hasMissed);
   },

@@ -1,6 +1,6 @@
 /**
- * A node that discards data or cannot write says so, in an event and in a metric. The node is not asked whether either has happened: the
- * simulator counts the writes that the disk rejects, and compares what the node stores from one poll to the next.
+ * A node that discards data or cannot write must report that in both an event and a metric. The simulator detects these incidents
+ * independently: it counts rejected disk writes, and compares the node's records between polls.
  */
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
@@ -17,14 +17,14 @@ const DELAY_US = 1_000_000;
 
 interface Incident {
   readonly kind: keyof Alarms;
-  /** What happened, as a clause. */
+  /** A description of the incident, as a clause. */
   readonly text: string;
   readonly operations: readonly Operation[];
 }
 
 interface Judged extends Incident {
   readonly machine: string;
-  /** Where the report is missing. Null if the incarnation ended before the report was due. */
+  /** The reports that are missing ("event", "metric"), or null if the incarnation ended before they were due. */
   readonly missing: readonly string[] | null;
 }
 
@@ -89,7 +89,7 @@ function missingReports(
   const after = due ?? own.at(-1) ?? seen;
   const hasRisen = (where: "events" | "metrics"): boolean =>
     after[where][kind] > (before?.[where][kind] ?? 0);
-  // One report covers a failure for as long as it lasts.
+  // An ongoing write failure needs to be reported only once.
   const isKnown = kind === "writeFailures" && before?.isWriteAlarmOn === true;
   const missing = [
     ...(hasRisen("events") || isKnown ? [] : ["event"]),
@@ -110,7 +110,7 @@ function rejectedWrites(
   return [{ kind: "writeFailures", text, operations: [] }];
 }
 
-/** Finds an acknowledged value that has left no record on the node, although nothing could have ended or moved it. */
+/** Finds an acknowledged value that vanished from the node, although nothing could have deleted, expired or moved it. */
 function lostValues(
   run: RunRecord,
   machine: string,
@@ -140,13 +140,13 @@ function lostValues(
   return [];
 }
 
-/** A node rightly drops the keys that a change of members gives to others. */
+/** Whether a membership change may have moved keys away from this node, which then rightly drops them. */
 function mayGiveKeysAway({ plan }: RunRecord, machine: string, { members: view }: StatusSample): boolean {
   if (view === null || view.epoch <= 1 || !mayChangeEpoch(plan)) return false;
   return view.members.length > plan.cluster.replication || !view.members.includes(machine);
 }
 
-/** In any other restart, it is the fault that takes the data, and the node may have no way to know. */
+/** Whether the node restarted on a corrupted disk. In any other restart, the node may have no way to know that it lost data. */
 function restartedOnDamage(
   { plan }: RunRecord,
   machine: string,

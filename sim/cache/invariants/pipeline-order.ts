@@ -12,10 +12,10 @@ const NAME = "pipeline-order";
 const readIn = ({ output }: Operation): PipelineRead | null => (output ?? null) as PipelineRead | null;
 
 /**
- * Nothing deletes the keys of a pipeline. So once a client has found one of them, every read finds those before it, and once a write
- * is acknowledged, every read finds that. A command that failed, or whose result is unknown, has no order.
+ * A pipeline's keys are never deleted. Once a client has seen one of its writes, every later read must see the earlier ones, and
+ * every read must see acknowledged writes. Commands that failed or have unknown results are unordered.
  *
- * One violation: that of the first pipeline.
+ * Reports only the first violating pipeline.
  */
 export const pipelineOrder: Invariant = {
   name: NAME,
@@ -27,7 +27,7 @@ export const pipelineOrder: Invariant = {
     if (plan.protocol !== "redis") return [];
     const pipelines = history.filter(({ f }) => f === "pipeline");
     const reads = groupBy(history, (each) => (each.f === "readPipeline" ? (readIn(each)?.of ?? null) : null));
-    // A node that is alone writes the keys side by side, and a crash may keep any of them.
+    // A single node writes the keys in parallel, so a crash may keep any subset of them.
     const ordered: CommandResult[] = mayBeAlone(plan) ? ["ok"] : ["ok", "cut"];
     const order = pipelineOrderOf(plan);
     const isPromised = order !== "node";
@@ -61,7 +61,7 @@ function judge(
     if (foundBy(read)[missed] === true || !ordered.includes(result)) continue;
     if (result === "ok" && pipeline.returnUs < read.callUs)
       return violation(missed, "it had been acknowledged");
-    // A read asks for the later keys first.
+    // A read requests the later keys first, so its own results can also prove a violation.
     for (const before of reads.filter((other) => other === read || other.returnUs < read.callUs)) {
       const later = results.findIndex(
         (own, at) => at > missed && ordered.includes(own) && foundBy(before)[at],

@@ -5,21 +5,21 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 
-/** The operations that nothing and nobody held up, of a run in which every message takes a known time. */
+/** The operations that no fault or other operation could have delayed, in a run with constant message latencies. */
 export interface QuietOperations {
-  /** How long a message takes one way at most. */
+  /** The maximum one-way message latency. */
   readonly journeyUs: number;
-  /** In the order of their calls, key by key. */
+  /** The operations, grouped by key and in call order. */
   readonly operations: readonly Operation[];
 }
 
 /**
- * Returns null if the plan does not say how long operations may take: messages take random times, writes wait for
- * disks, work takes CPU time, or members change.
+ * Returns null if the plan does not determine operation latencies: with random message delays, disks, CPU costs or membership
+ * changes.
  *
- * A start and a fault may leave copies that differ, or another leader. So an operation is quiet if it begins when the
- * machines have had the plan's time to recover from their start, and ends before the first fault. It must have its key for
- * itself, and the operation before must have left everything in order.
+ * Startup and faults can leave diverged replicas or a different leader. An operation is therefore quiet only if it starts after
+ * the plan's recovery time and ends before the first fault. It must also be alone on its key, after an operation that left the
+ * replicas in agreement.
  */
 export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations | null {
   const journeyUs = journeyUsOf(plan.network);
@@ -43,7 +43,7 @@ export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations
   };
 }
 
-/** Null if some messages take a random time. */
+/** Returns the maximum one-way latency, or null if any latency is random. */
 function journeyUsOf(network: Plan["network"]): number | null {
   const { latency, crossZone, links = [], messages = {}, near } = network;
   let longestMs = 0;
@@ -60,10 +60,9 @@ function journeyUsOf(network: Plan["network"]): number | null {
 }
 
 /**
- * The operations of a key that met no other one, and no value whose time may have ended since it was written: whoever
- * finds that may have more to do.
+ * Returns the key's operations that overlapped no other, and cannot have found an expired value, which may cost extra work.
  *
- * @param restUs how long messages of an operation may be under way after its end
+ * @param restUs how long an operation's messages may stay in flight after it ends
  */
 function aloneAmong(operations: readonly Operation[], restUs: number, skewUs: number): readonly Operation[] {
   const alone: Operation[] = [];
@@ -76,7 +75,7 @@ function aloneAmong(operations: readonly Operation[], restUs: number, skewUs: nu
     if (isFree && returnUs <= nextUs && returnUs < endsUs) alone.push(operation);
     if (hasReplaced(operation)) {
       const ownEndUs = ttlMs === null ? Number.POSITIVE_INFINITY : callUs + ttlMs * 1000 - skewUs;
-      // Of writes at the same time either may have won.
+      // With concurrent writes, either may have won, so assume the earlier expiry.
       endsUs = isFree ? ownEndUs : Math.min(endsUs, ownEndUs);
     }
     freeFromUs = Math.max(freeFromUs, isSettled(operation) ? returnUs + restUs : Number.POSITIVE_INFINITY);
@@ -84,7 +83,7 @@ function aloneAmong(operations: readonly Operation[], restUs: number, skewUs: nu
   return alone;
 }
 
-/** Whether the replicas of the key soon agree on what came of it. */
+/** Whether the key's replicas will promptly agree on the operation's outcome. */
 function isSettled({ result, effect }: Operation): boolean {
   return result !== "indeterminate" && effect !== "loaded";
 }

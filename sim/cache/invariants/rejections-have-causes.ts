@@ -1,7 +1,7 @@
 /**
- * A lasting rejection of writes has a cause that still exists. The causes are those that an operator could find: an active fault, a
- * majority of lost disks, or live data near a limit. The amount of live data comes from the clients' history, so a node's tombstones and
- * outdated log entries excuse nothing.
+ * A node may keep rejecting writes only while a cause exists that an operator could find: an active fault, a majority of lost
+ * disks, or live data near a limit. Live data is computed from the clients' history, so tombstones and outdated log entries are
+ * no excuse.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
@@ -15,13 +15,13 @@ import { time } from "../../engine/text/time-text.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** A rejection is lasting after this many periods of the slowest background task and deadlines, and no earlier than `msMin`. */
+/** Rejections count as lasting after `periods` of the slowest background task plus `deadlines` deadlines, and at least `msMin`. */
 const BOUND = { periods: 10, deadlines: 4, msMin: 5000 };
-/** A store may count as full once live data takes this share of a limit. */
+/** A store may count as full once live data reaches this fraction of a limit. */
 const FULL_SHARE = 1 / 2;
-/** A disk of this size must suffice. The operating guide asks for a larger fixed amount. */
+/** The disk space that must be enough for a given amount of live data. The operating guide asks for a larger fixed amount. */
 const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
-/** Faults that take one machine away, and leave the others alone. */
+/** Faults that remove one machine without affecting the others. */
 const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "bit-rot", "new-name", "foreign-disk"]);
 
 export const rejectionsHaveCauses = defineInvariant({
@@ -71,7 +71,7 @@ function boundUsOf({ timing, deadlineMs }: Plan): number {
   return 1000 * Math.max(BOUND.msMin, boundMs);
 }
 
-/** A crash or a restart between two attempts may set a recovery back, so the bound counts from there. */
+/** Whether a fault started or ended in this interval. That can set recovery back, so it restarts the time limit. */
 function faultBeganOrEnded({ faults }: Plan, fromUs: number, untilUs: number): boolean {
   return faults.some(({ startMs, endMs }) =>
     [startMs, endMs].some((ms) => fromUs < 1000 * ms && 1000 * ms <= untilUs),
@@ -82,7 +82,7 @@ function hasCause(run: RunRecord, write: Operation): boolean {
   return isDisturbed(run, write) || needsOperator(run, write) || isNearLimit(run, write);
 }
 
-/** Whether the active faults are more than the absence of as many other machines as the policy tolerates. */
+/** Whether the active faults excuse the write: anything beyond the absence of as many other machines as the policy tolerates. */
 function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, returnUs }: Operation): boolean {
   const active = plan.faults.filter(
     ({ startMs, endMs }) => 1000 * startMs <= returnUs && 1000 * endMs >= callUs,
@@ -92,7 +92,7 @@ function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, ret
   return absent.has(machine) || absent.size > ownersLost;
 }
 
-/** A durable cluster that has lost most of its disks waits for a decision. A node that is no longer a member serves nobody. */
+/** Whether only an operator can restore writes: a durable cluster has lost most of its disks, or this node is no longer a member. */
 function needsOperator({ plan, machines }: RunRecord, { machine, returnUs }: Operation): boolean {
   const { durability, replication } = plan.cluster;
   const { forgettingFromMs = Infinity } = plan.overBudget ?? {};
@@ -106,7 +106,7 @@ function isNearLimit(run: RunRecord, write: Operation): boolean {
   const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart, serializer } = run.plan.thresholds ?? {};
   const { capacityBytes = Infinity } = run.plan.disk ?? {};
   if (Math.min(recordsMax, bytesMax, capacityBytes) === Infinity) return false;
-  // The history does not show how much these store.
+  // The history does not show how much preloaded keys, custom serializers and API calls store.
   if ((keysAtStart ?? serializer) !== undefined || run.history.some(({ kind }) => kind === "call"))
     return true;
   const { keys, bytes } = liveData(run, write.callUs);
@@ -120,7 +120,10 @@ function isNearLimit(run: RunRecord, write: Operation): boolean {
 
 const bytesOf = ({ key, value }: Operation): number => Buffer.byteLength(key + JSON.stringify(value));
 
-/** An upper bound: a value counts unless it has certainly expired, or an acknowledged write has replaced or deleted it. */
+/**
+ * Returns an upper bound on live data. A value counts unless it has certainly expired, or an acknowledged write replaced or
+ * deleted it.
+ */
 function liveData({ history, plan }: RunRecord, atUs: number): { keys: number; bytes: number } {
   const writes = history.filter(
     ({ kind, result, callUs }) => kind !== "get" && result !== "fail" && callUs <= atUs,

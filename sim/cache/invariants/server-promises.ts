@@ -1,12 +1,12 @@
-/** What the server promises of commands over several keys. A violation beyond that has `endedBy`, and so is only measured. */
+/** The server's guarantees for multi-key commands. Anomalies outside them are marked with `endedBy`, and only measured. */
 import { changeOf, membersAtFirst, movesMachines } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 
-/** Only where all keys are in one group throughout, and all nodes are of this release. */
+/** Whether transactions are atomic across keys, which requires one replica group throughout and only nodes of this release. */
 export function promisesAtomicTransactions(plan: Plan, policies?: readonly string[]): boolean {
   const { cluster, changes = [], faults } = plan;
-  // A node that joins by itself may arrive before a drained one starts to leave. A removed one is already down by then.
+  // A node that joins by itself may arrive before a drained one starts to leave. A removed node is already down by then.
   const mayGrow = changes
     .map(changeOf)
     .some(({ add, drain, remove }) => add.length > remove.length + (movesMachines(plan) ? 0 : drain.length));

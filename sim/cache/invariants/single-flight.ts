@@ -9,17 +9,15 @@ import { defineInvariant, type Counterexample } from "../../engine/check/counter
 import { groupBy } from "../../engine/kernel/collections.ts";
 
 /**
- * However many clients want a missing key, a machine calls one loader at a time for it. So two loads of one
- * key on one machine do not overlap.
+ * However many clients want a missing key, a machine must run only one loader for it at a time.
  *
- * They may overlap if the second caller must not share the first load:
+ * Two loads may overlap only if the second caller must not share the first load:
  *
- * - It may have seen a newer version, because a write or a touch of the key may have taken effect between the
- *   start of the first caller and that of the second load.
- * - The time to live of the first value may have been over by then. It counts from the call of its loader.
- * - One of the two could not read the key. So this considers only loads whose value was stored in the cache.
+ * - It may have seen a newer version, because a write or touch may have taken effect between the first call and the second load.
+ * - The first value's TTL, which counts from the start of its loader, may have expired by then.
+ * - One of the two could not read the key. To rule that out, only loads whose value was stored are checked.
  *
- * There is at most one violation for each key and machine: the first two loads.
+ * Reports the first overlapping pair for each key and machine.
  */
 export const singleFlight = defineInvariant({
   name: "single-flight",
@@ -27,8 +25,7 @@ export const singleFlight = defineInvariant({
   holdsAfterDataLoss: true,
   looksInside: true,
   isPrefixClosed: true,
-  // A node treats a key as absent when the grace period is over by its own clock. The key then changes
-  // without a write.
+  // A node treats a key as absent once the grace period is over on its own clock, so the key can change without a write.
   dependsOnClocks: true,
   summary: "No machine runs two loads of one key at the same time if callers could share one.",
   check(run) {
@@ -48,7 +45,7 @@ interface Pair {
   readonly operations: readonly [Operation, Operation];
 }
 
-/** Whether the operation may have changed the version of its key. Calls only write to keys of their own. */
+/** Whether the operation may have changed its key's version. API calls are excluded because they write only their own keys. */
 function mayChange({ kind, result, effect }: Operation): boolean {
   return kind !== "get" && kind !== "call" && result !== "fail" && effect !== "found";
 }
@@ -58,7 +55,7 @@ interface Loaded {
   readonly operation: Operation;
 }
 
-/** When the time to live of the loaded value ends. */
+/** Returns when the loaded value's TTL expires. */
 function overUs({ load, operation }: Loaded): number {
   return load.fromUs + ttlUs(operation);
 }
@@ -72,7 +69,7 @@ function firstOverlap(
   let before: Loaded | null = null;
   for (const load of loads) {
     const operation = operations.get(load.operation);
-    // Only these are known to have read the key.
+    // Only loads that stored their value are known to have read the key.
     if (operation?.effect !== "wrote") continue;
     if (before !== null && load.fromUs < Math.min(before.load.untilUs, overUs(before) - allowanceUs)) {
       const own: readonly [Operation, Operation] = [before.operation, operation];

@@ -9,14 +9,14 @@ export interface Streak {
   readonly operations: readonly Operation[];
 }
 
-/** Time without attempts is unknown, so a pause of more than this share of the bound ends a streak. */
+/** A gap between operations longer than this fraction of the bound ends a streak, since nothing is known about that time. */
 const PAUSE_SHARE = 1 / 2;
 const OPERATIONS_MIN = 4;
 
 /**
- * The streaks that last longer than `boundUs`.
+ * Returns the streaks that last longer than `boundUs`.
  *
- * @param classify is called for each operation that has ended, in the order of the calls
+ * @param classify called for each completed operation, in call order
  */
 export function findStreaks(
   history: History,

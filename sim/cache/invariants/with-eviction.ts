@@ -1,6 +1,6 @@
 /**
- * What full nodes excuse. An eviction explains misses of its key until the next write, and never an outdated hit. A node that is near
- * its limits may reject values. A limit that no node comes near excuses nothing.
+ * Relaxes invariants for runs in which nodes fill up. An eviction excuses misses of its key until the next write, but never a
+ * stale hit. A node near its limits may reject writes. A limit that no node comes near excuses nothing.
  */
 import { byKey } from "../../engine/check/by-key.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
@@ -14,10 +14,10 @@ import { refuses } from "../adapter/cache-settings.ts";
 import { storedKeyOf } from "../adapter/protocols.ts";
 import { storeEventsOf } from "../specification/store-events.ts";
 
-/** Leaves out the misses that an eviction can explain. */
+/** Wraps an invariant so that it ignores misses that an eviction can explain. */
 export const judgingHits = (invariant: Invariant): Invariant => without(evictedMisses, invariant);
 
-/** Leaves out the values that were rejected in time, if a node came near its limits. */
+/** Wraps an invariant so that it ignores writes rejected before their deadline, if a node came near its limits. */
 export const unlessRefused = (invariant: Invariant): Invariant =>
   without(
     (run) =>
@@ -35,7 +35,7 @@ function evictedMisses(run: RunRecord): readonly Operation[] {
   });
 }
 
-/** Returns a function that says whether a value which a key may hold in an interval was evicted by the end of that interval. */
+/** Returns a function that tests whether any value that a key could hold during an interval was evicted before the interval ended. */
 function createEvictionTest(run: RunRecord): (key: string, fromUs: number, untilUs: number) => boolean {
   const { evictionAfter } = storeEventsOf(run);
   const keys = byKey(run.history);
@@ -44,7 +44,7 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
     const writes = (keys.get(key) ?? []).filter(({ kind, result }) => kind !== "get" && result !== "fail");
     return {
       lastAcknowledged: lastCalledOf(writes.filter(({ result }) => result === "ok")),
-      // Times are negated to find the first call among the writes that end after a moment.
+      // Negating the times finds the earliest call among the writes that end after a given time.
       firstCalled: runningBest(
         writes,
         (write) => -effectEndUs(write),
@@ -61,8 +61,8 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
 }
 
 /**
- * Leaves out the reads that failed in time because of a write that nobody acknowledged, where a replica of the key has no room left when
- * the run ends. A read must first complete the write that it finds, and that replica does not take it.
+ * Wraps an invariant so that it ignores reads that failed before their deadline because of an unacknowledged write, if a replica
+ * of the key is full at the end of the run. A read must first complete the write that it finds, and the full replica rejects it.
  */
 export function unlessOutOfRoom(invariant: Invariant): Invariant {
   return {
@@ -71,7 +71,7 @@ export function unlessOutOfRoom(invariant: Invariant): Invariant {
       const full = run.machines.filter(({ isFull }) => isFull === true).map(({ machine }) => machine);
       if (full.length === 0) return invariant.check(run);
       const halfMade = new Set(run.history.filter(isHalfMade).map(({ key }) => key));
-      // A key in a namespace also needs the replicas of its generation.
+      // Reading a namespaced key also needs the replicas that store the namespace's generation.
       const lacksRoom = (key: string): boolean =>
         storedKeyOf(run.plan, key) !== key || (run.owners(key) ?? []).some((owner) => full.includes(owner));
       const isStuck = ({ kind, key, result, returnUs, deadlineUs }: Operation): boolean =>
@@ -84,7 +84,7 @@ export function unlessOutOfRoom(invariant: Invariant): Invariant {
 const isHalfMade = ({ kind, result }: Operation): boolean =>
   result === "indeterminate" && kind !== "get" && kind !== "call";
 
-/** For checks of stored data: leaves out the keys that a node has evicted. */
+/** Wraps an invariant on stored data so that it ignores keys that a node has evicted. */
 export function unlessEvicted(invariant: Invariant): Invariant {
   return {
     ...invariant,
@@ -99,7 +99,7 @@ export function unlessEvicted(invariant: Invariant): Invariant {
   };
 }
 
-/** Demands nothing if a node came near its limits. */
+/** Wraps an invariant so that it checks nothing if a node came near its limits. */
 export function unlessFull(invariant: Invariant): Invariant {
   return without((run) => (storeEventsOf(run).wasNearLimit ? run.history : []), invariant);
 }
@@ -120,7 +120,7 @@ function without(
   };
 }
 
-/** Under `quorum`, nobody may know whether a value was stored while some replicas are full and others are not. */
+/** Returns a test for writes rejected by full replicas. Under `quorum`, such a write may be indeterminate if only some are full. */
 function refusalsIn({ policy }: Plan): (operation: Operation) => boolean {
   const errors = subjectBaseName(policy) === "quorum" ? ["store-full", "indeterminate"] : ["store-full"];
   return ({ kind, error, deadlineUs, returnUs }) =>

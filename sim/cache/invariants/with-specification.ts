@@ -1,4 +1,4 @@
-/** Extends the register check to the whole API. A key needs the slower search only if a register cannot express all that happened to it. */
+/** Extends the register check to the whole API. Only keys with operations that a register cannot express need the slower search. */
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { countOperations, decisiveReads } from "../../engine/check/decisive-reads.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -15,7 +15,7 @@ export function withSpecification(register: Invariant): Invariant {
     check(run) {
       const violations = register.check(run);
       if (violations.length > 0) {
-        // A search adds nothing to a violation, and proving it again can take long.
+        // Skip the search once a violation is known. It would add nothing and can be slow.
         verdictsByRun.set(run, new Map());
         return violations;
       }
@@ -83,7 +83,7 @@ function exceedsRegister({
   found,
   result,
 }: Operation): boolean {
-  // A set-if-absent that has found a value is a plain read.
+  // A set-if-absent that found a value is equivalent to a plain read.
   if (expectsAbsent === true) return result !== "fail" && typeof found !== "string";
   if (commands === undefined)
     return kind === "getOrLoad" ? effect !== "found" : expected !== null && found === expected;

@@ -9,12 +9,12 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { onResult, type Report, wrapped } from "./watching.ts";
 import { lastChange } from "../../../src/base/record-changes.ts";
 
-/** The incarnations of all nodes, with what they hold or held. */
+/** Every incarnation of every node in the run, with its current or final state. */
 const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
 
 /**
- * The same policy, which reports a write that fewer replicas store than `acknowledgedBy` says. Near copies rely on that number: they
- * can live too long otherwise.
+ * Wraps a policy to report writes that are stored on fewer replicas than its `acknowledgedBy` declares. Near copies rely on that
+ * number, and could otherwise stay valid for too long.
  */
 export function countingHolders(
   policy: Policy,
@@ -24,11 +24,11 @@ export function countingHolders(
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
-  // Replicas change, or forget what they have stored. Those of other releases do not report what they hold.
+  // Skip plans in which replicas change or drop records. Nodes of other releases do not report their records either.
   const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const incarnations = incarnationsIn(plan, machine);
-  // Clients may have clusters of their own, with nodes of the same names.
+  // Check only the plan's keys, because fuzzers may start their own clusters with the same node names.
   const keys = new Set(plan.operations.map(({ key }) => key));
   const checksTraffic = plan.traffic !== undefined && plan.monitors !== "basic";
   if (keys.size === 0 && !checksTraffic) return policy;
@@ -54,7 +54,7 @@ export function countingHolders(
   });
 }
 
-/** How many nodes hold this value, or something newer. Null if none has the value any more. */
+/** Counts the nodes that hold this value or a newer one. Returns null if no node holds the value any more. */
 function holdersOf(
   incarnations: readonly Pick<PolicyKit, "state">[],
   { key }: Pick<Operation, "key">,
@@ -63,12 +63,12 @@ function holdersOf(
   const records = incarnations
     .map(({ state }) => state.deref().records.get(key))
     .filter((record) => record !== undefined);
-  // A touch has given it a newer version on some of them.
+  // Use the oldest version of the value, because a touch may have given it a newer version on some replicas.
   const [oldest] = records
     .filter((record) => record.value === value)
     .toSorted((one, other) => compareVersions(one.version, other.version));
   if (oldest === undefined) return null;
-  // A rival may have had it accepted again under a higher ballot than that of a change that follows it.
+  // A competing proposer may have re-proposed the write under a higher ballot than that of a later change.
   const write = lastChange(oldest);
   return records.filter(
     ({ version, changes = [] }) =>

@@ -1,6 +1,6 @@
 /**
- * Listens as the server does for values that expire or are evicted, and compares what nodes announce with what clients read. An announcement is
- * false if a read that begins after it finds the announced write, or one that a read had found before the node lost its value.
+ * Subscribes to expiry and eviction announcements as the server does, and compares them with what clients read. An announcement
+ * is false if a later read finds the announced write, or a write that a read had found before the node lost its value.
  */
 import { lastChange } from "../../../src/base/record-changes.ts";
 import { formatVersion } from "../../../src/base/version.ts";
@@ -14,7 +14,7 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { isRegular } from "../adapter/uses.ts";
 import { reporterOf } from "./watching.ts";
 
-/** Its times count the things that this monitor has seen in the run. */
+/** An expiry or eviction announcement. Its times are logical: they count the events that this monitor has seen. */
 interface Announcement {
   readonly text: string;
   readonly version: string;
@@ -24,23 +24,23 @@ interface Announcement {
 
 interface Seen {
   now: number;
-  /** By version and key: when a read has returned it first. */
+  /** The time at which a read first returned each write, keyed by version and key. */
   readonly found: Map<string, number>;
-  /** By key. */
+  /** The announcements so far, by key. */
   readonly announced: Map<string, readonly Announcement[]>;
 }
 
 const seenIn = sharedInRun((): Seen => ({ now: 0, found: new Map(), announced: new Map() }));
 
-/** Only they decide atomically which node announces a value. */
+/** Only these policies decide atomically which node announces a value. */
 const ANNOUNCING_ONCE: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
-/** Call this once for each incarnation, and the result when its cache has started. */
+/** Call this once per incarnation, then call the returned function when the node's cache has started. */
 export function watchAnnouncements(machine: MachineEnv, plan: Plan, policy: Policy): (cache: Cache) => void {
   const seen = seenIn(plan, machine);
   const report = reporterOf(machine);
   const isTrue = isRegular(plan, policy);
-  // Otherwise one read may find a write that is under way, and a later one the value before it.
+  // Without linearizability, one read may find a write in progress and a later read the previous value.
   const isOrdered = policy.promises.includes("linearizable");
   const losses = new WeakMap<Loss, number>();
   const reads = new Map<string, number>();

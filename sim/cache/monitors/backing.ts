@@ -1,6 +1,6 @@
 /**
- * Tracks which replicas have agreed to invalidate a node's near copies, by reading the node's messages. An agreement counts until the
- * node can tell that it has missed a notification.
+ * Tracks which replicas have agreed to invalidate a node's near copies, by reading the node's messages. An agreement is valid
+ * until the node can detect that it has missed a notification.
  */
 import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
@@ -16,15 +16,15 @@ const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
 ]);
 
 export interface Backing {
-  /** The network of the node, which this hears. */
+  /** Wraps the node's network so that this tracker sees its messages. */
   listenTo(network: NetworkPort): NetworkPort;
-  /** The replicas whose word still counts for the copy, and the position of each. */
+  /** Returns the replicas whose agreement for the key's near copy is still valid, each with its latest position. */
   reliedOn(key: string): ReadonlyMap<string, Position>;
 }
 
-/** How many notifications a replica has sent, by its own count. */
+/** A position in a replica's stream of invalidation notifications. */
 export interface Position {
-  /** The incarnation of the replica, and the number of the channel in it. */
+  /** The replica's incarnation. Channels are numbered within an incarnation. */
   readonly life: number;
   readonly channel: number;
   readonly sequence: number;
@@ -32,7 +32,7 @@ export interface Position {
 
 interface Replica {
   latest: Position;
-  /** The notifications that have arrived. */
+  /** The positions of the notifications that the node has received. */
   readonly heard: Set<string>;
 }
 
@@ -54,7 +54,7 @@ export function createBacking(): Backing {
     if (message.type !== "watch-reply" && message.type !== "renew-reply" && message.type !== "invalidate")
       return;
     const agreements = byRequest.get(message.request);
-    // The response may be for a former incarnation.
+    // The response may be addressed to an earlier incarnation of this node.
     if (agreements === undefined && message.type !== "invalidate") return;
     const position = { life: message.incarnation, channel: message.channel, sequence: message.sequence };
     const replica = memoized(replicas, from, () => ({ latest: position, heard: new Set<string>() }));
@@ -105,7 +105,7 @@ function read(frame: Uint8Array, take: (message: Message) => void): void {
   try {
     message = tracedFrames.decode(withoutStamp(frame));
   } catch {
-    // It was damaged on the way.
+    // The frame was corrupted in transit.
     return;
   }
   take(message);

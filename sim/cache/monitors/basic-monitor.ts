@@ -1,7 +1,7 @@
 /**
- * The safety invariants that every run checks across replicas: no read quorum can miss an acknowledged write, no deleted value can come
- * back, and an epoch has one set of members. They cost little, because they run when a write is acknowledged, a record is dropped or a
- * node starts to vote, and not for each message. `full-monitor.ts` adds the expensive checks.
+ * The cross-replica safety invariants that every run checks: no read quorum can miss an acknowledged write, no deleted value can
+ * come back, and each epoch has one member set. They are cheap because they run only when a write is acknowledged, a record is
+ * dropped or a node starts to vote, not on every message. `full-monitor.ts` adds the expensive checks.
  */
 import type { CacheEvent } from "../../../src/index.ts";
 import type { Witness } from "../../../src/base/witness.ts";
@@ -17,15 +17,18 @@ import { missedRead, missedWrite, votesTooEarly } from "./missed-write.ts";
 import { reporterOf } from "./watching.ts";
 
 export interface BasicOptions {
-  /** How many replicas respond to a read. */
+  /** The size of a read quorum. */
   readonly readers: number;
-  /** Whether a read makes sure that a majority holds what it returns. */
+  /** Whether a read writes its result back to a majority before it returns. */
   readonly writesBack: boolean;
-  /** Whether a node that has lost its memory gets every acknowledged write back before it votes. */
+  /** Whether a node that lost its state recovers every acknowledged write before it votes again. */
   readonly recoversAll: boolean;
   /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
-  /** Whether the node evicts. A load may then replace an acknowledged write, so a write is checked only when it is acknowledged. */
+  /**
+   * Whether the node evicts records. A load may then replace an acknowledged write, so each write is checked only once, when it
+   * is acknowledged.
+   */
   readonly isEvicting: boolean;
 }
 
@@ -38,9 +41,9 @@ export interface NodeMonitor {
   readonly note: (event: CacheEvent) => void;
   /** Called with each probe that the node reaches. */
   readonly reached: (probe: string) => void;
-  /** Called when the incarnation is over. */
+  /** Called when the incarnation ends. */
   readonly end: () => void;
-  /** Compares what the nodes know of a key. */
+  /** Checks the state of one key across all nodes. */
   readonly look?: (key: string) => void;
   /** Wraps the node's network to read its messages. */
   readonly listenTo?: (network: NetworkPort) => NetworkPort;
@@ -57,7 +60,7 @@ export function createBasicMonitor(
   const { readers, writesBack, recoversAll, isKept, isEvicting } = options;
   const view = viewOf(plan, machine);
   const { self, end } = enterView(view, machine, plan, isKept, backing);
-  /** These keys are checked at the node's next event, when its store is no longer in the middle of a change. */
+  /** Dropped keys to check at the node's next event, when its store is no longer in the middle of an update. */
   const dropped: string[] = [];
   const report = reporterOf(machine);
 
@@ -68,7 +71,7 @@ export function createBasicMonitor(
     }
   }
 
-  /** The newest acknowledged version was checked when it was acknowledged. */
+  /** Checks the version that a read returned. Skips the newest acknowledged version, which was checked on acknowledgement. */
   function lookAtRead(key: string, version: string): void {
     const newest = view.confirmed.get(key)?.record;
     if (newest === undefined || formatVersion(newest.version) !== version) {

@@ -1,4 +1,7 @@
-/** Follows membership changes: drained nodes must know of theirs, and `members-agree` needs to know which nodes may stand by. */
+/**
+ * Monitors membership changes. It checks that drained nodes learn of their removal, and tells `members-agree` which nodes may be
+ * on standby.
+ */
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
@@ -8,31 +11,34 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { reporterOf } from "./watching.ts";
 
-/** The caches of all machines that are up. */
+/** The cache of each running machine. */
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
-/** The machines that have been down, or have missed a ping. */
+/** The machines that have been down or have missed a ping. */
 const absenteesOf = sharedInRun(() => new Set<string>());
-/** The members that a joining machine has replaced while they were absent. */
+/** The members that were replaced by a joining machine while they were unreachable. */
 const replacedOf = sharedInRun(() => new Set<string>());
 
-/** Of one incarnation of a machine. If something is wrong, the run breaks `no-contradiction`. */
+/** The membership monitor for one incarnation of a machine. Its findings violate `no-contradiction`. */
 export interface ChangeWatch {
-  /** The machine has this cache from now on. */
+  /** Registers the machine's cache. */
   readonly add: (cache: Cache) => void;
-  /** The machine is down. */
+  /** Called when the machine goes down. */
   readonly end: () => void;
-  /** Notified of each event of the cache. */
+  /** Called with each event of the cache. */
   readonly note: (event: CacheEvent) => void;
-  /** The replaced machines that may stand by beside these members, because one more member would split transactions. */
+  /**
+   * Returns the replaced machines that may stay on standby outside these members, because one more member would split
+   * transactions across replica groups.
+   */
   readonly standbysBeside: (members: readonly string[]) => readonly string[];
   /**
-   * Drained machines must know that they may be stopped. To be called before a change, and what it returns as soon as the
-   * change is reported as made.
+   * Checks that drained machines know that they can be stopped. Call this before a membership change, and call the returned
+   * function as soon as the change is reported complete.
    */
   readonly expect: (drained: readonly string[]) => (made: Configuration) => void;
 }
 
-/** @param isByOperators whether machines never join or leave by themselves */
+/** @param isByOperators whether only operators change the membership, so machines never join or leave on their own */
 export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators: boolean): ChangeWatch {
   const caches = cachesOf(plan, machine);
   const absentees = absenteesOf(plan, machine);
@@ -41,7 +47,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
   const replaced = replacedOf(plan, machine);
   const isAtomicWith = (members: readonly string[]): boolean =>
     members.length <= plan.cluster.replication && isAtomicAcrossKeys(plan.policy);
-  // A fault can break the links of a machine before it misses a ping.
+  // A fault can cut a machine's links before the machine misses a ping.
   const mayHaveBeenAbsent = (id: string): boolean =>
     absentees.has(id) ||
     plan.faults.some(({ kind, startMs }) => kind !== "crash" && startMs * 1000 <= machine.trueUs());
@@ -65,7 +71,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       return ({ epoch }) => {
         const behind = drained.filter((id) => {
           const cache = caches.get(id);
-          // Whoever was down meanwhile may have known, and who comes back may have a part again.
+          // Skip a machine that was down in the meantime, as it may have known, and one that the plan adds again.
           if (cache === undefined || cache !== before.get(id)) return false;
           if (changes.some(({ add }) => add.includes(id))) return false;
           const known = cache.members();

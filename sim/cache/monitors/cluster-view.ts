@@ -8,47 +8,47 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { mayFlush, mayHaveSpoiledLog } from "../adapter/uses.ts";
 import type { Backing } from "./backing.ts";
 
-/** The latest incarnation of a node. */
+/** The monitors' view of a node's latest incarnation. */
 export interface SeenNode {
   readonly id: string;
-  /** Each part of the node answers some questions. */
+  /** The introspection interfaces of the node's components. Each implements some of the queries. */
   readonly insights: Insight[];
   readonly clock: MachineEnv["clock"];
-  /** Null if it has no near copies, or nobody hears its messages. */
+  /** Tracks the agreements behind the node's near copies. Null if it has no near copies or its messages are not monitored. */
   readonly backing: Backing | null;
-  /** False after a crash. Its answers are then those of its last moment. */
+  /** False after a crash. Queries then return the node's state at the time of the crash. */
   isUp: boolean;
-  /** When it had as many values as it may keep for the last time, in microseconds of the run. Undefined for never. */
+  /** The last time at which the node was at its value limit, in simulated microseconds. Undefined if it never was. */
   fullUs?: number;
   /** The last time at which the node's reserve capacity was used up. Infinity while it still is, and undefined if it never was. */
   noReserveUntilUs?: number;
-  /** If this incarnation began without the memory of the one before: when, and in which configuration that one ended. */
+  /** Set if this incarnation lost the state of the previous one: its start time, and the epoch in which the previous one ended. */
   readonly emptied?: { readonly atUs: number; readonly epoch: number } | undefined;
 }
 
-/** All nodes of a run together, as no node sees them. */
+/** A global view of all nodes in a run, which no single node has. */
 export interface ClusterView {
   readonly nodes: Map<string, SeenNode>;
-  /** By key: the newest record that enough replicas have confirmed, when, in microseconds of the run, and in which epoch. */
+  /** The newest quorum-acknowledged record of each key, with the simulated time and epoch of its acknowledgement. */
   readonly confirmed: Map<
     string,
     { readonly record: CacheRecord; readonly atUs: number; readonly epoch?: number | undefined }
   >;
-  /** By key: the newest record of which a client knows that it was written. */
+  /** The newest record of each key whose write was acknowledged to a client. */
   readonly acknowledged: Map<string, CacheRecord>;
-  /** By key: the epoch in which the write of that record began. */
+  /** The epoch in which the write of each record in `acknowledged` began. */
   readonly acknowledgedSince: Map<string, number>;
-  /** The epoch of the latest flush that any node has entered; 0 for none. */
+  /** The epoch of the latest flush that any node has applied, or 0 if there was none. */
   flushedIn: number;
-  /** What has been confirmed, by version and key. */
+  /** All quorum-acknowledged records, keyed by version and key. */
   readonly written: Map<string, CacheRecord>;
-  /** By version and key: how many other records had been held by any node before it was. */
+  /** The order in which records first appeared on any node, keyed by version and key. */
   readonly firstHeld: Map<string, number>;
-  /** By key: the highest counter of a record that any node was seen to drop. Null if the plan lets records vanish unseen. */
+  /** For each key, the highest version counter of a record that any node dropped. Null if the plan lets records vanish unobserved. */
   readonly dropped: Map<string, number> | null;
 }
 
-/** The view before any node has begun. */
+/** Creates an empty view, before any node has started. */
 export const createView = (plan?: Plan): ClusterView => ({
   nodes: new Map(),
   confirmed: new Map(),
@@ -64,15 +64,18 @@ function mayDropUnseen(plan: Plan): boolean {
   return mayFlush(plan) || mayHaveSpoiledLog(plan) || (plan.releases ?? plan.overBudget) !== undefined;
 }
 
-/** The view of the run in which the machine begins an incarnation. */
+/** Returns the view that all machines of the current run share. */
 export const viewOf = sharedInRun(createView);
 
-/** By machine: in which configuration its last incarnation ended, and the number of the disk that it had. */
+/** For each machine, the epoch in which its last incarnation ended and the number of the disk that it used. */
 const lastIncarnationsOf = sharedInRun(
   () => new Map<string, { readonly epoch: number; readonly disk: number }>(),
 );
 
-/** Adds a new incarnation to the view. Call `end` when it is over. @param isKept whether the node has a write-ahead log */
+/**
+ * Adds a new incarnation to the view. Call `end` when the incarnation ends.
+ * @param isKept whether the node has a write-ahead log
+ */
 export function enterView(
   view: ClusterView,
   machine: MachineEnv,
@@ -98,7 +101,7 @@ export function enterView(
   };
 }
 
-/** Notes that a quorum has acknowledged the record. */
+/** Records that a quorum has acknowledged the record. */
 export function noteConfirmed(
   { confirmed }: ClusterView,
   self: SeenNode,
@@ -115,7 +118,7 @@ export function noteConfirmed(
   }
 }
 
-/** What the part of a node says that can answer. Null if none can. */
+/** Queries each component of a node and returns the first result, or null if no component has one. */
 export function ask<Answer>(
   { insights }: Pick<SeenNode, "insights">,
   question: (insight: Insight) => Answer | null | undefined,
@@ -131,7 +134,7 @@ export function standingOf(node: SeenNode): Standing | null {
   return ask(node, ({ standing }) => standing?.());
 }
 
-/** Whether a node is so many membership changes behind another one that it discards all its records when it learns of them. */
+/** Whether a node is so many membership changes behind another node that it will discard all its records when it catches up. */
 export function mustResynchronize(node: SeenNode | undefined, ahead: SeenNode): boolean {
   const [from, to] = [node, ahead].map(
     (each) => each && ask(each, ({ members }) => members?.().configuration),
@@ -139,7 +142,7 @@ export function mustResynchronize(node: SeenNode | undefined, ahead: SeenNode): 
   return !!from && !!to && to.previous === null && changesBetween(from, to) >= 2;
 }
 
-/** The votes on a key of the nodes that are up and may vote on it. */
+/** Collects the votes on a key from all running nodes that may vote on it. */
 export function votesOn(
   nodes: ClusterView["nodes"],
   key: string,

@@ -2,28 +2,29 @@ import { compareMaybeVersions, formatVersion } from "../../../src/base/version.t
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 /**
- * Follows one incarnation of a node while it compares what it holds with others. When it is done, it has all that the other one held when
- * it began. Otherwise that takes more rounds than it needs, or nobody ever notices that they differ.
+ * Monitors the anti-entropy comparisons of one incarnation of a node. After a comparison, the node must hold everything that the
+ * peer held at its start. Otherwise repair takes extra rounds, or the difference is never noticed.
  */
 export interface ComparisonWatch {
-  /** Returns what to call when the node is done, which returns what is wrong, if anything. */
+  /** Call this when a comparison starts and the returned function when it ends. That function returns a violation or null. */
   began(peer: string): (isNamed: boolean) => string | null;
   /**
-   * The same where it takes over everything, which it also does while members change. What it was given before such a change does
-   * not count after it, as it owns other keys then: unless it goes on, and has asked for everything again.
+   * Like `began`, for a full transfer from a peer, which can also run during a membership change. Data received before such a
+   * change is insufficient afterwards because the node owns other keys, unless the transfer continues and requests everything
+   * again.
    */
   beganToTakeOver(peer: string, goesOn?: boolean): () => string | null;
-  /** The node has dropped the key. */
+  /** Records that the node has dropped the key. */
   dropped(key: string): void;
 }
 
 export function createComparisonWatch(view: ClusterView, self: SeenNode): ComparisonWatch {
-  /** By peer: what was dropped since the last comparison began. */
+  /** For each peer, the keys dropped since the last comparison with it began. */
   const droppedSince = new Map<string, Set<string>>();
-  /** The same for each time that a node takes over everything. */
+  /** For each full transfer in progress, the keys dropped since it began. */
   const droppedMeanwhile = new Set<Set<string>>();
 
-  /** The configuration in which both are. */
+  /** Returns the epoch that both nodes are in, or null if their epochs differ. */
   function commonEpoch(other: SeenNode): number | null {
     const [own, others] = [self, other].map(standingOf);
     return own && others && own.epoch === others.epoch ? own.epoch : null;
@@ -33,7 +34,7 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     return [self, other].some((node) => standingOf(node)?.isChanging === true);
   }
 
-  /** What the node lacks of what the other one held, and holds still. */
+  /** Finds a record that the peer held before and still holds, but that this node lacks. */
   function lacking(other: SeenNode, before: Held, dropped: ReadonlySet<string>, isNamed: boolean) {
     const [own, present] = [heldBy(self), heldBy(other)];
     if (own === null || present === null) return null;
@@ -43,7 +44,7 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     };
     const orderOf = (key: string): number =>
       compareMaybeVersions(own.get(key)?.version ?? null, before.get(key)?.version ?? null);
-    // The other one names what is newer here as well, and may not get to the rest.
+    // The peer also lists keys that are newer on this node, so its response may be cut off before the other keys.
     if (!isNamed && [...own.keys()].some((key) => orderOf(key) > 0 && isShared(key))) return null;
     const missed = [...before.values()].find(
       (record) =>
@@ -55,7 +56,7 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     return missed === undefined ? null : { missed, held: own.get(missed.key) };
   }
 
-  /** @param done what the node has done with the peer by then */
+  /** @param done describes the finished action in the violation message */
   function watch(peer: string, dropped: ReadonlySet<string>, done: string) {
     const other = view.nodes.get(peer);
     const before = other === undefined ? null : heldBy(other);

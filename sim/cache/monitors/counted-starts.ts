@@ -1,4 +1,7 @@
-/** None of the built-in policies saves anything while it is created, as a policy that takes a new epoch at each start would. */
+/**
+ * A policy wrapper that saves durable state on creation, like a policy that takes a new epoch at each start. No built-in policy
+ * does this.
+ */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -6,10 +9,10 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { mayHaveSpoiledLog } from "../adapter/uses.ts";
 import { reporterOf, wrapped } from "./watching.ts";
 
-/** By machine and disk: the last count that was reported as kept. */
+/** The last start count that was reported durable, keyed by machine and disk. */
 const keptCountsIn = sharedInRun(() => new Map<string, number>());
 
-/** The same policy, which counts its starts in `kit.durable`, and reports a kept count that a restart has lost. */
+/** Wraps a policy to count its starts in `kit.durable`, and reports a violation if a restart loses a durable count. */
 export function countingStarts(policy: Policy, machine: MachineEnv, plan: Plan): Policy {
   const keptCounts = keptCountsIn(plan, machine);
   const disk = `${machine.id} ${machine.disk.number}`;

@@ -1,11 +1,11 @@
 /**
- * Whether nodes agree on who their members are. Where they do not, each part of the cluster goes on by itself, and clients notice it
- * only if they write the same key in both.
+ * Checks that nodes agree on the cluster's membership. If they disagree, each part of the cluster continues on its own, and
+ * clients notice only if they write the same key in both parts.
  */
 import { type Configuration, haveSameMembers, type Member } from "../../../src/base/configuration.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
-/** The members of an epoch are decided once. Before the first change, nodes may have yet to find each other. */
+/** Checks that each epoch has only one member set. Epoch 1 is exempt, because nodes may still be discovering each other. */
 export function decidedTwice({ nodes }: Pick<ClusterView, "nodes">, self: SeenNode): string | null {
   const own = configurationOf(self);
   if (own === null || own.epoch === 1) return null;

@@ -3,7 +3,7 @@ import type { Hooks } from "../../../src/base/hooks.ts";
 /** A large store is recounted less often, so that an eviction costs about this many records on average. */
 const RECOUNTED_PER_EVICTION = 16;
 
-/** An eviction excuses misses, so this recounts the store instead of trusting the node's own sums and limits. */
+/** Verifies evictions by recounting the store. An eviction excuses misses, so the node's own totals and limits cannot be trusted. */
 export function recountingEvictions(
   limits: Readonly<Partial<Record<string, number>>>,
   report: (event: string, key: string) => void,

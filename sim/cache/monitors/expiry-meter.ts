@@ -18,7 +18,7 @@ interface Sent {
   readonly atUs: number;
 }
 
-/** The message from which one incarnation of a machine estimates a peer's clock. */
+/** The message that a machine uses to estimate a peer's clock. */
 interface Known {
   readonly incarnation: number;
   /** The time from sending the message until it was handled. */
@@ -30,7 +30,7 @@ interface Known {
 const ROUNDING_US = 50;
 const MILLION = 1_000_000;
 
-/** Measures only if the plan asks for relative TTLs and the policy supports them. */
+/** Creates the expiry meter, but only if the plan uses relative TTLs and the policy supports them. */
 export const meterExpiry: MeteredSystem["meterExpiry"] = (kernel, plan, guarantees) =>
   plan.cluster.ttlMode === "relative" && guarantees?.ttlModes?.includes("relative") === true
     ? createExpiryMeter(kernel, plan)

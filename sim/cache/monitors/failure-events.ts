@@ -1,8 +1,11 @@
-/** Audit events that always mean a bug, although the node carries on. */
+/** Detects audit events that always indicate a bug, even though the node keeps running. */
 import type { CacheEvent } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
-/** A node restarts a background process that throws, and that hides the mistake. Returns what is wrong, unless a fault has done it. */
+/**
+ * Reports a background process that threw, unless a fault was injected. The node restarts such a process, which would hide the
+ * bug.
+ */
 export function failedByItself(event: CacheEvent): string | null {
   if (event.type !== "cache.background.failure" || event.error.endsWith("was made to fail")) return null;
   return `the background process "${event.process}" threw an error: ${event.error}`;

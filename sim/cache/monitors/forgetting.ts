@@ -1,9 +1,9 @@
-/** Replicas forget together what is past its use. These are the mistakes by which it comes back. */
+/** Replicas jointly purge tombstones and expired records. These checks detect mistakes that would bring old values back. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
 import { ask, type ClusterView, mustResynchronize, type SeenNode, standingOf } from "./cluster-view.ts";
 
-/** A replica forgets that a key was deleted only when no other replica will keep anything older. That would come back. */
+/** Checks that a replica purges a tombstone only when no other replica keeps an older record, which would otherwise come back. */
 export function forgottenTooEarly(
   { nodes }: ClusterView,
   self: SeenNode,
@@ -20,23 +20,24 @@ export function forgottenTooEarly(
   return null;
 }
 
-/** Follows what a node has forgotten. */
+/** Tracks the records that a node has purged. */
 export interface ForgettingWatch {
-  /** The node has dropped the record. */
+  /** Records that the node has dropped the record. */
   forgot(record: CacheRecord): void;
-  /** The node holds the record now. Returns what is wrong, if anything. */
+  /** Called when the node stores a record. Returns a violation or null. */
   holds(record: CacheRecord): string | null;
 }
 
 /**
- * When a replica forgets a record, none has anything older, so nobody can give it that ever after. Another replica may give it the same
- * record again, if that has not heard yet that it may be forgotten. In another incarnation the node begins from nothing, and so may all others.
+ * Checks that a node never stores a record older than one that it has purged. A replica purges a record only when no replica has
+ * an older one. The same record may come back from a replica that has not yet learned that it can be purged. A new incarnation
+ * resets the check, because all nodes may have restarted empty.
  *
- * A write that comes later may have a lower version under `paxos`: who has not heard of the last ballot goes on with an earlier one. The
- * replicas that have promised the last one refuse that, so too few take it, and it is tried again.
+ * Under `paxos`, a later write may have a lower version, because a proposer that missed the last ballot continues with an earlier
+ * one. The replicas that promised the last ballot reject that write, so it misses its quorum and is retried.
  */
 export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode): ForgettingWatch {
-  /** By key: what was forgotten last, and how many records any node had held by then. */
+  /** For each key, the last purged version, and how many records had appeared on any node by then. */
   const forgotten = new Map<string, { readonly version: Version; readonly heldBefore: number }>();
   let incarnation: number | null = null;
 

@@ -1,8 +1,9 @@
 import { ask, type ClusterView, standingOf } from "./cluster-view.ts";
 
 /**
- * A replica has agreed to notify a node when the value of its near copy changes. It may forget that only if the node notices.
- * Otherwise the copy is served for as long as the replica answers, but nobody finds out before the value changes.
+ * Checks that a replica keeps its agreement to invalidate a node's near copy. The replica may drop the agreement only if the node
+ * can detect that. Otherwise the node serves the copy as long as the replica responds, and the bug stays hidden until the value
+ * changes.
  */
 export function forgottenWatch({ nodes }: ClusterView, key: string): string | null {
   for (const node of nodes.values()) {
@@ -10,7 +11,7 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
     const copy = isUp && backing !== null ? ask(node, ({ nearCopyOf }) => nearCopyOf?.(key)) : null;
     if (backing === null || copy === null || copy.untilMs <= clock.now().monoMs) continue;
     const replicas = ask(node, ({ members }) => members?.().ownersOf(key));
-    // The only replica asks nobody when it makes a copy, so what others have agreed to was for an earlier one.
+    // A sole replica makes near copies without contacting other nodes, so any agreements belong to an earlier copy.
     if (replicas?.length === 1 && replicas[0] === id && ask(node, ({ heldOf }) => heldOf?.(key)) !== null)
       continue;
     const epoch = ask(node, ({ standing }) => standing?.().epoch);
@@ -18,7 +19,7 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
       const replica = nodes.get(name);
       if (replica?.isUp !== true) continue;
       const there = standingOf(replica);
-      // Whoever has other replicas from now on gives up all copies.
+      // A node drops all near copies when its replicas change.
       if (there === null || there.isChanging || there.epoch !== epoch) continue;
       const watch = ask(replica, ({ watchOf }) => watchOf?.(id, key));
       if (watch === null || watch.isWatched) continue;

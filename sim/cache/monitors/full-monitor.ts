@@ -1,4 +1,4 @@
-/** The basic monitor, and the cross-replica checks that follow each operation, stored record and repair. */
+/** Extends the basic monitor with cross-replica checks that run after each operation, stored record and repair. */
 import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 import type { Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -22,7 +22,7 @@ const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
 };
 
 export interface MonitorOptions extends BasicOptions, Times {
-  /** How many replicas acknowledge a write. */
+  /** The size of a write quorum. */
   readonly writers: number;
   /** Whether nodes store every record that a peer offers during repair. */
   readonly takesAll: boolean;
@@ -36,7 +36,7 @@ export function createFullMonitor(machine: MachineEnv, plan: Plan, options: Moni
   const { view, self } = basic;
   const epochNow = plan.protocol === "flushes" ? () => standingOf(self)?.epoch ?? 0 : undefined;
   const order = createWriteOrder(view, options, epochNow);
-  // The refusal check does not know the sizes of values.
+  // The check of rejected writes ignores value sizes, so skip it if the plan limits them.
   const refusals = refusesLonger(plan)
     ? null
     : createRefusalWatch(view, self, () => machine.trueUs(), plan.thresholds?.["recordsMax"]);
@@ -86,7 +86,7 @@ export function createFullMonitor(machine: MachineEnv, plan: Plan, options: Moni
   return { ...basic, hooks, note, look, listenTo: (network) => backing?.listenTo(network) ?? network };
 }
 
-/** A repair must bring all newer records of the peer, and no record from before a forgotten tombstone. */
+/** Checks that a repair fetches all of the peer's newer records, and no record older than a purged tombstone. */
 function repairHooks(
   { view, self }: NodeMonitor,
   { takesAll }: MonitorOptions,

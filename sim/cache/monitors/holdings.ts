@@ -1,21 +1,21 @@
 import type { Gauge } from "../../engine/contract/accounts.ts";
 
-/** What the parts of one node hold only while something is under way: see `Hooks.holds`. */
+/** Counts the resources that a node's components should hold only while work is in progress. See `Hooks.holds`. */
 export interface Holdings {
   readonly add: (what: string, count: () => number) => void;
   /** See `Hooks.whenCutOff`. */
   readonly whenCutOff: (free: () => void) => void;
   readonly cutOff: () => void;
-  /** @param nodeCount how many other nodes there are */
+  /** @param nodeCount the number of other nodes */
   gauges(nodeCount: number): readonly Gauge[];
 }
 
-/** One program on each node follows changes in a simulation, and waits for the next one all the time. */
+/** In a simulation, one program on each node follows changes, so it is always waiting for the next one. */
 const ONE_OF_EACH_NODE = "followers that wait for changes";
 
-/** @param copies how often the network may bring one message */
+/** @param copies how many times the network may deliver one message */
 export function createHoldings(copies = 1): Holdings {
-  /** A node that starts again on the same machine takes the place of the one before. */
+  /** The counter of each resource. A node that restarts on the same machine replaces the previous node's counters. */
   const counts = new Map<string, () => number>();
   const freeing: (() => void)[] = [];
   return {

@@ -1,4 +1,4 @@
-/** The promises, votes and incarnation numbers that a write-ahead log has reported as durable must be in it after a restart. */
+/** Checks that the promises, votes and incarnation numbers that a write-ahead log reported as durable survive a restart. */
 import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import type { JournalWitness } from "../../../src/storage/simulation-hooks.ts";
@@ -10,12 +10,12 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { reporterOf } from "./watching.ts";
 
 interface Kept {
-  /** Of the disk. */
+  /** The number of the disk. */
   readonly number: number;
   readonly life: IncarnationState;
 }
 
-/** By machine. */
+/** The state that each machine's log has reported as durable. */
 const keptIn = sharedInRun(() => new Map<string, Kept>());
 
 export function watchKeptIncarnations(machine: MachineEnv, plan: Plan): JournalWitness {
@@ -60,7 +60,7 @@ export function watchKeptIncarnations(machine: MachineEnv, plan: Plan): JournalW
   };
 }
 
-/** They may be reported in another order than that in which they were true. */
+/** Returns the newer of two states. The log may report them as durable out of order. */
 function newer(before: IncarnationState, after: IncarnationState): IncarnationState {
   const isBefore = before.incarnation > after.incarnation || (before.promised ?? 0) > (after.promised ?? 0);
   return isBefore || epochOf(before) > epochOf(after) ? before : after;

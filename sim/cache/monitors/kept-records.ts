@@ -1,4 +1,4 @@
-/** What a node holds is always what it would hold after a crash. So whatever it held is there when its journal has been read. */
+/** Checks that every record that a node held before a crash is restored from its write-ahead log. */
 import { type Cache, type CacheState, isForgotten } from "../../../src/index.ts";
 import { isNewer } from "../../../src/base/record.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
@@ -9,13 +9,13 @@ import { PRESENT } from "../../engine/world/machines/release.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { mayHaveSpoiledLog } from "../adapter/uses.ts";
 
-/** The latest incarnation of each machine that had read its journal, in a run. */
+/** For each machine, the latest incarnation that has replayed its write-ahead log. */
 const incarnationsIn = sharedInRun(() => new Map<string, { readonly cache: Cache; readonly disk: number }>());
 
 /**
- * Call this when an incarnation begins, and what it returns when the node has read its journal.
+ * Call this when an incarnation starts, and call the returned function when the node has replayed its write-ahead log.
  *
- * @returns rejects with an Error if the incarnation before held something that the journal does not have
+ * @returns a function that rejects if the previous incarnation held a record that the log lacks
  */
 export function requireKept(
   machine: MachineEnv,
@@ -25,7 +25,7 @@ export function requireKept(
   const { id, release } = machine;
   const disk = machine.disk.number;
   const latest = incarnationsIn(plan, machine);
-  // Other releases write some versions in other words.
+  // Other releases encode some versions differently.
   if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {
     if (release !== PRESENT) return;
@@ -33,7 +33,8 @@ export function requireKept(
     latest.set(id, { cache, disk });
     if (before === undefined) return;
     const after = cache.getStateSnapshot();
-    // A node may start without its records only if a fault has replaced or damaged its log, and it knows that it must catch up.
+    // A node may start without its records only if a fault replaced or corrupted its log and the node knows that it must catch
+    // up.
     const mayHaveLostLog = before.disk !== disk || mayHaveSpoiledLog(plan, machine.trueUs() / 1000);
     if (mayHaveLostLog && !after.catchUp.isDone) return;
     const lost = firstLost(id, before.cache.getStateSnapshot(), after, nowMs, graceMs);
@@ -52,7 +53,7 @@ function firstLost(
   for (const record of before.records.values()) {
     const found = after.records.get(record.key);
     if (isForgotten(record, nowMs, graceMs) || (found !== undefined && !isNewer(record, found))) continue;
-    // When members have changed, a node drops what it does not own any more some time.
+    // After a membership change, a node eventually drops the keys that it no longer owns.
     if (!placement.ownersOf(record.key).includes(machine)) continue;
     const version = found === undefined ? "nothing" : formatVersion(found.version);
     return `the node held "${record.key}" in ${formatVersion(record.version)}, and its journal has ${version}`;

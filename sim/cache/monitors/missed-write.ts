@@ -6,10 +6,10 @@ import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { isFlushable } from "../../../src/base/key-names.ts";
 
 /**
- * A read asks so many replicas that one of them has what was confirmed. So there are never so many that would answer with
- * something older.
+ * Checks that no read quorum can miss an acknowledged write: there must never be a full quorum of replicas with only older
+ * versions.
  *
- * @param readers how many replicas answer a read
+ * @param readers the size of a read quorum
  */
 export function missedWrite(
   { nodes, confirmed, dropped }: ClusterView,
@@ -18,7 +18,7 @@ export function missedWrite(
 ): string | null {
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
-  // A replica that missed the write does not know its counter, so a load after a flush may get a lower one.
+  // A replica that missed the write does not know its counter, so a load after a flush may get a lower counter.
   const isLoadAfterFlush = (vote: Vote): boolean =>
     vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
   const replicas = enoughOf(
@@ -44,10 +44,10 @@ function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, cou
 }
 
 /**
- * Where reads write back, what one read has returned is as safe as a confirmed write. Otherwise the next read may find something older,
- * which a client sees only if it asks the right replicas before the write has ended.
+ * Checks that no later read can miss a version that a read has returned, for policies whose reads write back. A client would see
+ * this bug only by reading from just the wrong replicas before the write finishes.
  *
- * @param version as the read has named it
+ * @param version the version that the read returned
  */
 export function missedRead(
   { nodes, dropped }: ClusterView,
@@ -71,10 +71,10 @@ function heldIn(nodes: ClusterView["nodes"], key: string, version: string): Cach
 }
 
 /**
- * A load that has found nothing comes after all that the replicas have forgotten. It must not come after more than that: a write at
- * the same time hears of no higher version, and is lost.
+ * Checks the version of a load that found no record. It must be above every version that the replicas have purged, but no higher
+ * than necessary. Otherwise a concurrent write picks a lower version and is lost.
  *
- * @param writers how many replicas a write hears of versions from
+ * @param writers the number of replicas that a write queries for versions
  */
 export function tooFarAhead(
   { nodes }: ClusterView,
@@ -82,7 +82,7 @@ export function tooFarAhead(
   writers: number,
 ): string | null {
   const { node, counter } = version;
-  // Nobody has written what such a load follows.
+  // Only a load that found no record has a version without a writer node.
   if (node !== "") return null;
   const replicas = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
@@ -93,7 +93,7 @@ export function tooFarAhead(
   return `a load of "${key}" got the version ${formatVersion(version)}, and a write may get a lower one: ${said.join(", ")}`;
 }
 
-/** The replicas whose votes meet the condition, if they are so many in every group of replicas. Otherwise null. */
+/** Returns the replicas whose votes meet the condition, if every replica group has `needed` of them. Otherwise returns null. */
 function enoughOf(
   nodes: ClusterView["nodes"],
   key: string,
@@ -119,7 +119,10 @@ function enoughOf(
   return null;
 }
 
-/** A replica without a record is up to date only if that record, or a later one of its key, was really dropped. */
+/**
+ * Whether a vote is older than the record. A replica with no record is up to date only if that record or a later one was really
+ * dropped.
+ */
 function isOutdated(
   { record, forgotten }: Vote,
   { key, version }: CacheRecord,
@@ -134,8 +137,8 @@ function sayVote(replica: string, { record }: Vote): string {
 }
 
 /**
- * A node that has lost its memory votes on a key once it has taken over what the other replicas hold. Otherwise a read finds an old
- * value if it asks this node, and the one that missed the write.
+ * Checks that a node that lost its state votes on a key only after it has fetched the other replicas' records. Otherwise a read
+ * finds an old value if its quorum is this node and the one that missed the write.
  */
 export function votesTooEarly({ nodes, confirmed, dropped }: ClusterView, key: string): string | null {
   const newest = confirmed.get(key);
@@ -151,7 +154,7 @@ export function votesTooEarly({ nodes, confirmed, dropped }: ClusterView, key: s
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
     if (vote === null || !isOutdated(vote, record, dropped)) continue;
     const { nodes: asked, groups } = vote.owners;
-    // A new replica need not have everything: others have taken over what it owns. While members change, the old replicas count.
+    // A new replica may lack records that have moved to other nodes. During a membership change, the old replicas count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
     const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!replicas.includes(id) || replicas.length === 1) continue;

@@ -2,32 +2,38 @@ import type { Insight } from "../../../src/base/witness.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
 /**
- * Follows what one incarnation of a node refuses for want of room. Who holds a key has room for whatever comes to it; and for a new value
- * of a deleted key that it remembers, unless it has as many values as it may keep.
+ * Checks the writes that one incarnation of a node rejects as "store-full". A replica that already holds a key must accept any
+ * new value for it. The same applies to a key with a tombstone, unless the replica is at its value limit.
  */
 export interface RefusalWatch {
   began(operation: string, key: string): void;
-  /** A transaction is rejected as a whole, so its operations need room for all the keys that it writes, and for its log entry. */
+  /**
+   * Called when a transaction fails. It is rejected as a whole, so it needs capacity for every key that it writes and for its log
+   * entry.
+   */
   transactionFailed(operations: readonly string[], keys: readonly string[], tookMs: number): void;
-  /** The node holds something else than before. */
+  /** Called when the node's records change. */
   changed(): void;
-  /** @param isRefused whether it has ended because replicas were full. Returns what is wrong, if anything */
+  /**
+   * Called when an operation ends. Returns a violation or null.
+   * @param isRefused whether the operation failed because replicas were full
+   */
   ended(operation: string, key: string, isRefused: boolean): string | null;
 }
 
-/** A node's capacity with its reserve, as a multiple of its limit. */
+/** A node's capacity including its reserve, as a multiple of its limit. */
 const WITH_RESERVE = 1.5;
 
-/** @param valuesMax how many values a node keeps */
+/** @param valuesMax the maximum number of values on a node */
 export function createRefusalWatch(
   view: ClusterView,
   self: SeenNode,
   nowUs: () => number,
   valuesMax = Infinity,
 ): RefusalWatch {
-  /** The operations that began when all replicas had room for their key, and when. */
+  /** The start times of the operations that began while all replicas had capacity for their key. */
   const open = new Map<string, number>();
-  /** The operations of transactions that lacked room. */
+  /** The operations of transactions that lacked capacity. */
   const withoutRoom = new Set<string>();
 
   function isFull(node: SeenNode): boolean {
@@ -36,7 +42,7 @@ export function createRefusalWatch(
     return records.size >= valuesMax && records.count(({ value }) => value !== null) >= valuesMax;
   }
 
-  /** Some replicas may be silent. They refuse nothing. */
+  /** Whether all replicas had capacity for the key. Replicas that are down are ignored, because they reject nothing. */
   function hadRoom(key: string, sinceUs: number): boolean {
     const question = ({ voteOn }: Insight) => voteOn?.(key);
     let hasVotes = false;

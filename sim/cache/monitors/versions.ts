@@ -1,16 +1,16 @@
-/** Versions decide which of two writes wins. These are the mistakes that show in the versions alone. */
+/** Detects mistakes that are visible in versions alone. Versions decide which of two writes wins. */
 import { type CacheRecord, operationId } from "../../../src/base/record.ts";
 import { formatVersion } from "../../../src/base/version.ts";
 import { authorOf as changeAuthorOf } from "../../../src/base/record-changes.ts";
 import type { ClusterView } from "./cluster-view.ts";
 
-/** Clocks show whole microseconds. */
+/** The tolerance for comparing times, because clocks round to whole microseconds. */
 const TICK_MS = 0.01;
 
 /**
- * A version names one write. Otherwise each replica keeps the one that it hears of first.
+ * Checks that no two different writes share a version. Otherwise each replica would keep whichever write arrived first.
  *
- * @param isRelative whether nodes send each other how long a record lasts, and not when it ends
+ * @param isRelative whether nodes exchange remaining TTLs instead of absolute expiry times
  */
 export function usedTwice({ written }: ClusterView, record: CacheRecord, isRelative: boolean): string | null {
   const { key, version, value, expireAtMs } = record;
@@ -23,7 +23,7 @@ export function usedTwice({ written }: ClusterView, record: CacheRecord, isRelat
   return `two writes of "${key}" have the version ${formatVersion(version)}`;
 }
 
-/** The operation that has written it. Others may confirm it again. */
+/** Returns the ID of the operation that wrote the record. Other operations may confirm the same record again. */
 export function authorOf(record: CacheRecord): string {
   const { node, incarnation } = changeAuthorOf(record);
   return operationId(node, incarnation, record.operation);

@@ -1,26 +1,29 @@
-/** Compares how long the journal of a node gets with how long it may get. */
+/** Checks that a node's write-ahead log stays within its size bound. */
 import { tapped } from "../../../src/base/iterables.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
 import { onEnd } from "./watching.ts";
 
-/** The journal is rewritten when it is longer than this many times what it was after it was rewritten last, and the slack. */
+/** The log must be compacted when it exceeds this multiple of its size after the last compaction, plus the slack. */
 const GROWTH_MAX = 2;
-/** The sync that makes it too long begins a rewrite. Another one may have been under way. */
+/**
+ * The number of syncs allowed on an oversized log. The sync that exceeds the bound starts a compaction, and one more may be in
+ * flight.
+ */
 const LATE_SYNCS_MAX = 2;
 
 export interface JournalWatch {
-  /** The same disk, with which this watch hears. */
+  /** The wrapped disk through which this monitor sees the log's writes. */
   readonly disk: Disk;
   readonly gauges: () => readonly Gauge[];
 }
 
-/** @param slackBytes how much longer than its live part the journal may always be */
+/** @param slackBytes the number of bytes by which the log may always exceed its live data */
 export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   let bytes = 0;
-  /** Those of them for which there may be no room. */
+  /** The bytes of pending appends, which may still fail on a full disk. */
   let unsureBytes = 0;
-  /** Of the journal when it was rewritten last, or when there was no room for that. */
+  /** The log's size after the last compaction, or after the last one that failed on a full disk. */
   let bytesBefore = Number.POSITIVE_INFINITY;
   let isReplacing = false;
   let lateSyncs = 0;
@@ -48,7 +51,7 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
       const before = lateSyncs;
       return onEnd(disk.sync(), (isDone) => {
         if (!isDone || isReplacing || bytes - unsureBytes <= bytesBefore * GROWTH_MAX + slackBytes) return;
-        // Those that were asked for together may end together, and count once.
+        // Concurrent syncs may complete together, and then count as one.
         lateSyncs = Math.max(lateSyncs, before + 1);
         lateSyncsMax = Math.max(lateSyncsMax, lateSyncs);
       });

@@ -1,4 +1,4 @@
-/** Gathers everything that watches one incarnation of a cache node from outside. */
+/** Assembles all monitors for one incarnation of a cache node. */
 import { type Cache, type CacheOptions, type Disk, edgeOf, type Policy } from "../../../src/index.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import type { SystemNote } from "../../engine/contract/system-note.ts";
@@ -29,21 +29,21 @@ import { reporterOf } from "./watching.ts";
 type Hooks = NonNullable<CacheOptions["hooks"]>;
 
 export interface Watches extends Pick<Contents, "changes" | "gauges" | "leftovers" | "cutOff"> {
-  /** Null if the policy's guarantees are too weak for cross-replica checks. */
+  /** The cross-replica monitor, or null if the policy's guarantees are too weak for one. */
   readonly monitor: NodeMonitor | null;
   /** The policy, wrapped by the monitors that check its results. */
   readonly policy: Policy;
   readonly hooks: Hooks;
-  /** Null if the node has no journal. */
+  /** The monitored disk, or null if the node has no write-ahead log. */
   readonly journal: WatchedDisk | null;
   readonly onEvent: NonNullable<CacheOptions["onEvent"]>;
   readonly status?: Contents["status"];
-  /** The node has started. */
+  /** Called when the node has started. */
   started(cache: Cache): void;
 }
 
 interface WatchedDisk {
-  /** What the node gets as its disk. */
+  /** The wrapped disk that the node uses. */
   readonly disk: Disk;
   readonly folder: ReturnType<typeof openFolder>;
 }
@@ -57,7 +57,7 @@ export function watchIncarnation(incarnation: Incarnation, holdings: Holdings): 
   return reportsStatus(plan) && machine.release === PRESENT ? withStatus(watches) : watches;
 }
 
-/** The cross-replica monitors assume that a machine keeps its name, and that its disk has only what it wrote last. */
+/** The cross-replica monitors assume that a machine keeps its name and that its disk holds what the machine last wrote. */
 function swapsIdentities(plan: Plan): boolean {
   return hasFault(plan, "older-disk", "foreign-disk", "new-name");
 }
@@ -150,7 +150,7 @@ function withFullChecks(basic: Watches, { machine, plan, settings }: Incarnation
   const { journal, policy, hooks } = basic;
   const report = reporterOf(machine);
   const size = journal && watchJournal(journal.disk, settings.limits["logSlackBytes"] ?? LOG_SLACK_BYTES);
-  // Other releases do not report what they have found in their log.
+  // Other releases do not report what they found in their log.
   const reportsLog = journal !== null && machine.release === PRESENT;
   return {
     ...basic,

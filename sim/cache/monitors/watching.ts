@@ -1,12 +1,12 @@
-/** What all monitors use to follow a node and to report. */
+/** Helpers that all monitors use to observe a node and report violations. */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { contradictionNote } from "../../engine/contract/system-note.ts";
 
-/** Reports a contradiction, which breaks `no-contradiction`. */
+/** Reports a contradiction, which violates the `no-contradiction` invariant. */
 export type Report = (contradiction: string) => void;
 
-/** Also takes null, which a check returns if it has found none. */
+/** Like `Report`, but ignores null, which is what a check returns when it finds no contradiction. */
 export type ReportIfAny = (contradiction: string | null) => void;
 
 export function reporterOf(machine: Pick<MachineEnv, "journal">): ReportIfAny {
@@ -15,12 +15,12 @@ export function reporterOf(machine: Pick<MachineEnv, "journal">): ReportIfAny {
   };
 }
 
-/** The same policy, with another way to create its nodes. */
+/** Returns a copy of the policy with a different `create` function. */
 export function wrapped(policy: Policy, create: Policy["create"]): Policy {
   return { ...policy, create };
 }
 
-/** Listens for a result, and returns the same promise, so that its caller is not delayed. */
+/** Observes a promise's result and returns the original promise, so that the caller sees no extra delay. */
 export function onResult<Result>(
   work: Promise<Result>,
   listen: (result: Result) => void,
@@ -30,7 +30,7 @@ export function onResult<Result>(
   return work;
 }
 
-/** Like `onResult`, for whether the work succeeded. */
+/** Like `onResult`, but tells the listener only whether the work succeeded. */
 export function onEnd(work: Promise<void>, listen: (isDone: boolean) => void): Promise<void> {
   return onResult(
     work,

@@ -4,51 +4,52 @@ import type { ClusterView } from "./cluster-view.ts";
 import { authorOf, usedTwice } from "./versions.ts";
 import { isFlushable } from "../../../src/base/key-names.ts";
 
-/** What an operation did that has succeeded: a set and a delete replace what was there, and a touch keeps it. */
+/** The effect of a successful operation: a set or delete is a "write" that replaces the value, and a "touch" keeps it. */
 export type Change = "write" | "touch";
 
 /**
- * Follows the sets, deletes and touches of one incarnation of a node. Each comes after everything that enough replicas had confirmed before it
- * began. And no load that has found nothing comes after a write that was acknowledged meanwhile.
+ * Checks the version order of the sets, deletes and touches of one incarnation of a node. Each must be ordered after everything
+ * that a quorum had acknowledged before it began. A load that found no record must not be ordered after a concurrently
+ * acknowledged write.
  */
 export interface WriteOrder {
   began(operation: string, key: string): void;
-  /** Enough replicas have confirmed a record. Returns what is wrong, if anything. */
+  /** Called when a quorum has acknowledged a record. Returns a violation or null. */
   confirmed(record: CacheRecord): string | null;
-  /** A node holds the record. If it is a later write, it may take effect, and be forgotten, though no client ever hears of it. */
+  /** Called when a node stores a record. A later write may take effect and be purged without any client learning of it. */
   held(record: CacheRecord): void;
-  /** @param change null if it has changed nothing */
+  /** @param change null if the operation changed nothing */
   ended(operation: string, change: Change | null): string | null;
 }
 
-/** A record ends by the monotonic clock of its writer. Those of two machines differ by their uptimes, which are less than a year. */
+/** The largest difference between two monotonic clocks, on which relative expiry times are based. Uptimes are less than a year. */
 const APART_MS = 31_557_600_000;
 
 export interface Times {
-  /** Whether values end by monotonic clocks. */
+  /** Whether expiry times refer to monotonic clocks. */
   readonly isRelative: boolean;
-  /** The time by which values end. */
+  /** Reads the clock that decides when values expire. */
   readonly nowMs: () => number;
 }
 
-/** @param epochNow that of this node */
+/** @param epochNow returns this node's current epoch */
 export function createWriteOrder(
   view: ClusterView,
   { isRelative, nowMs }: Times,
   epochNow: () => number = () => 1,
 ): WriteOrder {
-  /** What had been confirmed when the operation began, and what it has written last. */
+  /** For each running operation, the newest acknowledged record at its start and the last record that it wrote. */
   const underWay = new Map<
     string,
     { readonly before: CacheRecord | undefined; readonly epoch: number; written?: CacheRecord }
   >();
 
   function lostToLoad(key: string): string | null {
-    // A flush leaves no record that would explain it.
+    // A flush may have deleted the write without leaving a tombstone.
     if (view.flushedIn > (view.acknowledgedSince.get(key) ?? 0) && isFlushable(key)) return null;
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
-    // Nobody has written what a load follows that has found nothing.
+    // Only a load that found no record has a version without a writer node.
     if (written === undefined || newest?.version.node !== "") return null;
     if (!isLive(written, nowMs() + (isRelative ? APART_MS : 0))) return null;
     if (compareVersions(newest.version, written.version) < 0) return null;
@@ -66,7 +67,7 @@ export function createWriteOrder(
     },
     held({ key, version }) {
       const written = view.acknowledged.get(key);
-      // Loads and touches have revisions.
+      // Ignore loads and touches, whose versions have a revision.
       if (written === undefined || version.revision !== undefined) return;
       if (compareVersions(version, written.version) > 0) view.acknowledged.delete(key);
     },

@@ -1,4 +1,4 @@
-/** The operations of the cache that are not those of a register. `sim/cache/workload/api/run-api-operation.ts` performs them. */
+/** The cache operations beyond those of a register. `sim/cache/workload/api/run-api-operation.ts` performs them. */
 export const API_NAMES = [
   "near",
   "increment",
@@ -30,17 +30,18 @@ export const API_NAMES = [
 export type ApiName = (typeof API_NAMES)[number];
 
 /**
- * How often each is chosen among `others`. A near copy is only used when it is read again. Copies outside of the cache
- * have a weight of their own in a scenario, because they need long runs. So have those of `SEVERAL_OPERATIONS`, which take longer, and crowds of keys.
+ * The relative weight of each API operation within `others`. Near reads are frequent because a near copy is used only on a
+ * repeated read. Operations with weight 0 have their own weight in a scenario: external copies need long runs, and
+ * `SEVERAL_OPERATIONS` and `crowd` take longer.
  */
 export const API_WEIGHTS = [
   6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0, 0, 0,
 ] as const;
 
-/** Those that concern several keys or nodes at once. */
+/** The API operations that involve several keys or nodes at once. */
 export const SEVERAL_OPERATIONS = ["overtake", "count", "batch", "ask", "deleteTag"] as const;
 
-/** Those that build on what is there. */
+/** The read-modify-write API operations. */
 export const CHANGE_OPERATIONS = ["increment", "update"] as const;
 
 const NAMES: ReadonlySet<string> = new Set(API_NAMES);

@@ -8,9 +8,9 @@ import type { CommandResult, PipelineInput } from "./redis-input.ts";
 const millis = z.number().min(0).max(2_592_000_000);
 
 const written = {
-  /** Unique among the operations of the plan. */
+  /** The value to write, which must be unique within the plan. */
   value: z.string().max(65_536),
-  /** How long the value may be returned. By default it never expires. */
+  /** The value's TTL. By default it never expires. */
   ttlMs: millis.gt(0).optional(),
 };
 
@@ -20,11 +20,11 @@ export const INPUTS = {
   set: z.strictObject(written),
   delete: z.strictObject({}),
   /**
-   * Replaces the value that its client saw last, if the key still has it. A client that knows no value only
-   * reads, unless `orIfAbsent` is set: then it expects the key to be absent.
+   * Replaces the value that the client last saw, if the key still has it. A client that has seen no value only reads the key,
+   * unless `orIfAbsent` is set, in which case it expects the key to be absent.
    */
   compareAndSet: z.strictObject({ ...written, orIfAbsent: z.literal(true).optional() }),
-  /** Extends the time to live of the present value. */
+  /** Extends the TTL of the current value. */
   touch: z.strictObject({ ttlMs: millis.gt(0) }),
   getOrLoad: z.strictObject({
     ...written,
@@ -35,67 +35,67 @@ export const INPUTS = {
   }),
 } as const;
 
-/** The input of the API operations (`api-names.ts`): a text that only this one has, and that decides what it does. */
+/** The input of the API operations in `api-names.ts`: a unique string that determines the operation's choices. */
 export const API_INPUT = z.strictObject({ value: written.value });
 
-/** The input of `edge`, which may name its check. */
+/** The input of an `edge` operation, which may name the fuzzer to run. */
 export const EDGE_INPUT = API_INPUT.extend({ check: z.enum(FUZZER_NAMES).optional() });
 
 export type EdgeInput = z.infer<typeof EDGE_INPUT>;
 export type CacheOperation = keyof typeof INPUTS;
-/** Only an application passes `staleMs`. */
+/** The input fields of all register operations. Only a simulated application passes `staleMs`. */
 export type CacheInput = Partial<
   { staleMs: number } & z.infer<typeof INPUTS.getOrLoad> & z.infer<typeof INPUTS.compareAndSet>
 >;
 
-/** The input of an operation that has been checked. */
+/** Returns the typed input of an operation that has already been validated. */
 export function inputOf({ input }: Pick<PlanOperation, "input">): CacheInput {
   return (input ?? {}) as CacheInput;
 }
 
-/** A request of a client to the cache. */
+/** A client's request to the cache. */
 export interface CacheRequest extends OperationRequest {
   readonly kind: OperationKind;
   readonly value: string | null;
   readonly ttlMs: number | null;
   /**
-   * For compareAndSet: the version to replace, from an earlier answer to this client. Null if it knows none.
-   * The node then looks the key up and returns its version, unless `expectsAbsent` is set.
+   * The version that a compareAndSet replaces, from an earlier response to this client. If it is null, the node looks the key up
+   * and returns its version, unless `expectsAbsent` is set.
    */
   readonly expected?: string | null;
-  /** For compareAndSet: write only if the key has no value. */
+  /** Whether a compareAndSet writes only if the key has no value. */
   readonly expectsAbsent?: boolean;
-  /** For compareAndSet: the value with that version. */
+  /** The value that a compareAndSet expects to replace. */
   readonly replaces?: string | null;
-  /** For getOrLoad: loads the value if the system asks for it. It may be called once. */
+  /** The loader of a getOrLoad. The system may call it at most once. */
   readonly loader?: Loader;
-  /** The pipeline to send or to read. Undefined if there is none to read yet. */
+  /** The Redis pipeline to send or to read back. Undefined if no pipeline has been sent yet. */
   readonly pipeline?: PipelineInput | undefined;
-  /** Set when a pipeline is sent: what its client knows of each command so far. */
+  /** Returns the outcome of each pipeline command so far. The adapter sets this when it sends a pipeline. */
   results?: (hasCrashed: boolean) => CommandResult[];
 }
 
-/** A client's loader. It takes its time on the machine's own clock and returns the value. */
+/** A client's loader, which waits for `lastsMs` on the machine's clock and then returns the value. */
 export interface Loader {
   readonly lastsMs: number;
-  /** With an origin, the loader waits for this query instead. */
+  /** If the scenario models an origin database, the loader waits for this query instead of `lastsMs`. */
   readonly query?: (() => Promise<void>) | undefined;
-  /** How long the system may wait for a load of the key on another machine. 0 for not at all. */
+  /** How long the system may wait for another machine that is loading the key. With 0, it does not wait. */
   readonly waitForOthersMs?: number | undefined;
   readonly staleMs?: number | undefined;
-  /** Call these when the loader begins and ends, so that the run records the interval. */
+  /** Call `began` and `ended` around the load, so that the run records its interval. */
   readonly began: () => void;
   readonly ended: () => void;
 }
 
 export interface CacheAnswer extends OperationAnswer {
   /**
-   * For get: the value, or null for a miss. For operations with the effect `found`: the value that they
-   * found. Otherwise null.
+   * The value that a get returned, or that an operation with the effect `found` found. Null for a miss and for all other
+   * operations.
    */
   readonly value: string | null;
-  /** What the operation did, if it ended `ok` and its kind allows several effects. */
+  /** The operation's effect, if it succeeded and its kind has several possible effects. */
   readonly effect?: OperationEffect;
-  /** The version of the present value, if the answer contains it. A later compareAndSet needs it. */
+  /** The version of the current value, if the response includes it. A later compareAndSet needs it. */
   readonly version?: string | null;
 }

@@ -14,11 +14,11 @@ import {
 import { isApiOperation } from "./api-names.ts";
 import { isRedisOperation, type PipelineInput } from "./redis-input.ts";
 
-/** Creates the programs that use the cache. They remember versions, and load missing values. */
+/** Creates the client-side logic of the cache workload, which remembers versions and loads missing values. */
 export function createClientSide(operations: readonly PlanOperation[], nowUs: () => number): ClientSide {
   const knowledge = createClientKnowledge(operations);
   const loadLog = createLoadLog(nowUs);
-  /** The pipelines that have begun, the newest first, and those of them that are in flight or that a crash has cut. */
+  /** All started pipelines, newest first. `inDoubt` has those that are in flight or were interrupted by a crash. */
   const pipelines: PipelineInput[] = [];
   const inDoubt = new Set<Data | undefined>();
 
@@ -93,7 +93,10 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
   };
 }
 
-/** A getOrLoad that returns a stale value may reload it in the background. No client learns whether the new value was stored. */
+/**
+ * Returns an indeterminate operation for each background refresh of a stale value, because no client learns whether the new value
+ * was stored.
+ */
 function refreshesOf(calls: readonly Operation[], loads: readonly Load[]): Operation[] {
   if (loads.length === 0) return [];
   const loading = new Set(loads.map(({ operation }) => operation));
@@ -117,7 +120,7 @@ function kindOf({ f }: PlanOperation): OperationKind {
   return isApiOperation(f) || isRedisOperation(f) ? "call" : (f as CacheOperation);
 }
 
-/** The output of the cache. */
+/** Returns the result that the cache's API gave for an operation. */
 function outputOf({ kind, value, effect, found = null }: RegisterView): Data {
   switch (kind) {
     case "get":
@@ -135,26 +138,25 @@ function outputOf({ kind, value, effect, found = null }: RegisterView): Data {
   }
 }
 
-/** A value with the version under which a client last saw it. */
+/** A value and the version with which a client last saw it. */
 interface Known {
   readonly value: string;
   readonly version: string;
 }
 
 /**
- * What clients know about the keys, for compareAndSet: the value that they last read or wrote, and its
- * version. A client replaces this value or learns that it is outdated, like a program that works with what it
- * has read.
+ * Tracks the value and version that each client last read or wrote for each key. A compareAndSet tries to replace that value, as
+ * a real program would after a read.
  */
 interface ClientKnowledge {
-  /** What a client may expect in a key. Undefined if it knows nothing. */
+  /** Returns the value that the client last saw in the key, or undefined if it has seen none. */
   expected(planned: PlanOperation): Known | undefined;
   note(planned: PlanOperation, answer: CacheAnswer): void;
 }
 
 function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnowledge | null {
   if (!operations.some(({ f }) => f === "compareAndSet")) return null;
-  /** By client, then by key. */
+  /** The last seen values, by client and then by key. */
   const known = new Map<string, Map<string, Known>>();
 
   function keysOf(client: string): Map<string, Known> {
@@ -168,7 +170,7 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
     note(planned, { result, value: found, effect, version }) {
       const keys = keysOf(planned.client);
       const value = effect === "wrote" ? (inputOf(planned).value ?? null) : found;
-      // If an operation did not happen, the client still knows what it knew before.
+      // A failed operation had no effect, so the client's knowledge is unchanged.
       if (result === "fail") return;
       if (result === "ok" && value !== null && typeof version === "string") {
         keys.set(planned.key, { value, version });
@@ -179,7 +181,7 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
   };
 }
 
-/** The calls of all loaders of a run. */
+/** Records every loader call in a run. */
 export interface LoadLog {
   /** @param onBegan called when the system calls the loader */
   loaderFor(planned: LoadingOperation, machine: string, onBegan?: () => void): Loader;

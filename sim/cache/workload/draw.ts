@@ -8,10 +8,13 @@ import { drawRedisOperation } from "./redis-input.ts";
 
 type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" | "waitForOthersMs">;
 
-/** How often a client that knows no value expects an absent key in its compareAndSet. Otherwise it reads the key. */
+/**
+ * The probability that a compareAndSet by a client that has seen no value expects the key to be absent. Otherwise it reads the
+ * key.
+ */
 const IF_ABSENT_SHARE = 0.5;
 
-/** Draws an operation on the cache and its input. Each value is written once in a run. */
+/** Draws a cache operation and its input. Every written value is unique within the run. */
 export function drawOperation(turn: Turn): OperationChoice {
   const { draw, client, number } = turn;
   // The scenario's schema has checked these fields.
@@ -43,7 +46,7 @@ export function drawOperation(turn: Turn): OperationChoice {
   return { f, input };
 }
 
-/** Stands for all operations that are not those of a register. */
+/** The `mix` entry that covers all API operations beyond those of a register. */
 const OTHERS = "others";
 const OUTSIDE = "outside";
 const SEVERAL = "several";
@@ -63,19 +66,19 @@ function isName(kind: string): kind is (typeof NAMES)[number] {
   return (NAMES as readonly string[]).includes(kind);
 }
 
-/** A label identifies a choice: another one in place of "errand" would change the plan of every seed. */
+/** Draws an API operation. The label "errand" seeds the draw, so renaming it would change the plan of every seed. */
 function drawApiName(f: (typeof NAMES)[number], draw: Turn["draw"]): ApiName {
   if (f === SEVERAL) return draw.pick("errand", SEVERAL_OPERATIONS);
   if (f === CHANGE) return draw.pick("errand", CHANGE_OPERATIONS);
   return f === OTHERS ? (API_NAMES[draw.weighted("errand", API_WEIGHTS)] as ApiName) : f;
 }
 
-/** Many numbers divide it, so each remainder is as likely as the others. */
+/** The range of the numbers in an operation ID. It has many divisors, so remainders are uniformly distributed. */
 const VARIANTS = 5040;
 
 /**
- * An API operation takes all its choices from this text: see `ApiCall`. Without the drawn numbers, each seed would make the same choices.
- * There are two, so that what the last one decides does not depend on what their sum decides.
+ * Draws the ID that determines all choices of an API operation (see `ApiCall`). The random numbers make the choices differ
+ * between seeds. There are two, so that choices based on the last number are independent of choices based on the sum.
  */
 function drawCallId({ draw, client, number }: Turn): string {
   const [one, other] = ["choice", "variant"].map((name) => draw.int(name, 0, VARIANTS - 1));
@@ -93,10 +96,7 @@ function drawKind(mix: Words["mix"], draw: Turn["draw"]): Drawn {
   ] as Drawn;
 }
 
-/**
- * Some values expire at a random moment. The others expire in the middle of a later burst, when all clients
- * act.
- */
+/** Draws a TTL. Some values expire at a random time, and the others during a later burst, when all clients are active. */
 function drawTtlMs(
   { lasts, aimed }: NonNullable<Words["ttl"]>,
   { draw, atMs, rounds, number }: Turn,

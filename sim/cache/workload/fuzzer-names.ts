@@ -1,8 +1,11 @@
-/** The fuzzers that the operation `edge` can run. Plans have these names, and seeds choose by place, so both lists stay as they are. */
+/**
+ * The names of the fuzzers that an `edge` operation can run. Plans store these names and seeds select them by index, so existing
+ * entries must not change.
+ */
 
 /**
- * An operation that names no check draws one of these by its place. Never change this list: a saved plan would run another fuzzer, and
- * its failure would seem to be gone.
+ * An `edge` operation that names no fuzzer picks one of these by index. Never change this list: a saved plan would run a
+ * different fuzzer, and its failure would seem to be fixed.
  */
 export const DEFAULT_EDGES = [
   "deleted-leftovers",
@@ -112,7 +115,7 @@ export const DEFAULT_EDGES = [
   "late-giver",
 ] as const;
 
-/** A new check goes here. */
+/** The names of all fuzzers. Add a new fuzzer here. */
 export const FUZZER_NAMES = [
   ...new Set(DEFAULT_EDGES),
   "abd-reads",

@@ -12,7 +12,7 @@ import { REDIS_INPUTS } from "./redis-input.ts";
 
 const SCHEMAS = { ...INPUTS, ...REDIS_INPUTS };
 
-/** Finds problems in the operations of a plan. */
+/** Validates the operations of a plan and returns the problems found. */
 export function problemsOf(operations: readonly PlanOperation[]): readonly OperationProblem[] {
   const writers = new Map<string, number>();
   return operations.flatMap((operation, index): OperationProblem[] => {
@@ -51,7 +51,7 @@ function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, 
   );
 }
 
-/** What the clients of the cache do. */
+/** The workload of the cache's clients. */
 export const cacheWorkload: Workload = {
   isKeyed: true,
   createApplication,

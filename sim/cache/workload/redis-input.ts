@@ -1,16 +1,16 @@
-/** Operations that send several commands of Redis at once, over several keys of their own. */
+/** Workload operations that send several Redis commands at once, on their own keys. */
 import { z } from "zod";
 import type { OperationChoice, Turn } from "../../engine/contract/workload.ts";
 import type { ResultKind } from "../../engine/contract/history.ts";
 
 const value = z.string().regex(/^\S{1,100}$/, "expected up to 100 characters without a space");
 const FORMS = ["multi", "multi", "script", "rename"] as const;
-/** These increment a counter, and also read the clock or publish a message. They ignore `steps`. */
+/** These transaction forms increment a counter, and also read the clock or publish a message. They ignore `steps`. */
 const EFFECT_FORMS = ["timed-multi", "timed-script", "publish"] as const;
 const LISTS = ["a", "b", "c"] as const;
 
 export const REDIS_INPUTS = {
-  /** Each command writes a new key. */
+  /** A pipeline in which each command writes a new key. */
   pipeline: z.strictObject({
     value,
     commands: z
@@ -18,9 +18,12 @@ export const REDIS_INPUTS = {
       .min(1)
       .max(1000),
   }),
-  /** Reads the keys of a pipeline, the last one first. It prefers one that is in flight or was cut, and skips so many newer ones. */
+  /**
+   * Reads the keys of a pipeline in reverse order. It prefers a pipeline that is in flight or was interrupted, skipping the
+   * `skips` newest ones.
+   */
   readPipeline: z.strictObject({ skips: z.int().min(0) }),
-  /** Reads lists and appends to them. As `rename`, it instead sets a key, renames that and reads it back. */
+  /** A transaction that reads lists and appends to them. The `rename` form instead sets a key, renames it and reads it back. */
   transaction: z.strictObject({
     value,
     as: z.enum([...FORMS, ...EFFECT_FORMS]),
@@ -35,20 +38,20 @@ export type PipelineInput = z.infer<typeof REDIS_INPUTS.pipeline>;
 export type TransactionInput = z.infer<typeof REDIS_INPUTS.transaction>;
 
 /**
- * The output of `pipeline` has one for each command, however the operation has ended. `cut`: the server crashed before it replied, and
- * no command had failed there. So the write may be lost, but not for a reason that would let later ones go on.
+ * The outcome of one pipeline command. `cut` means that the server crashed before replying and no command had failed there. The
+ * write may then be lost, but later commands cannot have succeeded without it.
  */
 export type CommandResult = ResultKind | "cut";
 
-/** The output of `readPipeline`: the `value` of the pipeline, and which of its keys were there. */
+/** The output of `readPipeline`: the pipeline's `value`, and which of its keys were found. */
 export type PipelineRead = { readonly of: string; readonly found: readonly boolean[] };
 
-/** The output of a timed transaction: the counter, `TIME`, and the expiry time that a fixed TTL resulted in. */
+/** The output of a timed transaction: the counter, the result of `TIME`, and the expiry time produced by a fixed TTL. */
 export type TimedOutput = { readonly count: number; readonly timeMs: number; readonly expiryMs: number };
 
 export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPUTS, f);
 
-/** What a step of a transaction appends. */
+/** Returns the list element that a transaction step appends. */
 export const elementOf = (input: TransactionInput, step: number): string => `${input.value}/${step}`;
 
 export function drawRedisOperation(

@@ -1,4 +1,4 @@
-/** What all operations of `run-api-operation.ts` have in common. */
+/** Types and helpers shared by all operations of `run-api-operation.ts`. */
 import { type Clock, ms } from "@phyxius/clock";
 import {
   type Cache,
@@ -9,57 +9,60 @@ import {
 } from "../../../../src/index.ts";
 import type { SnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 
-/** The namespace of most of what they write. The names of the others begin with it. Traces contain it, so it keeps this value. */
+/**
+ * The namespace of most keys that API operations write, and the prefix of their other namespaces. It appears in traces, so it
+ * must not change.
+ */
 export const API_NAMESPACE = "errands";
 export const FOREVER_MS = DEFAULT_LIMITS.ttlMsMax;
-/** What ends when its time is over may need so much longer, since one timer follows another. */
+/** Extra time allowed after a timeout, because one timer may have to trigger another. */
 export const SPARE_MS = 5;
-/** A message between programs is sent once. After this time it counts as lost, and another one is sent. */
+/** The timeout after which a message between programs is considered lost and is sent again. */
 export const ANSWER_MS = 200;
-/** Whoever has so much time gets an answer where nothing goes wrong. */
+/** A deadline long enough for any call to succeed in a fault-free run. */
 export const PATIENT_MS = 3000;
-/** How long a timer may be left that nobody waits for any more. */
+/** The polling interval of `inTime`, which bounds how long an abandoned timer stays pending. */
 const STEP_MS = 20;
 
 export interface ApiCall {
   readonly cache: Cache;
-  /** To which all nodes export their values; null where there are only those of the computer. */
+  /** The shared file store to which all nodes export their values. Null if each node has only local files. */
   readonly files: SnapshotFiles | null;
-  /** The name of the policy that the cache has. Null on real processes, where no model knows how long things take. */
+  /** The name of the cache's policy. Null on real processes, whose timing the model cannot predict. */
   readonly policy: string | null;
   readonly clock: Clock;
   readonly key: string;
-  /** Unique in the run. The seed draws its numbers, from which all choices of the API operation follow. */
+  /** An ID that is unique in the run. Its numbers are drawn from the seed and determine all choices of the operation. */
   readonly id: string;
-  /** The number at the end of `id`, which varies what is done. */
+  /** The last number in `id`, which selects a variant of the operation. */
   readonly number: number;
-  /** Whether the policy promises that a read finds every confirmed write. */
+  /** Whether the policy guarantees that a read finds every acknowledged write. */
   readonly isRegular: boolean;
-  /** Whether nothing goes wrong meanwhile, or has lately. */
+  /** Whether no fault is active during the operation or shortly before it. */
   readonly isCalm: boolean;
-  /** Whether nothing goes wrong in the whole run, so that nobody has to wait for long, and the client has its usual time. */
+  /** Whether the whole run is fault-free, so that no call waits long and the client has its normal deadline. */
   readonly isUndisturbed: boolean;
-  /** How long a read may miss a write of another node: `staleMsMax` with near copies, else 0. */
+  /** How long a read may miss another node's write: `staleMsMax` with near copies, otherwise 0. */
   readonly staleMsMax: number;
-  /** For how many near copies a node has room, if that is little. */
+  /** The capacity of a node's near cache, if the plan makes it small. */
   readonly nearCopiesMax?: number | undefined;
-  /** Whether other clients flush the cluster, which deletes the keys that are in no namespace at any time. */
+  /** Whether other clients may flush the cluster at any time, which deletes all keys outside namespaces. */
   readonly mayBeFlushed?: boolean | undefined;
-  /** By how much clocks are set back for good in the whole run. */
+  /** The total time by which clocks are permanently set back during the run. */
   readonly setBackMs: number;
-  /** Whether the plan allows that the cluster has forgotten a delete by now. Default: it does not. */
+  /** Whether the plan allows the cluster to have purged a tombstone by now. Default: false. */
   readonly mayHaveLostTombstones?: (() => boolean) | undefined;
   /** The number of members and the replication factor, if the plan keeps the cluster in its first epoch. */
   readonly fixedCluster?: { readonly memberCount: number; readonly replication: number } | undefined;
-  /** Whether nothing goes wrong in the whole run, and the nodes have had time to finish their start. */
+  /** Whether the run is fault-free and the nodes have had time to finish starting. */
   readonly mustHaveStarted?: boolean | undefined;
-  /** Like `must`, for exact counters and timings that follow from the implementation. Does nothing unless the plan checks accounting. */
+  /** Like `must`, for exact counters and timings that depend on the implementation. Does nothing unless the plan checks accounting. */
   readonly internalCheck: typeof must;
-  /** The rest of the operation's time. */
+  /** Returns the time remaining until the operation's deadline. */
   readonly left: () => { readonly deadlineMs: number };
 }
 
-/** The part of an operation that a fuzzer uses. */
+/** The subset of `ApiCall` that fuzzers use. */
 export type FuzzCall = Pick<ApiCall, "clock" | "id" | "number" | "left">;
 
 const WRONG = "wrong answer: ";
@@ -68,18 +71,18 @@ export function must(isRight: boolean, problem: string): void {
   if (!isRight) throw new Error(WRONG + problem);
 }
 
-/** The problem for which `must` has thrown. Any other error comes with its name. */
+/** Extracts the problem text from an error thrown by `must`. Any other error is converted to a string that includes its name. */
 export function problemOf(error: unknown): string {
   const isWrong = error instanceof Error && error.message.startsWith(WRONG);
   return isWrong ? error.message.slice(WRONG.length) : String(error);
 }
 
-/** More tries than fit into a millisecond of any network. */
+/** The limit on retries within one millisecond. It is higher than any network allows. */
 const AT_ONCE_MAX = 1000;
 /** A reset fails all open requests to a node that is down, and each retry causes another reset. So concurrent retries multiply. */
 const TRIES_MAX = 3000;
 
-/** Asks again while there is no answer and some time is left. */
+/** Retries a request that fails as unavailable, until the operation's deadline. */
 export async function repeated<Result>(
   left: ApiCall["left"],
   ask: (limit: { readonly deadlineMs: number }) => Promise<Result>,
@@ -92,18 +95,21 @@ export async function repeated<Result>(
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
-      // A node that has left is known to be gone at once. In an undisturbed run, the failure is a wrong answer.
+      // Requests to a node that has left fail immediately. In a fault-free run, the rethrown error is a violation.
       if (atOnce >= AT_ONCE_MAX || tries >= TRIES_MAX) throw error;
     }
   }
 }
 
-/** For what may fail, as long as the cache says so. */
+/** Swallows an expected cache failure and rethrows any other error. */
 export function failKnown(error: unknown): void {
   if (!isFailure(error)) throw error;
 }
 
-/** Whether something has gone wrong that may. What is asked for is right, except that a node may have left meanwhile. */
+/**
+ * Whether an error is an expected cache failure. The operations pass valid arguments, except that a node may have left in the
+ * meantime.
+ */
 export function isFailure(error: unknown): error is CacheError {
   if (error instanceof InvalidArgumentError) return error.code === "invalid-members";
   return error instanceof CacheError;
@@ -111,11 +117,11 @@ export function isFailure(error: unknown): error is CacheError {
 
 export interface End<Result> {
   readonly value?: Result;
-  /** Null if there is a value. */
+  /** The error, or null if the call succeeded. */
   readonly error: unknown;
 }
 
-/** How a call ends. Never rejects, so a caller may come back to it later. */
+/** Captures a call's value or error. Never rejects, so the caller can await it later. */
 export function endOf<Result>(call: Promise<Result>): Promise<End<Result>> {
   return call.then(
     (value) => ({ value, error: null }),
@@ -123,12 +129,12 @@ export function endOf<Result>(call: Promise<Result>): Promise<End<Result>> {
   );
 }
 
-/** Whether it has ended, or does so before anything else can happen on this machine. */
+/** Whether the promise has settled or settles within a millisecond. */
 export function hasEnded(clock: Clock, end: Promise<unknown>): Promise<boolean> {
   return Promise.race([end.then(() => true), clock.sleep(ms(1)).then(() => false)]);
 }
 
-/** Waits for a call that has no deadline. Throws when the time of the client is over, and then the call goes on by itself. */
+/** Awaits a call that has no deadline of its own. Throws at the client's deadline, and the call then continues in the background. */
 export async function inTime<Result>(
   { clock, left }: Pick<ApiCall, "clock" | "left">,
   call: Promise<Result>,
@@ -140,15 +146,15 @@ export async function inTime<Result>(
 }
 
 /**
- * One of these, by the sum of the numbers in the id. If this function chose the API operation itself, a second call may always give
- * the same choice: use `createPick` there.
+ * Picks a choice by the sum of the numbers in the ID. If this function also selected the calling operation, a second call may
+ * always return the same choice, so use `createPick` there.
  */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<ApiCall, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);
   return choices[sum % choices.length] as Choice;
 }
 
-/** Numbers that follow from a text. */
+/** Creates a pseudo-random number generator seeded by a string. */
 export function createPick(id: string): (count: number) => number {
   let state = 0;
   for (const character of id) state = (Math.imul(state, 31) + character.charCodeAt(0)) | 0;
@@ -158,7 +164,7 @@ export function createPick(id: string): (count: number) => number {
   };
 }
 
-/** A promise that the caller resolves. */
+/** Creates a promise together with the function that resolves it. */
 export function createLatch(): { readonly opened: Promise<void>; readonly open: () => void } {
   let open = (): void => {};
   const opened = new Promise<void>((resolve) => (open = resolve));

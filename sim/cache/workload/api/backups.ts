@@ -1,6 +1,6 @@
 /**
- * Saves the values of a node in a file, changes some of them, and imports the file. Nothing that has ended may come back with it,
- * and values of which the cluster has never heard must be restored.
+ * Exports a node's values to a file, changes some of them, and imports the file. Deleted and expired values must not come back,
+ * and values that the cluster has never seen must be restored.
  */
 import { type Cache, CacheError, IndeterminateError, type Namespace } from "../../../../src/index.ts";
 import {
@@ -27,14 +27,14 @@ import { askHolders, changeSomewhere, heldIn } from "./peer-programs.ts";
 const IMPORT = "import";
 const NEW = "new";
 const HOUR_MS = 3_600_000;
-/** More than any file has. */
+/** A part size larger than any file in this test. */
 const PART_BYTES = 1_000_000_000;
-/** So many values of other clients are imported as well. */
+/** The maximum number of other clients' values to import as well. */
 const OTHERS_MAX = 20;
-/** To restore takes about as long as all that comes before, so it needs this share of a client's time. */
+/** The share of the client's time that must remain for the restore step, which takes about as long as all earlier steps. */
 const RESTORE_SHARE = 2 / 3;
 
-/** What becomes of each value between the export and the import. */
+/** The change applied to each key between the export and the import. */
 const CHANGES = {
   kept: null,
   loaded: null,
@@ -45,38 +45,38 @@ const CHANGES = {
 } as const;
 type Key = keyof typeof CHANGES;
 const KEYS = Object.keys(CHANGES) as Key[];
-/** How long some of them live. */
+/** The TTLs of the keys that do not use the default. */
 const TIMES_MS: Partial<Record<Key, number>> = {
   kept: Number.POSITIVE_INFINITY,
   loaded: HOUR_MS,
   tagged: HOUR_MS,
 };
-/** Its time is over before the import. */
+/** A key that expires before the import. */
 const SHORT = "short";
-/** Of another namespace, which is cleared. */
+/** A key in a second namespace, which is cleared before the import. */
 const CLEARED = "cleared";
 
-/** What may happen to the lines of a file: the end is missing, or a value is, or a part of one. */
+/** Ways to corrupt a file's lines: drop the last line, drop a value, or truncate a value. */
 const DAMAGES: readonly ((lines: readonly string[]) => readonly string[])[] = [
   (lines) => lines.slice(0, -1),
   (lines) => lines.toSpliced(1, 1),
   (lines) => lines.map((line, place) => (place === lines.length - 2 ? line.slice(0, -1) : line)),
 ];
 
-/** What a node says of an import. */
+/** The result of an import, as a node reports it. */
 interface Answer {
   readonly values: number;
   readonly stored: number;
   readonly failed: number;
-  /** Why it was refused, or one of its values; null for nothing wrong. */
+  /** Why the file or one of its values was rejected, or null if nothing was. */
   readonly refusal: string | null;
-  /** Whether values were left out because the cluster claims to have forgotten deletes. */
+  /** Whether values were skipped because the cluster claims to have purged tombstones. */
   readonly isUndecidable: boolean;
 }
 
-/** Lets a node import files for the programs on others. */
+/** Registers the handler that imports files on behalf of programs on other nodes. */
 export function answerImports(cache: Cache): void {
-  /** A question may come again while the first one is answered. */
+  /** The imports started so far, by path. A request may be repeated while the first one is still running. */
   const begun = new Map<string, Promise<Answer>>();
   cache.onAsk(IMPORT, async (path) => {
     const name = path as string;
@@ -141,7 +141,7 @@ export async function backup(apiCall: ApiCall): Promise<void> {
   if (left().deadlineMs >= restoreMs) await restore(apiCall, files, own);
 }
 
-/** It may be stale for a while before it ends, which its time to live does not count. */
+/** Loads a value with a stale period, which does not count towards its TTL. */
 async function loadFor({ id, left }: ApiCall, part: Namespace): Promise<void> {
   const times = { ttlMs: HOUR_MS, staleMs: 2 * HOUR_MS, whenUnavailable: "fail" } as const;
   const loaded = await part.lookupOrLoad("loaded", () => valueOf("loaded", id), { ...times, ...left() });
@@ -152,14 +152,17 @@ async function loadFor({ id, left }: ApiCall, part: Namespace): Promise<void> {
 const valueOf = (key: Key, id: string): string => `${key} € ${id}`;
 const tagOf = (key: Key, id: string): string => `${key} ${id}`;
 
-/** Leaves out most values of others, which would take longer than a client waits. @returns how many values are left */
+/**
+ * Rewrites the file without most values of other clients, which would take too long to import.
+ * @returns the number of remaining values
+ */
 async function shorten(
   files: SnapshotFiles,
   file: string,
   saved: readonly SnapshotEntry[],
   namespace: string,
 ): Promise<number> {
-  // Another namespace, whose name begins with this one, was cleared, and must stay so.
+  // The prefix match also keeps the cleared namespace, whose values must not come back.
   const isOwn = (entry: SnapshotEntry): boolean => entry.namespace?.startsWith(namespace) ?? false;
   const leftOut = new Set(saved.filter((entry) => !isOwn(entry)).slice(OTHERS_MAX));
   if (leftOut.size === 0) return saved.length;
@@ -167,7 +170,7 @@ async function shorten(
   return writeEntries(files, file, kept);
 }
 
-/** @returns how many there are */
+/** @returns the number of entries written */
 function writeEntries(
   files: SnapshotFiles,
   file: string,
@@ -179,7 +182,10 @@ function writeEntries(
   return writeSnapshot({ files, bytesPerPart: PART_BYTES }, file, "", each());
 }
 
-/** Exports all values of the node. What it held of the namespace before and after that must be in the file. */
+/**
+ * Exports all values of the node. Every key of the namespace that the node held both before and after the export must be in the
+ * file.
+ */
 async function save(
   apiCall: ApiCall,
   files: SnapshotFiles,
@@ -197,19 +203,19 @@ async function save(
   const own = entries.filter((entry) => entry.namespace === namespace);
   const found = new Set(own.map(({ key }) => key));
   const lost = before.find((key) => key !== SHORT && after.includes(key) && !found.has(key));
-  // A node may have lost a key to others meanwhile, and got it back.
+  // During a membership change, the node may have handed a key over and received it back.
   const isRight = lost === undefined || cache.members().epoch !== epoch;
   must(isRight, `a node held "${lost}", and did not export it`);
   return entries;
 }
 
-/** The node that imports. It may be that of the client, or the one that has changed the values. */
+/** Picks the node that imports. It may be the client's node or the one that changed the values. */
 function nodeOf({ cache, number }: ApiCall): string {
   const { members } = cache.members();
   return members[(number >> 1) % members.length]?.id ?? cache.self;
 }
 
-/** @param count how many values the file has */
+/** @param count the number of values in the file */
 async function importOn(node: string, apiCall: ApiCall, file: string, count: number): Promise<Answer> {
   const { cache, left } = apiCall;
   const answer =
@@ -226,7 +232,7 @@ async function importOn(node: string, apiCall: ApiCall, file: string, count: num
   return answer;
 }
 
-/** Imports the values into a namespace of which the cluster has never heard, while a client writes one of them there. */
+/** Imports the values into a new namespace while a client concurrently writes one of the keys there. */
 async function restore(
   apiCall: ApiCall,
   files: SnapshotFiles,
@@ -242,7 +248,7 @@ async function restore(
     importOn(nodeOf(apiCall), apiCall, file, count),
     cache.namespace(namespace).set("replaced", NEW, FOREVER_MS, left()),
   ]);
-  // An import that reports no failure has no excuse for a missing value.
+  // If the import reports no failure, every value must be present.
   const isSure = failed === 0;
   const restored = (key: Key): readonly Found[] => {
     const isSaved = saved.some((entry) => entry.key === key);
@@ -259,7 +265,7 @@ async function restore(
   if (!isSure) return;
   for (const [key, ttlMs] of Object.entries(TIMES_MS)) {
     const { value, remainingMs } = await cache.namespace(namespace).read(key, left());
-    // A file names the end by the wall clock.
+    // A file stores expiry as wall-clock time, so a clock that was set back lengthens the TTL.
     const isRight = value === undefined || isUpTo(ttlMs + apiCall.setBackMs, remainingMs);
     must(isRight, `"${key}" was stored for ${ttlMs} ms, and had ${remainingMs} ms after an import`);
   }
@@ -267,7 +273,7 @@ async function restore(
   must(stored === 0, `all values of a file were there, and an import says that it stored ${stored}`);
 }
 
-/** A damaged file is refused, and nothing of it is stored, however much of it is right. */
+/** Checks that a corrupted file is rejected and that none of its values are stored, not even the valid ones. */
 async function refuseDamaged(
   apiCall: ApiCall,
   files: SnapshotFiles,
@@ -284,7 +290,7 @@ async function refuseDamaged(
     yield damage(lines).join("\n");
   }
 
-  // Two lines are there without any value.
+  // Even a file without values has two lines.
   if (lines.length > 2) {
     await files.write(file, "", damaged());
     const { refusal } = await inTime(apiCall, importHere(apiCall.cache, file));
@@ -297,7 +303,7 @@ async function refuseDamaged(
 
 type Found = string | undefined;
 
-/** @param expected by key: what may be there; nothing at all for an empty list */
+/** @param expected the allowed values of each key; an empty list means that the key must be absent */
 async function requireValues(
   { cache, left }: ApiCall,
   namespace: string,

@@ -1,4 +1,4 @@
-/** Compares what a namespace counts with what became of each call, where one caller makes one call after the other. */
+/** Checks a namespace's statistics against the outcome of each call, for a single caller that makes sequential calls. */
 import {
   type Cache,
   InvalidArgumentError,
@@ -23,13 +23,13 @@ function ofLookup({ status }: Lookup): Partial<Counts> {
   return status === "unavailable" ? { getErrors: 1 } : hits(status === "hit");
 }
 
-/** By method: what a call with this result counts as. */
+/** For each method, maps a call's result to the counters that it must increment. */
 const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Partial<Counts> } = {
   get: isThere,
   remainingMs: isThere,
   read: ({ value }: { readonly value: unknown }) => isThere(value),
   lookup: ofLookup,
-  // Whatever it was looked up as, the load may find what somebody else has written.
+  // A "hit" is not checked, because the load may find another client's write after the lookup counted a miss.
   lookupOrLoad: ({ status }: Loaded) => (status === "hit" ? {} : hits(status === "stale")),
   set: oneWrite,
   delete: oneWrite,
@@ -39,10 +39,10 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
   updateEntry: oneWrite,
   compareAndSet: oneWrite,
 };
-/** These write again if they meet a value with tags, so they may count twice. */
+/** These methods write again if they find a tagged value, so they may count as two writes. */
 const AGAIN: ReadonlySet<string> = new Set(["increment", "update", "updateEntry", "compareAndSet"]);
 
-/** The same namespace, which throws if a call is not counted as what it was. */
+/** Wraps a namespace so that each call throws if the statistics count it wrongly. */
 export function countedCalls(cache: Cache, part: Namespace, check = must): Namespace {
   const counted = Object.entries(CALLS).map(([name, countsOf]) => {
     const call = part[name as keyof KeyedOperations] as (...inputs: unknown[]) => Promise<unknown>;
@@ -70,7 +70,7 @@ export function countedCalls(cache: Cache, part: Namespace, check = must): Names
   return { ...part, ...Object.fromEntries(counted) };
 }
 
-/** What was refused is no operation, and what the program itself has thrown is no failure. */
+/** Whether an error must show in the error counters. Rejected calls and errors from the caller's own code are not counted. */
 function isCounted(error: unknown): boolean {
   const isRefused = [InvalidArgumentError, NotSupportedError, StoppedError].some(
     (refusal) => error instanceof refusal,
@@ -100,7 +100,7 @@ function requireCounts(check: typeof must, name: string, expected: Partial<Count
   );
 }
 
-/** The node counts those of all clients, so there may be more. */
+/** Checks that a stale result was counted. The node's counter includes all clients, so it may grow by more than one. */
 function requireLoading(
   check: typeof must,
   result: unknown,

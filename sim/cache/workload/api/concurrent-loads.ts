@@ -1,4 +1,4 @@
-/** Loads that depend on each other: of the same keys by several calls or nodes, or of one key by the loader of another. */
+/** Tests loads that depend on each other: several calls or nodes load the same keys, or one key's loader loads another key. */
 import { ms } from "@phyxius/clock";
 import {
   InvalidArgumentError,
@@ -12,22 +12,25 @@ import { loadElsewhere, waitingFor, type Wanted } from "./peer-programs.ts";
 import { load, loadedValue, lookUpOrLoad } from "./load-methods.ts";
 
 const LOAD_MS = 10;
-/** How many loaders ask for each other. */
+/** The keys of a chain of loaders that request each other's values. */
 const CIRCLE = ["one", "two", "three"];
-/** If the cache misses a cycle, its loaders would never end. */
+/** A recursion limit, because the loaders would never finish if the cache failed to detect a cycle. */
 const DEPTH_MAX = 20;
-/** How long a load on another node holds up those who want the same key, and after which time others must not wait for it. */
+/** The duration of a slow load on another node. Loads of other keys must start within `HELD_UP_MS`. */
 const LONG_MS = 600;
 const HELD_UP_MS = 500;
 
-/** By key, what is special when another node loads it: there is nothing, or it is not kept, and the next one loads again. */
+/**
+ * A key whose loaded value is not stored, so that the next caller loads it again. `ELSEWHERE` has such special cases for remote
+ * loads.
+ */
 const NOT_KEPT = "not kept";
 const ELSEWHERE: Readonly<Record<string, Partial<Wanted>>> = {
   two: { value: null },
   [NOT_KEPT]: { ttlMs: 0 },
 };
 
-/** One call for several keys. Whoever asks for one of them waits for the loader of all. */
+/** Loads a key as part of a batch. A caller that requests any key of the batch waits for the shared loader. */
 async function loadAmongOthers(
   part: Namespace,
   key: string,
@@ -45,7 +48,7 @@ async function loadAmongOthers(
 }
 
 export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
-  /** Two calls load the same keys in another order. Neither waits until the other one has looked for all. */
+  /** Two calls load the same keys in opposite orders. They must not deadlock. */
   async function crossed({ cache, id, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const keys = ["one", "other"].map((name) => `${name} wanted by ${id}`);
@@ -61,7 +64,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     }
   },
 
-  /** A loader may ask for other keys, also for those whose loaders ask for more. */
+  /** A loader may load other keys, whose loaders may in turn load more keys. */
   async function nested({ cache, id, number, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const loadFrom = async (place: number): Promise<string> => {
@@ -81,7 +84,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     must(value === expected, `loaders that ask for each other gave "${value}", and not "${expected}"`);
   },
 
-  /** If a loader waited for itself, nobody would ever get an answer. So it is refused. */
+  /** A cycle of loaders would deadlock, so the cache must reject it. */
   async function inACircle({ cache, id, number, isUndisturbed, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const length = 1 + (number % CIRCLE.length);
@@ -92,7 +95,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
       const key = `${CIRCLE[place % length]} around ${id}`;
       const loader = () => loadFrom(place + 1);
       try {
-        // It may come back to any of several keys that have one loader.
+        // The cycle may close on any key of a batch that shares one loader.
         if (areMany && place < length) return await loadAmongOthers(part, key, loader, left());
         return await load(number + place, part, key, loader, left());
       } catch (error) {
@@ -110,8 +113,8 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
   },
 
   /**
-   * Two nodes want the same value at the same moment. One loads it, and the other one waits until it is there. It may be loaded
-   * again if it could not be stored, which is rare. And it must be if it was only for the one who has loaded it.
+   * Two nodes request the same key at the same time. One loads it while the other waits. The value may be loaded twice if it
+   * could not be stored, which is rare, and must be loaded twice if its TTL is 0.
    */
   async function onTwoNodes(apiCall) {
     const { cache, clock, id, number, isUndisturbed, left } = apiCall;
@@ -135,14 +138,14 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     must(isRight, `two nodes that wait for each other both loaded each of ${loadedTwice} keys`);
   },
 
-  /** Another node takes long to load one of several keys. The others do not wait for that. */
+  /** While another node slowly loads one key of a batch, the other keys must not wait for it. */
   async function behindAnother(apiCall) {
     const { id, isUndisturbed, left } = apiCall;
     if (!isUndisturbed || left().deadlineMs < 3 * LONG_MS) return;
     const namespace = `${API_NAMESPACE} loaded slowly for ${id}`;
     if ((await timeQuickLoad(apiCall, namespace, LOAD_MS)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS)
       return;
-    // One slow message may have taken that long. A load that waits for the other one does so each time.
+    // Measure again, because one slow message may have caused the delay. A load that really waits is slow both times.
     const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`, LONG_MS - HELD_UP_MS);
     apiCall.internalCheck(
       tookMs < HELD_UP_MS,
@@ -151,7 +154,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
   },
 ];
 
-/** How long it takes until the loader of one key is called, while another node loads the key before it slowly. */
+/** Measures the time until one key's loader is called, while another node slowly loads the previous key of the batch. */
 async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: number): Promise<number> {
   const { cache, clock, left } = apiCall;
   const elsewhere = endOf(
@@ -176,19 +179,19 @@ async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: n
 }
 
 const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
-/** How long the loader may take, and how long it does. */
+/** The loader's timeout. `BATCH_LOAD_MS` is the time that it really takes. */
 const BATCH_LIMIT_MS = 100;
 const BATCH_LOAD_MS = 30;
 
 /**
- * Many keys are loaded with one call, while looking them up takes longer than the loader has.
- * The loader is quick enough, so no load may fail, and no key is loaded twice.
+ * Loads many keys in one call, where the lookups take longer than the loader's timeout. The loader itself is fast enough, so no
+ * load may fail, and no key may be loaded twice.
  */
 export async function manyKeys(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, isUndisturbed, mustHaveStarted = false, left } = apiCall;
   const part = cache.namespace(`${API_NAMESPACE} loaded by ${id}`);
   const asked: string[] = [];
-  /** On a machine that stands still, the loader takes longer. */
+  /** The keys that were loaded well within the timeout. On a paused machine, the loader takes longer. */
   const quick = new Set<string>();
   const load = async (keys: readonly string[]) => {
     asked.push(...keys);
@@ -197,7 +200,7 @@ export async function manyKeys(apiCall: ApiCall): Promise<void> {
     if (2 * (clock.now().monoMs - monoMs) <= BATCH_LIMIT_MS) for (const key of keys) quick.add(key);
     return new Map(keys.map((key) => [key, `${id} ${key}`]));
   };
-  // A load does not wait for its own node to catch up, and stores nothing then. That is an excuse only at the start of a run.
+  // While its node is catching up, a load returns without storing its value. That is allowed only at the start of a run.
   const mustStore = mustHaveStarted || (isUndisturbed && cache.getStateSnapshot().catchUp.isDone);
   const options = { loadMs: BATCH_LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
   const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options);

@@ -1,4 +1,4 @@
-/** What has ended is found by nobody, in whichever way it has ended, and whatever clocks show since. */
+/** Checks that an expired, invalidated or cleared value never reappears, even if clocks are changed afterwards. */
 import { ms } from "@phyxius/clock";
 import type { Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, choiceOf, FOREVER_MS, must, repeated } from "./api-call.ts";
@@ -7,13 +7,13 @@ import { lookUpOrLoad } from "./load-methods.ts";
 
 const ENDED = "ended";
 const KEPT = "kept";
-/** How often it is looked for, and the pause in between, in which clocks may be set. */
+/** The number of times that the key is checked. Clocks may be changed in the pauses between the checks. */
 const LOOKS = 3;
 const PAUSE_MS = 50;
-/** A look needs some time, or says nothing. */
+/** The minimum time that must remain for another check. */
 const LOOK_MS = 100;
 
-/** Each writes the key once, and lets its value end. Returns false if nobody can know whether it was stored. */
+/** The ways to write the key and make its value disappear. Each returns false if it is unknown whether the value was stored. */
 const ENDS: readonly ((apiCall: ApiCall & { readonly part: Namespace }) => Promise<boolean>)[] = [
   async function expired({ clock, part, id, left }) {
     await part.set(ENDED, id, SHORT_MS, left());
@@ -57,7 +57,7 @@ export async function ended(apiCall: ApiCall): Promise<void> {
     must(keys.includes(KEPT), `"${KEPT}" was stored, and is not listed`);
     const count = await repeated(left, (limit) => cache.countKeys({ namespace, ...limit }));
     must(count <= 1, `"${ENDED}" was counted ${after}`);
-    // Only then: whoever reads a value looks at the time, and notices that a clock was set.
+    // Read last, because a read checks the time and would make the node notice a clock change.
     const { value } = await cache.namespace(namespace).read(ENDED, left());
     must(value === undefined, `"${String(value)}" was read ${after}`);
   }

@@ -1,4 +1,4 @@
-/** Loads the fuzzers, which are a bundle entry of their own, only for a plan with the operation `edge`, `own` or `model`. */
+/** Lazily loads the fuzzers, which are a separate bundle entry. Only plans with an `edge`, `own` or `model` operation need them. */
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { entry } from "../../fuzzers/index.ts";
 
@@ -12,7 +12,7 @@ export function needsFuzzEntry({ operations }: Pick<Plan, "operations">): boolea
   return operations.some(({ f }) => OPERATIONS.has(f));
 }
 
-/** Reads files, so it must be over before a run begins. */
+/** Imports the fuzzers. This reads files, so it must finish before a run starts. */
 export async function loadFuzzEntry(): Promise<void> {
   loaded ??= (await import("../../fuzzers/index.ts")).entry;
 }

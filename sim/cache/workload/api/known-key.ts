@@ -1,32 +1,32 @@
-/** A key that only one client uses, and what must be there. */
+/** The key of an operation sequence. Only one client uses it, so its expected state is always known. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, Lookup, Namespace } from "../../../../src/index.ts";
 import { type ApiCall, SPARE_MS } from "./api-call.ts";
 import type { lookUpOrLoad } from "./load-methods.ts";
 
 export const KEY = "key";
-/** Nothing has it. */
+/** A version that no value ever has. */
 export const NO_VERSION = "1.nobody@1";
-/** More than any run takes. */
+/** TTLs that outlast any run. */
 export const TIMES_MS = [3_600_000, 86_400_000, Number.POSITIVE_INFINITY] as const;
-/** How long a value is stale. A touch for an hour does not make it live again, and a longer one does. */
+/** The stale period of loaded values. A touch of one hour does not make a stale value fresh again, but a longer touch does. */
 export const STALE_MS = 7_200_000;
 export const SHORT_MS = 40;
-/** The clocks of machines may run slow, by a fifth at most. */
+/** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
 const SLOW = 1.25;
-/** After so long, what was to live for `SHORT_MS` has ended everywhere. */
+/** The time after which a value with a TTL of `SHORT_MS` has expired on every machine. */
 export const OVER_MS = SHORT_MS * SLOW;
 
-/** What must be there. */
+/** The expected state of the key. */
 export interface Expected {
-  /** Null if a loader has said that there is no value. That may be remembered, or not. */
+  /** The expected value. Null if a loader reported that there is none, which the cache may or may not have stored. */
   readonly value: number | null | undefined;
-  /** For how long it was given. */
+  /** The TTL with which the value was written. */
   readonly ttlMs?: number;
   readonly isTagged?: boolean;
-  /** What only those find who load it again. Then `value` is undefined. */
+  /** A stale value, which only loading calls return. If this is set, `value` is undefined. */
   readonly stale?: number;
-  /** The value was deleted with its tag. Whoever compares versions still sees the last one. */
+  /** Whether the value was deleted through its tag. A compare-and-set then still sees its last version. */
   readonly hasVersion?: boolean;
 }
 
@@ -34,19 +34,19 @@ export interface Sequence {
   readonly cache: Cache;
   readonly clock: Clock;
   readonly namespace: string;
-  /** One of several objects for the namespace. Each knows what happened with the others. */
+  /** One of several handles to the same namespace. Each must see the changes made through the others. */
   readonly part: Namespace;
   readonly tag: string;
   readonly left: ApiCall["left"];
   readonly internalCheck: ApiCall["internalCheck"];
-  /** One of so many, another one for each step and sequence. */
+  /** Returns a pseudo-random integer below `count`, which varies by step and sequence. */
   readonly pick: (count: number) => number;
   readonly expected: Expected;
-  /** Every version of the key that the client has met so far. */
+  /** Every version of the key that the client has seen so far. */
   readonly versions: Set<string>;
 }
 
-/** @returns null if nobody can know */
+/** Performs one step and returns the key's expected state afterwards, or null if the state is unknown. */
 export type SequenceStep = (sequence: Sequence) => Promise<Expected | null>;
 
 export const NOTHING: Expected = { value: undefined };
@@ -67,12 +67,12 @@ export function sayValue({ value, stale }: Expected): string {
   return value === undefined ? "nothing" : value === null ? "what has no value" : `the value ${value}`;
 }
 
-/** Null for no value. */
+/** Returns the loaded value, or null for a negative result. */
 export function valueOf(loaded: Awaited<ReturnType<typeof lookUpOrLoad<number>>>): number | null {
   return loaded.status === "negative" ? null : loaded.value;
 }
 
-/** Lets a value end that was to live for `SHORT_MS`. Throws when the time of the client is over before that. */
+/** Waits until a value with a TTL of `SHORT_MS` has expired. Throws if the client's deadline comes first. */
 export async function waitForEnd({ clock, left }: Pick<ApiCall, "clock" | "left">): Promise<void> {
   await clock.sleep(ms(Math.min(OVER_MS + SPARE_MS, left().deadlineMs)));
   left();

@@ -1,4 +1,4 @@
-/** What a program hears that follows changes as long as its node lives. */
+/** Tests the notifications that a program receives from `followChanges`. */
 import { ms } from "@phyxius/clock";
 import { policyNames } from "../../../../src/policies/index.ts";
 import { API_NAMESPACE, type ApiCall, entriesOf, failKnown, FOREVER_MS, must } from "./api-call.ts";
@@ -8,17 +8,17 @@ import { askHolders } from "./peer-programs.ts";
 
 const KEYS = ["a", "b", "c", "d"];
 const LOOK_MS = 10;
-/** Where nothing is wrong, a node sends its next notification within that time. */
+/** In the absence of faults, a node sends its next notification within this time. */
 const QUIET_MS = 500;
-/** These repeat a write under a new version: `paxos` when it was outbid, `multi-paxos` at a new leader. */
+/** These policies may repeat a write under a new version: `paxos` after a higher ballot, and `multi-paxos` after a leader change. */
 const REPEATING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
-/** A user's policy may repeat writes too, and on real processes the policy is not known. */
+/** A user-supplied policy may also repeat writes, and on real processes the policy is unknown. */
 function mayRepeatWrites(policy: string | null): boolean {
   return policy === null || REPEATING.has(policy) || !policyNames.includes(policy);
 }
 
-/** Each node that holds a key reports what happens to it, unless it says that everything may have changed. */
+/** Checks that each replica of a key reports its changes, unless the replica signals that everything may have changed. */
 export async function listen(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
   const namespace = `${API_NAMESPACE} told to ${id}`;
@@ -26,7 +26,7 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   const copies = copiesOf(apiCall);
   while (!(await copies.isFollowing())) await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
 
-  /** Returns false if the program has not heard of it, and perhaps never will. */
+  /** Waits for an expected notification. Returns false if it has not arrived and a fault may have lost it. */
   async function hears(heard: Heard, what: string, isSo: () => boolean): Promise<boolean> {
     const sinceMs = clock.now().monoMs;
     while (!heard.isAll && !isSo()) {
@@ -47,9 +47,9 @@ export async function listen(apiCall: ApiCall): Promise<void> {
     const what = `from all ${count} nodes that hold it that "${key}" was written`;
     if (!(await hears(heard, what, () => changesOf(key).length >= count))) return;
     const { version } = await part.read(key, left());
-    // A write that was not confirmed may have reached only nodes that the read did not ask.
+    // An unacknowledged write may have reached only nodes outside the read's quorum.
     if (version === null && written.get(key)?.status === "failed") continue;
-    // A repeated write may leave an earlier attempt at some node.
+    // A repeated write may leave an earlier attempt on some node.
     const isAttempt = (other: string): boolean =>
       mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
     const others = changesOf(key).filter(
@@ -72,12 +72,12 @@ export async function listen(apiCall: ApiCall): Promise<void> {
   await hears(later, "that a namespace was cleared", () => false);
 }
 
-/** Most changes are reported within that time. */
+/** Most changes are reported within this time. */
 const NOTIFICATION_MS = 30;
 
 /**
- * Programs that follow changes, and end that at any time.
- * Some end it when they hear the first change, though more may have come with it. The others do so later.
+ * Checks that no notification arrives after a program unsubscribes from changes. Some programs unsubscribe at the first change,
+ * although more may be in the same batch. The others unsubscribe later.
  */
 export async function follow({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} followed by ${id}`);
@@ -101,7 +101,7 @@ export async function follow({ cache, clock, id, number, left }: ApiCall): Promi
   }, failKnown);
   const write = () => part.setMany(entriesOf(KEYS, id), FOREVER_MS, left());
   try {
-    // It waits for machines that are silent.
+    // Subscribing waits for unresponsive machines, so limit the wait.
     await Promise.race([begun, clock.sleep(ms(Math.ceil(left().deadlineMs / 2)))]);
     await write();
     await clock.sleep(ms(Math.min(NOTIFICATION_MS, left().deadlineMs)));

@@ -1,21 +1,21 @@
-/** Callers who wait for the same load or have the same signal, while some of them give up, are in a hurry, or come again. */
+/** Tests callers that share a load or an abort signal, while some of them abort, time out or call again. */
 import { getEventListeners } from "node:events";
 import { type Clock, ms } from "@phyxius/clock";
 import { AbortedError } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, createLatch, endOf, hasEnded, must, SPARE_MS } from "./api-call.ts";
 import { load } from "./load-methods.ts";
 
-/** How long a load takes at most, and those that somebody waits for before giving up. */
+/** The maximum duration of a load. Impatient callers give up after `SOON_MS`. */
 const LOAD_MS = 200;
 const SOON_MS = 30;
 
 interface Source {
   readonly load: () => Promise<string>;
-  /** Lets it answer. */
+  /** Makes `load` return its value. */
   readonly answer: () => void;
 }
 
-/** Gives the value when it is told to, or after a while. */
+/** Creates a data source that returns the value when `answer` is called, or after `LOAD_MS` at the latest. */
 function createSource(clock: Clock, value: string): Source {
   const { opened: isNotified, open: answer } = createLatch();
   return {
@@ -28,7 +28,10 @@ function createSource(clock: Clock, value: string): Source {
 }
 
 export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
-  /** Some calls of a request have their answers when it is given up. All others end at once, and nobody else's do. */
+  /**
+   * Aborts a signal after some of its calls have finished. Its remaining calls must end at once, and other callers must be
+   * unaffected.
+   */
   async function underOneSignal({ cache, clock, id, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const request = new AbortController();
@@ -46,7 +49,7 @@ export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
       endOf(part.lookupOrLoad(slow, source.load, options)),
       endOf(part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options)),
     ];
-    // Of the calls of this request, only one is left.
+    // Only one call of this second signal is still pending when it is aborted.
     const small = new AbortController();
     const smallOptions = { signal: small.signal, ...left() };
     const first = endOf(part.getOrLoad(`quick ${id}`, () => id, smallOptions));
@@ -72,7 +75,7 @@ export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(again === id, `"${again}" was found under "${slow}" by a caller who had given up before`);
   },
 
-  /** A program has one signal for all its calls, which is raised when it ends. No call may leave anything there. */
+  /** A program uses one long-lived abort signal for all its calls. No call may leak a listener on it. */
   async function underALastingSignal({ cache, id, number, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const { signal } = new AbortController();
@@ -85,9 +88,9 @@ export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(length === 0, `${length} calls still listened to their signal when they had ended`);
   },
 
-  /** Whoever has little time waits no longer than that, and others get what they wait for. */
+  /** A caller with a short deadline must time out on schedule, while other callers of the same load still get the value. */
   async function inAHurry({ cache, clock, id, number, left }) {
-    // A policy without promises keeps no deadlines either.
+    // A policy without guarantees does not keep deadlines either.
     if (cache.promises.length === 0 || left().deadlineMs <= SOON_MS + SPARE_MS) return;
     const part = cache.namespace(API_NAMESPACE);
     const key = `awaited ${id}`;

@@ -1,7 +1,7 @@
-/** The same load by each method that there is for it. All take the same options. */
+/** Performs the same load through any of the cache's loading methods, which all take the same options. */
 import type { KeyedOperations, Loaded, Loader, LoadOptions } from "../../../../src/index.ts";
 
-/** @param way any whole number: which method it is */
+/** @param way any integer, which selects the method */
 export async function load<T>(
   way: number,
   part: KeyedOperations,
@@ -13,7 +13,7 @@ export async function load<T>(
   return loadedValue(await lookUpOrLoad(way, part, key, loader, options));
 }
 
-/** The same, with the source of the value. */
+/** Like `load`, but also returns where the value came from. */
 export async function lookUpOrLoad<T>(
   way: number,
   part: KeyedOperations,

@@ -1,4 +1,4 @@
-/** Sources that are slow, have nothing, fail, never answer, or give what ends soon. */
+/** Tests loads from data sources that are slow, empty, failing or unresponsive, or that return short-lived values. */
 import { ms } from "@phyxius/clock";
 import {
   AbortedError,
@@ -23,12 +23,12 @@ import { load, loadedValue, lookUpOrLoad } from "./load-methods.ts";
 
 const LOAD_MS = 10;
 const SHORT_MS = 20;
-/** Longer than most reads take. */
+/** The back-off after a failed load. It is longer than most reads take. */
 const PAUSE_MS = 100;
 
 type Call = (part: Namespace, key: string, options: LoadOptions) => Promise<unknown>;
 
-/** Calls whose loaders fail, or give what nobody can keep. */
+/** Calls whose loaders throw, or return something that cannot be stored. */
 const FAILING: readonly Call[] = [
   (part, key, options) =>
     part.getOrLoad(
@@ -39,7 +39,7 @@ const FAILING: readonly Call[] = [
       options,
     ),
   (part, key, options) => part.getOrLoad(key, () => () => key, options),
-  // Who cannot read the cache stores nothing, and may never ask for the time to live.
+  // Fail if the cache is unavailable, because the load would then store nothing and never evaluate the TTL.
   (part, key, options) =>
     part.getOrLoad(key, () => key, { ...options, ttlMs: () => -1, whenUnavailable: "fail" }),
   async (part, key, options) => {
@@ -50,8 +50,8 @@ const FAILING: readonly Call[] = [
 ];
 
 /**
- * Without a pause, and with nothing that could be served meanwhile, the next call asks the source again at once. When it has
- * answered, its failure is forgotten.
+ * Without a back-off or a stale value, the call after a failed load must query the source again at once. A successful load must
+ * clear the recorded failure.
  */
 async function failOnce(apiCall: ApiCall): Promise<void> {
   const { cache, id, number, left } = apiCall;
@@ -70,10 +70,10 @@ async function failOnce(apiCall: ApiCall): Promise<void> {
   must(!(later.error instanceof LoadError), `a source was left alone that had answered since it failed`);
 }
 
-/** While a source fails, the old value is served, and the source is left alone for a while. */
+/** While a source fails, the cache must serve the stale value and back off from the source. */
 async function failWhileStale(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, isRegular, isUndisturbed, left } = apiCall;
-  // A policy that promises nothing may have lost the old value.
+  // A policy without guarantees may have lost the old value.
   if (!isUndisturbed || !isRegular) return;
   const part = cache.namespace(API_NAMESPACE);
   const key = `stale ${id}`;
@@ -97,7 +97,7 @@ async function failWhileStale(apiCall: ApiCall): Promise<void> {
   }
   // The last load runs in the background, and its failure is not counted yet.
   if (calls > 1) await clock.sleep(ms(1));
-  // A node remembers some failures only.
+  // A node remembers only a limited number of failures, so other clients' failures may displace this one.
   const isAlone = failures() - before === calls;
   must(
     calls === 1 || !isAlone,
@@ -109,7 +109,7 @@ async function failWhileStale(apiCall: ApiCall): Promise<void> {
   must(calls > 1, `a source was left alone for more than ${LOAD_MS} ms, and not for 1 ms`);
 }
 
-/** A namespace that was in use before, if the policy can do that. */
+/** Returns a namespace that has been cleared once, if the policy supports clearing. */
 async function clearedFor({ cache, id, left }: ApiCall): Promise<Namespace> {
   const part = cache.namespace(`${API_NAMESPACE} cleared for ${id}`);
   const { error } = await endOf(part.clear(left()));
@@ -117,7 +117,7 @@ async function clearedFor({ cache, id, left }: ApiCall): Promise<Namespace> {
   return part;
 }
 
-/** While an old value is served, one load refreshes it, however often it is asked for. */
+/** While a stale value is served, only one load at a time may refresh it, however often it is requested. */
 async function refresh({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   let running = 0;
@@ -131,7 +131,7 @@ async function refresh({ cache, clock, id, number, left }: ApiCall): Promise<voi
   const times = { ttlMs: 1, staleMs: 10 * SHORT_MS };
   for (let call = 0; call < 3; call++) {
     const loaded = await lookUpOrLoad(number, part, `refreshed ${id}`, loader, { ...times, ...left() });
-    // The cache could not be read in time, so nobody knew that the value was there.
+    // The lookup timed out, so the cache did not see the stale value.
     if (call > 0 && loaded.status === "loaded") return;
     const value = loadedValue(loaded);
     must(value === id, `"${value}" was loaded instead of "${id}"`);
@@ -141,7 +141,7 @@ async function refresh({ cache, clock, id, number, left }: ApiCall): Promise<voi
 }
 
 export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
-  /** Whoever gives up waits no longer, though the load goes on for others. */
+  /** An aborted caller must stop waiting, although the load continues for other callers. */
   async function slow({ cache, clock, key, id, number, left }) {
     const giveUp = new AbortController();
     const loader = async (): Promise<string> => {
@@ -172,7 +172,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(value === undefined, `there was no value to load, but the answer is "${value}"`);
   },
 
-  /** Its source is left alone for a while, as long as no other failure takes the place of this one, and then asked again. */
+  /** After a failed load, the cache must back off from the source, unless another failure displaces this one, and then retry. */
   async function failing(apiCall) {
     const { cache, clock, id, number, left } = apiCall;
     await failOnce(apiCall);
@@ -198,7 +198,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     const isEarly = clock.now().monoMs - failedMs < PAUSE_MS && failures() === before;
     must(!isAsked || !isEarly, `a loader was called again within ${PAUSE_MS} ms after it had failed`);
     if (left().deadlineMs <= PAUSE_MS) return;
-    // The difference of two times may be a little less than the time between them.
+    // Sleep an extra millisecond, because rounding can make the measured time slightly too short.
     await clock.sleep(ms(PAUSE_MS + 1));
     const again = await load(number + 2, part, key, mended, { pauseMs: PAUSE_MS, ...left() });
     must(again === id, `a loader gave "${id}" after it had failed once, but the answer is "${again}"`);
@@ -217,7 +217,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(value?.endsWith(ending) === true, `"${value}" was never loaded for the key "${key}"`);
   },
 
-  /** When it has nothing to keep any more, what is stale ends at once. */
+  /** When a refresh returns nothing to store, the stale value must be removed at once. */
   async function emptied({ cache, clock, id, number, isUndisturbed, left }) {
     if (!isUndisturbed) return;
     const part = cache.namespace(API_NAMESPACE);
@@ -233,7 +233,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     }
   },
 
-  /** A source that never answers has its time, and then others are asked. */
+  /** A loader that never returns must time out, and the next call must use its own loader. */
   async function silent({ cache, clock, id, number, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const key = `silent ${id}`;
@@ -251,11 +251,11 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
   },
 ];
 
-/** How long the loader may have to wait, and how often it is looked whether others are back. */
+/** The time within which the loader must be called. Every `LOOK_MS`, the test checks whether the peers are back. */
 const SOON_MS = 20;
 const LOOK_MS = 5;
 
-/** Whether no key can be read here, since all others are known to be gone. */
+/** Whether this node cannot read any key because it suspects all other nodes to be down. */
 function isCutOff(cache: Cache): boolean {
   const { nodes, replicationFactor } = cache.getStateSnapshot();
   const others = cache.members().members.filter(({ id }) => id !== cache.self);
@@ -263,8 +263,8 @@ function isCutOff(cache: Cache): boolean {
 }
 
 /**
- * Loads on a node that knows that it can reach nobody.
- * Nobody waits for replicas that are known to be gone, so the source is asked at once.
+ * Loads a key on a node that knows that it is isolated. The node must call the loader at once instead of waiting for suspected
+ * replicas.
  */
 export async function loadWhenCutOff({
   cache,
@@ -281,7 +281,7 @@ export async function loadWhenCutOff({
     return id;
   };
   const part = number % 2 === 0 ? cache.namespace(API_NAMESPACE) : cache;
-  // Only of keys that are in a namespace: those of others are read as clients write them when the run ends.
+  // Tag only namespaced keys. The final audit reads all other keys in the format in which clients write them.
   const tags = number % 4 === 0 ? { tags: [`alone ${id}`] } : {};
   const loading = endOf(load(number, part, `alone ${id}`, loader, { ...tags, ...left() }));
   for (let waitedMs = 0; waitedMs < SOON_MS; waitedMs += LOOK_MS) {

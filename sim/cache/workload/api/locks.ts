@@ -1,4 +1,4 @@
-/** Works under locks that other clients want as well. */
+/** The timing of one period of work under a contended lock. */
 import { ms } from "@phyxius/clock";
 import { type Data, REFUSED } from "../../../engine/contract/history.ts";
 import { IndeterminateError, type Lock, UnavailableError } from "../../../../src/index.ts";
@@ -16,51 +16,55 @@ import {
 } from "./api-call.ts";
 
 interface Shift {
-  /** How long the lock is kept after its last renewal. */
+  /** How long the lock lasts after its last renewal. */
   readonly ttlMs: number;
-  /** How long somebody works under it. */
+  /** How long the client works while holding the lock. */
   readonly workMs: number;
-  /** How long taking or renewing it may take at most. */
+  /** The deadline for acquiring or renewing the lock. */
   readonly askMs: number;
-  /** Somebody begins a call that must end with the lock. */
+  /** Whether the client starts a call that must be aborted when the lock is released. */
   readonly hasCall?: boolean | undefined;
 }
 
 const BRIEF: Shift = { ttlMs: 1000, workMs: 5, askMs: Infinity, hasCall: true };
-/** It needs renewals. */
+/** The work outlasts the TTL, so the lock must be renewed. */
 const LONG: Shift = { ttlMs: 60, workMs: 150, askMs: Infinity };
-/** It ends before the lock can be lost, even if nobody answers a renewal. */
+/** The work ends before the lock can expire, even if every renewal fails. */
 const MEDIUM: Shift = { ttlMs: 150, workMs: 100, askMs: 25 };
-/** Hardly ever renewed. Others that take it for less time must leave it alone all the same. */
+/** The lock is rarely renewed. Clients that request a shorter TTL must still respect this longer one. */
 const QUIET: Shift = { ttlMs: 1000, workMs: 150, askMs: Infinity };
 const SHIFTS: readonly Shift[] = [BRIEF, LONG, MEDIUM, LONG, QUIET];
-/** Whoever has hours works for hours, under locks that last for days. */
+/** The normal client deadline. With a longer deadline, the work and the TTL are scaled up in proportion. */
 const USUAL_MS = 3000;
-/** How often somebody who works under it looks whether it is still held. */
+/** The interval at which the holder checks that it still has the lock. */
 const LOOK_MS = 5;
-/** How long others wait for it. */
+/** How long a client waits for a lock that another client holds. */
 const WAIT_MS = 200;
-/** More than any shift. */
+/** The duration of a load that outlasts any work under the lock. */
 const ENDLESS_MS = 1000;
-/** Of its time, a lock lasts at least so much without a renewal: clocks may run fast. */
+/** The fraction of its TTL that a lock is sure to last without a renewal, given that clocks may run fast. */
 const CERTAIN = 0.75;
 
-/** What one client reports a lock, so that `exclusive-locks` can judge it. Times are by the clock of its machine. */
+/**
+ * A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the clock of the client's
+ * machine.
+ */
 export interface Held {
   readonly token: number;
   readonly heldMs: number;
-  /** From the end of that time until the client had its answer. */
+  /** The time from the end of the holding period until the operation returned. */
   readonly agoMs: number;
 }
 
-/** Takes the lock and holds it for a while. */
+/** Acquires the lock and holds it for a while. */
 export async function lock(apiCall: ApiCall): Promise<Data> {
   const times = Math.max(1, Math.floor(apiCall.left().deadlineMs / USUAL_MS));
   const { ttlMs, workMs, askMs, hasCall } = choiceOf(SHIFTS, apiCall);
   const shift = { ttlMs: times * ttlMs, workMs: times * workMs, lookMs: times * LOOK_MS, hasCall };
   const sinceMs = apiCall.clock.now().monoMs;
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
-  // A caller with a short deadline accepts a failure. But a cache without locks must not look as if it had tested them.
+  // A caller with a short deadline tolerates failure. But "not supported" is rethrown, so that the run does not seem to have
+  // tested locks.
   const isUnsupported = isFailure(error) && error.code === REFUSED;
   if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
@@ -68,17 +72,17 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
   try {
     return await work(lock, shift, sinceMs, apiCall);
   } finally {
-    // There may be no time left for the work.
+    // Release here too, because `work` throws if the deadline has passed.
     releaseLater(lock);
   }
 }
 
-/** Nobody waits for its end, which may take the usual time of an operation. */
+/** Releases the lock in the background, because the release may take as long as a normal operation. */
 function releaseLater(lock: Lock): void {
   void lock.release().catch(failKnown);
 }
 
-/** @param sinceMs when the lock was asked for */
+/** @param sinceMs the time at which the lock was requested */
 async function work(
   lock: Lock,
   { ttlMs, workMs, lookMs, hasCall }: Omit<Shift, "askMs"> & { readonly lookMs: number },
@@ -88,7 +92,7 @@ async function work(
   const { clock, key, number, left } = apiCall;
   const takenMs = clock.now().monoMs;
   const endsWithLock = hasCall === true ? callUnder(lock, apiCall) : null;
-  // Some never look, and release it although they may have lost it.
+  // Some clients never check the lock, and release it even if they have lost it.
   const looks = number % 3 > 0;
   const isHeld = () => (number % 3 === 1 ? lock.isHeld() : !lock.signal.aborted);
   const stepMs = looks ? lookMs : workMs;
@@ -97,7 +101,7 @@ async function work(
     const dueMs = clock.now().monoMs + Math.min(leftMs, stepMs);
     await clock.sleep(ms(Math.min(leftMs, stepMs)));
     if (!looks || !isHeld()) break;
-    // A timer raises the signal. After a pause, only timers that were due before this one have run.
+    // A timer aborts the signal. After a process pause, only the timers that were due before this one have fired.
     heldMs = (number % 3 === 1 ? clock.now().monoMs : dueMs) - takenMs;
   }
   const endMs = clock.now().monoMs;
@@ -113,7 +117,10 @@ async function work(
   return { token: lock.token, heldMs, agoMs: clock.now().monoMs - takenMs - heldMs };
 }
 
-/** Begins a call that takes long. @returns whether it has ended */
+/**
+ * Starts a slow call with the lock's abort signal.
+ * @returns a function that tests whether the call has ended
+ */
 function callUnder({ signal }: Lock, { cache, clock, id, left }: ApiCall): () => Promise<boolean> {
   const load = () => clock.sleep(ms(ENDLESS_MS)).then(() => id);
   const part = cache.namespace(API_NAMESPACE);
@@ -121,7 +128,7 @@ function callUnder({ signal }: Lock, { cache, clock, id, left }: ApiCall): () =>
   return () => hasEnded(clock, call);
 }
 
-/** Some wait while somebody else has it, if they have the time. */
+/** Tries to acquire the lock. Some clients wait for the current holder, if their deadline allows it. */
 async function take(
   { cache, clock, key, number, left }: ApiCall,
   ttlMs: number,
@@ -139,26 +146,26 @@ async function take(
   return lock;
 }
 
-/** More than any run takes, so nobody gets a lock that was not released. */
+/** A TTL that outlasts any run, so the lock becomes free only through a release. */
 const LASTING_MS = 3_600_000;
-/** Often too little while a machine is silent, so the release fails. */
+/** A deadline that is often too short while a machine is unresponsive, so that the release fails. */
 const HURRIED_MS = 20;
-/** How often it is taken, for how long, and how much time that needs at least. */
+/** The number of times that the lock is acquired. Each turn holds it for `WORK_MS` and needs at least `TURN_MS`. */
 const TURNS = 5;
 const WORK_MS = 30;
 const TURN_MS = 100;
 
 /**
- * Locks that only one client uses: what becomes of them when they are released, once or several times.
- * A lock is released, again if that has failed. Then others may have it, whatever its last holder does.
+ * Tests single and repeated releases of a lock that only one client uses. A failed release is retried. After that the lock must
+ * be available, whatever its previous holder does.
  */
 export async function release({ cache, clock, id, number, left, isUndisturbed }: ApiCall): Promise<void> {
   const name = `lock of ${id}`;
   const taken: Lock[] = [];
 
-  /** Asks again while owners are silent. Where no call may fail, it gets all the time that is left. */
+  /** Acquires the lock, and retries while its replicas are unresponsive. In a fault-free run, the call gets all the remaining time. */
   async function take(longestMs = Infinity): Promise<Lock | undefined> {
-    // The usual time is longer than the client waits.
+    // The default TTL is also longer than the client's deadline.
     const ttlMs = number % 2 === 0 ? LASTING_MS : undefined;
     const ask = (deadlineMs: number) => cache.lock(name, { ttlMs, deadlineMs });
     const lock = await repeated(left, ({ deadlineMs }) =>
@@ -170,7 +177,7 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
 
   async function giveBack(lock: Lock): Promise<void> {
     for (;;) {
-      // A release may take as long as the question for the lock.
+      // A release may take as long as an acquisition.
       if (left().deadlineMs < ANSWER_MS) throw new IndeterminateError("no time is left to release a lock");
       try {
         await lock.release();
@@ -201,7 +208,7 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
       await giveBack(last);
     }
   } catch (error) {
-    // Nobody knows whether whoever was in a hurry has the lock.
+    // After a short deadline, it is unknown whether the client acquired the lock.
     if (hurriedMs === Infinity || !(error instanceof IndeterminateError)) throw error;
   } finally {
     for (const lock of taken) releaseLater(lock);

@@ -1,22 +1,28 @@
-/** Nodes keep copies of what they read, where the policy allows that. If they did not, each answer would be right all the same. */
+/**
+ * Checks that nodes really keep near copies if the policy allows them. Results alone would not show it, as they are correct
+ * either way.
+ */
 import { ms } from "@phyxius/clock";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
 import { type ApiCall, FOREVER_MS } from "./api-call.ts";
 
-/** Where there is room for few copies, others may take the place of this one. */
+/** The number of attempts. In a small near cache, other keys may displace this one. */
 const ROUNDS = 5;
 const MADE_MS = 100;
 const LOOK_MS = 10;
-/** For so long it is served only if its replicas say again that nothing has changed. */
+/** A near copy survives this long only if its replicas renew it. */
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
-/** Nobody changes the value, and nothing goes wrong. The key is in no namespace, since those are asked whether they were cleared. */
+/**
+ * Checks that a near copy of an unchanged value survives in a fault-free run. The key has no namespace, because namespaced reads
+ * also check whether the namespace was cleared.
+ */
 export async function staysNear(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, isUndisturbed, nearCopiesMax = Number.POSITIVE_INFINITY, left } = apiCall;
   if (!isUndisturbed || apiCall.staleMsMax === 0) return;
   if (left().deadlineMs < ROUNDS * (MADE_MS + KEPT_MS)) return;
   const key = `near ${id}`;
-  // If it ended while the copies of all nodes are compared, some would have it and others not.
+  // The value must not expire, or the final comparison of replicas could find it on some nodes and not on others.
   await cache.set(key, id, FOREVER_MS, left());
   let wasCrowded = false;
   for (let round = 0; round < ROUNDS; round++) {

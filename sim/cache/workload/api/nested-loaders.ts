@@ -1,4 +1,4 @@
-/** Loaders that ask for the values of other loaders, which others have called. */
+/** Tests loaders that depend on loads that other callers have started. */
 import { ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../../../../src/index.ts";
 import { createPick, type End, endOf, type ApiCall, API_NAMESPACE, must } from "./api-call.ts";
@@ -6,13 +6,13 @@ import { load } from "./load-methods.ts";
 
 const NAMES = ["one", "two", "three", "four"];
 const PAUSES_MS = 4;
-/** A loader that has answered looks at its own key after up to so long, while the value is being stored. */
+/** A loader that has returned requests its own key within this time, while the value is being stored. */
 const LATER_MS = 3;
 
-/** By place: the places of those whose values its loader needs. */
+/** The dependency graph: for each loader index, the indexes of the loaders whose values it needs. */
 type Needs = readonly (readonly number[])[];
 
-/** All that a value needs, also for others that it needs. */
+/** Returns the transitive dependencies of a loader. */
 function allNeeded(needs: Needs, place: number, found = new Set<number>()): ReadonlySet<number> {
   for (const other of needs[place] ?? []) {
     if (found.has(other)) continue;
@@ -22,7 +22,7 @@ function allNeeded(needs: Needs, place: number, found = new Set<number>()): Read
   return found;
 }
 
-/** A loader is refused what waits for itself, whoever has called the others, and nothing else. */
+/** Checks that a nested load is rejected exactly if it closes a dependency cycle, whichever callers started the other loads. */
 export async function waitForLoaders({ cache, clock, id, isUndisturbed, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const pick = createPick(id);
@@ -42,7 +42,7 @@ export async function waitForLoaders({ cache, clock, id, isUndisturbed, left }: 
   }
 
   async function answer(key: string, place: number, above: readonly number[]): Promise<string> {
-    // The cache has missed a cycle, as is reported below. Going on would fill the heap.
+    // The cache failed to detect a cycle, which is reported below. Recursing further would exhaust the heap.
     if (above.includes(place)) return key;
     await clock.sleep(ms(pick(PAUSES_MS)));
     for (const { error } of await Promise.all(
@@ -51,7 +51,7 @@ export async function waitForLoaders({ cache, clock, id, isUndisturbed, left }: 
       if (error instanceof InvalidArgumentError && error.code === "invalid-loader") refusals++;
       else if (error !== null) throw error;
     }
-    // It waits for nobody any more.
+    // The loader has finished waiting, so a later request for its own key is not a cycle.
     if (!hasAnswered.has(place))
       afterwards.push(endOf(clock.sleep(ms(1 + pick(LATER_MS))).then(() => ask(place))));
     hasAnswered.add(place);

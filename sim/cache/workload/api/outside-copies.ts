@@ -1,25 +1,25 @@
-/** Values that a program keeps outside of the cache until it hears that they have changed, as clients of Redis can. */
+/** Client-side caching as in Redis: a program keeps copies of values outside the cache until it is notified of a change. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyChange, OperationOptions } from "../../../../src/index.ts";
 import { must } from "./api-call.ts";
 
-/** Whoever begins to follow changes waits so long for machines that are silent, and a little for itself. */
+/** How long `followChanges` waits for unresponsive machines. `LATE_MS` is the extra time that it may take. */
 const SILENCE_MS = 3000;
 const LATE_MS = 100;
 
-/** What a program has heard of one namespace since it began to listen. */
+/** The notifications that a program has received for one namespace since it began to listen. */
 export interface Heard {
   readonly changes: KeyChange[];
-  /** Everything may have changed. */
+  /** Whether a notification said that everything may have changed. */
   isAll: boolean;
 }
 
 export interface OutsideCopies {
   read(key: string, options: OperationOptions): Promise<string | null>;
-  /** Whether every node reports changes. Nobody asks them to before this is called. */
+  /** Whether every node reports changes yet. The first call starts the subscription. */
   isFollowing(): Promise<boolean>;
   hear(namespace: string): Heard;
-  /** When the program has heard of any change last, by the monotonic clock. */
+  /** The monotonic time at which the program last received a notification. */
   readonly heardMs: number;
 }
 
@@ -27,7 +27,7 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
   const kept = new Map<string, Promise<string | null>>();
   const listeners = new Map<string, Heard>();
   let begunMs: number | null = null;
-  /** Nothing is kept before. */
+  /** Whether the subscription is active. No copies are kept until then. */
   let hasBegun = false;
   let heardMs = 0;
 
@@ -51,14 +51,14 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
       void follow();
     }
     if (hasBegun || clock.now().monoMs - begunMs <= SILENCE_MS + LATE_MS) return hasBegun;
-    // If this machine stood still, it has to hear first what it has missed.
+    // If this machine was paused, let it first process the messages that it missed.
     await clock.sleep(ms(LATE_MS));
     must(hasBegun, `a program that begins to follow changes waited for more than ${SILENCE_MS} ms`);
     return true;
   }
 
   async function ask(key: string, options: OperationOptions): Promise<string | null> {
-    // Near copies have a limit of their own.
+    // `read` bypasses near copies, which have their own staleness bound.
     return (await cache.read<string>(key, options)).value ?? null;
   }
 

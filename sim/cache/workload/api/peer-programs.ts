@@ -1,4 +1,4 @@
-/** What the programs on the nodes do for each other: repeat a text, report what their node holds, and change a key. */
+/** The services that programs on different nodes offer each other: echo a text, list the node's keys, and change or load a key. */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
@@ -12,7 +12,10 @@ const HELD = "held";
 const CHANGE = "change";
 const LOAD = "load";
 
-/** Longer than the client waits. If the word that a load has ended is lost, a node waits that long, so it must not outlast the run. */
+/**
+ * Returns a wait for remote loads that is slightly longer than the client's deadline. If the "load finished" message is lost, a
+ * node waits this long, so the time must not outlast the run.
+ */
 export function waitingFor(left: ApiCall["left"]): Waiting {
   return { waitForOthersMs: left().deadlineMs + ANSWER_MS };
 }
@@ -25,7 +28,6 @@ interface Limit {
   readonly deadlineMs?: number;
 }
 
-/** Ways to change a value. */
 const CHANGES = {
   deleteTag: (cache: Cache, _part: Namespace, { tag }: Change, limit: Limit) => cache.deleteTag(tag, limit),
   clear: (_cache: Cache, part: Namespace, _change: Change, limit: Limit) => part.clear(limit),
@@ -44,17 +46,17 @@ export interface Change {
   readonly value: string | number;
 }
 
-/** Lets a node answer the programs on others. */
+/** Registers the handlers that serve programs on other nodes. */
 export function answerPeers(cache: Cache, clock: Clock): void {
   const asked = new Set<Json>();
-  // The end of an answer that has been replaced changes nothing.
+  // Unregistering a handler that has been replaced must have no effect.
   const endOld = cache.onAsk(ECHO, () => "outdated");
   cache.onAsk(ECHO, (body, from) => [body, from]);
   endOld();
   cache.onAsk(FAIL, (body) => {
     throw new Error(body as string);
   });
-  // With its quotes, the text is too long.
+  // With its JSON quotes, this response exceeds the size limit.
   cache.onAsk(TALK, () => "x".repeat(DEFAULT_LIMITS.valueBytesMax - 1));
   cache.onAsk(HELD, (body) => {
     const wasAsked = asked.has(body);
@@ -78,7 +80,7 @@ export function answerPeers(cache: Cache, clock: Clock): void {
     const options = { ttlMs, negativeTtlMs: FOREVER_MS, waitForOthersMs };
     return (await cache.namespace(namespace).getOrLoad(key, loader, options)) ?? null;
   });
-  /** The message may come twice, the second time long after the first was answered. */
+  /** The changes made so far, for deduplication. A duplicate request may arrive long after the first response. */
   const made = new Map<string, Promise<void>>();
   cache.onAsk(CHANGE, async (body) => {
     const name = JSON.stringify(body);
@@ -99,7 +101,8 @@ async function changeHere(cache: Cache, change: Change, limit: Limit): Promise<v
 }
 
 /**
- * The program on another node must repeat the message and name its sender. If it throws, or says too much, the sender gets an error.
+ * Tests `cache.ask`. The peer must echo the message and name its sender. If its handler throws or its response is too large, the
+ * sender must get an error.
  */
 export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise<void> {
   const others = cache.members().members.filter((member) => member.id !== cache.self);
@@ -111,17 +114,17 @@ export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise
   const { error } = await endOf(cache.ask(peer, `nobody answers ${id}`, null, left()));
   must(error instanceof UnavailableError, `a question that nobody answers ended with ${String(error)}`);
   const { error: failure } = await endOf(cache.ask(peer, FAIL, id, left()));
-  // Its time may have run out first.
+  // Throws if the deadline has passed, which would also explain the error.
   left();
   const isReported = failure instanceof UnavailableError && failure.message.includes(id);
   must(isReported, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
   must(refusal instanceof UnavailableError, `a program gave an answer that is too long, and it came`);
-  // Whoever was asked says so at once.
+  // Throws if the deadline has passed. The peer must report the error at once.
   left();
 }
 
-/** Lets the program on some node make the change. Resolves when it has ended for good. */
+/** Makes the change on some node. Resolves when the change has completed. */
 export async function changeSomewhere({ cache, number, left }: ApiCall, change: Change): Promise<void> {
   const { members } = cache.members();
   const node = members[number % members.length]?.id ?? cache.self;
@@ -130,10 +133,9 @@ export async function changeSomewhere({ cache, number, left }: ApiCall, change: 
 }
 
 /**
- * Lets the program on another node make the change, if there is one. It is asked once, so when it has answered, nothing of this is
- * still to come.
+ * Makes the change on another node, if there is one. The request is sent only once, so no delayed retry can follow the response.
  *
- * @param turn another number for each change
+ * @param turn a number that differs for each change
  */
 export async function changeElsewhere(
   { cache, left }: Pick<ApiCall, "cache" | "left">,
@@ -146,35 +148,35 @@ export async function changeElsewhere(
   else await cache.ask(node, CHANGE, { ...change, turn }, left());
 }
 
-/** What a program wants, and what its source would say. */
+/** A request to load a key on another node, including the behaviour of its data source. */
 export interface Wanted {
   readonly namespace: string;
   readonly key: string;
-  /** Null for nothing. */
+  /** The value that the source returns, or null if it has none. */
   readonly value: string | null;
   /** How long the source takes. Default: 0. */
   readonly loadMs?: number;
-  /** Default: for ever. With 0, nobody else gets the value. */
+  /** The TTL of the loaded value. With 0, the value is not stored. Default: `FOREVER_MS`. */
   readonly ttlMs?: number;
 }
 
-/** Lets the program on another node load a value, if nobody else does. Resolves with what it got. */
+/** Calls `getOrLoad` on another node and resolves with its result. */
 export async function loadElsewhere({ cache, number, left }: ApiCall, wanted: Wanted): Promise<Json> {
   const others = cache.members().members.filter(({ id }) => id !== cache.self);
   const node = others[number % Math.max(1, others.length)]?.id ?? cache.self;
   return cache.ask(node, LOAD, { ...wanted, ...waitingFor(left) }, left());
 }
 
-/** What a node holds. */
+/** The keys that one node holds. */
 export interface Holder {
   readonly keys: readonly string[];
-  /** Those in no namespace. */
+  /** The keys outside any namespace. */
   readonly outside: readonly string[];
-  /** It was asked about the namespace before, in the same incarnation. */
+  /** Whether the same incarnation of the node was queried about this namespace before. */
   readonly wasAsked: boolean;
 }
 
-/** The keys of the namespace whose values this node holds, or those that are in none. */
+/** Returns the keys of a namespace for which this node holds a value. With `undefined`, returns the keys outside any namespace. */
 export function heldIn(cache: Cache, namespace: string | undefined): readonly string[] {
   const keys: string[] = [];
   for (const { key: full, value } of cache.getStateSnapshot().records.values()) {
@@ -184,12 +186,12 @@ export function heldIn(cache: Cache, namespace: string | undefined): readonly st
   return keys;
 }
 
-/** Whether the members were never changed, and none of them has restarted since it was asked before. */
+/** Whether the membership has never changed and no node has restarted since the previous query. */
 export function areSame(cache: Cache, holders: readonly Holder[]): boolean {
   return cache.members().epoch === 1 && holders.every(({ wasAsked }) => wasAsked);
 }
 
-/** What each node holds of a namespace. Waits for all of them. */
+/** Queries every node for the keys that it holds in a namespace, and waits for all responses. */
 export async function askHolders({ cache, left }: ApiCall, namespace: string): Promise<readonly Holder[]> {
   const { members } = cache.members();
   const answers = await Promise.all(

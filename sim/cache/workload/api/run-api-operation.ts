@@ -1,6 +1,6 @@
 /**
- * What the cache can do besides reading and writing single keys. Each of these operations checks its own answer, and throws if
- * that is wrong: the run then breaks `no-unhandled-rejection`. They write to keys of their own, in a namespace.
+ * Runs the cache's operations beyond single-key reads and writes. Each operation checks its own result and throws if it is wrong,
+ * which violates `no-unhandled-rejection`. The operations write to their own keys, in a namespace.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
@@ -29,12 +29,12 @@ import { sequence } from "./sequences.ts";
 import { types } from "./value-types.ts";
 import { watch } from "./watched-events.ts";
 
-/** How often a patient client loads. */
+/** The number of load tests that a client runs if it has enough time. */
 const TIMES = 3;
 
 const LOADS = [...SOURCES, ...CALLERS, ...LOADS_TOGETHER, waitForLoaders, manyKeys];
 
-/** Saved plans choose a variant by its place, so these lists keep their length and order. */
+/** Saved plans select a variant by its index, so the lists below must keep their length and order. */
 const PERFORM: Readonly<Record<Exclude<ApiName, "edge">, (apiCall: ApiCall) => Promise<Data | void>>> = {
   near,
   outside,
@@ -62,7 +62,7 @@ const PERFORM: Readonly<Record<Exclude<ApiName, "edge">, (apiCall: ApiCall) => P
   model: ({ policy, clock, id }) => fuzzEntry().model({ policy: policy as string, clock, id }),
 };
 
-/** Who has time loads in several ways, one after the other. */
+/** Runs one load test, or several in sequence if there is enough time. */
 async function load(apiCall: ApiCall): Promise<void> {
   await loadWhenCutOff(apiCall);
   const first = LOADS.indexOf(choiceOf(LOADS, apiCall));
@@ -73,10 +73,10 @@ async function load(apiCall: ApiCall): Promise<void> {
   }
 }
 
-/** These find what they expect, even if the policy loses confirmed writes. */
+/** The operations that work even under a policy that loses acknowledged writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
-/** What API operations know of the run. */
+/** The facts about the run that API operations need. */
 export type ApiSurroundings = Pick<
   ApiCall,
   | "files"
@@ -93,7 +93,7 @@ export type ApiSurroundings = Pick<
   | "mustHaveStarted"
 > & { readonly checksAccounting?: boolean };
 
-/** @throws Error if an answer was wrong */
+/** @throws Error if the cache returned a wrong result */
 export async function runApiOperation(
   cache: Cache,
   clock: Clock,
@@ -121,10 +121,10 @@ export async function runApiOperation(
     requirePlannedCluster(apiCall);
     return { result: "ok", output, error: null };
   } catch (error) {
-    // No source fails that is not expected to.
+    // In a fault-free run, an unexpected `LoadError` is a bug.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    // Whatever runs out of time may only be slow: a scenario bounds that with `expect`.
+    // A timeout may only mean that the run is slow. A scenario bounds that with `expect`.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
@@ -132,7 +132,10 @@ export async function runApiOperation(
   }
 }
 
-/** Operations skip some checks after a change of members. A node must not escape them by reporting a change that the plan lacks. */
+/**
+ * Checks that the node reports the planned membership. Operations skip some checks after a membership change, so a falsely
+ * reported change could hide bugs.
+ */
 function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
   if (fixedCluster === undefined) return;
   const { epoch, members } = cache.members();
@@ -145,7 +148,7 @@ function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
   );
 }
 
-/** The model knows what these promise, and which faults they tolerate. */
+/** The policies whose guarantees and fault tolerance the model knows. */
 const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "multi-paxos"];
 
 function suitsModel({ policy, isUndisturbed }: ApiSurroundings, deadlineMs: number): boolean {
@@ -154,7 +157,7 @@ function suitsModel({ policy, isUndisturbed }: ApiSurroundings, deadlineMs: numb
   );
 }
 
-/** At the end of what is unique in the run. */
+/** Returns the number at the end of an operation's ID. */
 function numberOf(id: string): number {
   return Number(/\d+$/.exec(id)?.[0] ?? 0);
 }

@@ -1,4 +1,7 @@
-/** What a client does with a key that nobody else uses. Each step checks its own answer, and says what must be there after it. */
+/**
+ * The steps that a client performs on a private key. Each step checks its own result and returns the key's expected state
+ * afterwards.
+ */
 import { type Entry, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "./api-call.ts";
 import {
@@ -21,11 +24,11 @@ import { isUpTo } from "./ttl-changes.ts";
 import { changeElsewhere } from "./peer-programs.ts";
 import { lookUpOrLoad } from "./load-methods.ts";
 
-/** What a value gets that is written without a time to live. */
+/** The cache's default TTL. */
 const USUAL_MS = 300_000;
 const ELSEWHERE = ["set", "delete", "clear", "deleteTag"] as const;
 
-/** Whether there is time for a value to end. */
+/** Whether enough time remains to wait for a short TTL to expire. */
 function canWait({ left }: Sequence): boolean {
   return left().deadlineMs >= 2 * SHORT_MS;
 }
@@ -76,7 +79,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return { value, ttlMs, isTagged };
   },
 
-  /** It ends soon, and then there is nothing. */
+  /** Writes a value with a short TTL and waits until it has expired. */
   async setForAMoment(sequence) {
     const { part, left, pick, expected } = sequence;
     if (!canWait(sequence)) return expected;
@@ -90,7 +93,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return NOTHING;
   },
 
-  /** A touch sets the end of the time for which a value is stale. */
+  /** On a stale value, a touch sets the end of the stale period. */
   async touch(sequence) {
     const { part, left, expected } = sequence;
     const ttlMs = ttlOf(sequence);
@@ -118,7 +121,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
       negativeTtlMs: TIMES_MS[0],
       staleMs: isBrief ? STALE_MS : pick(2) * 1000,
     };
-    // Whoever loads without a look at the cache does not know what is there.
+    // Fail if the cache is unavailable, because a load that skips the lookup would leave the key's state unknown.
     const whenUnavailable = "fail";
     let calls = 0;
     const loader = () => {
@@ -141,7 +144,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     if (expected.stale !== undefined) {
       const got = `${loaded.status} ${String(valueOf(loaded))}`;
       must(got === `stale ${expected.stale}`, `${sayValue(expected)} was loaded as ${got}`);
-      // Nobody hears when the new one is stored.
+      // The refresh runs in the background, so the key's state is unknown from now on.
       return null;
     }
     if (isValue(expected) || (expected.value === null && calls === 0)) {
@@ -157,7 +160,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
       valueOf(loaded) === (value ?? null),
       `${String(value)} was loaded, and the caller got ${String(valueOf(loaded))}`,
     );
-    // A source may say that its value is for this caller only.
+    // With a TTL of 0, the loaded value goes to this caller only and is not stored.
     if (!isKept && value !== undefined) {
       await load();
       must(calls === 2, `${value} was loaded for one caller only, and another one got it`);
@@ -195,11 +198,11 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     );
     must(seen === (expected.value ?? undefined), `an update of ${sayValue(expected)} met ${String(seen)}`);
     if (!isDeleted) return changed(expected, next);
-    // Where nothing is, nothing changes: a stale value stays, and what a loader has said or a deleted tag has left.
+    // Deleting an absent value changes nothing: a stale value, a negative entry or a tag-deleted record stays.
     return isValue(expected) ? NOTHING : expected;
   },
 
-  /** The change throws, or gives what cannot be stored, and so the update fails. Nothing else comes of it. */
+  /** The update function throws or returns something that cannot be stored. The update must fail and change nothing. */
   async failingUpdate({ part, left, pick, expected }) {
     const fail = FAILING[pick(FAILING.length)] as (typeof FAILING)[number];
     const { error } = await endOf(fail(part, left()));
@@ -208,7 +211,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return expected;
   },
 
-  /** It sees all that is known of a value, and may leave it as it is. */
+  /** The update function sees the value with its metadata, and may leave it unchanged. */
   async updateEntry({ part, left, pick, expected }) {
     const { version } = await part.read<number>(KEY, left());
     const next = [undefined, { value: undefined }, { value: pick(1000) }][pick(3)];
@@ -232,7 +235,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return expected.value === null ? null : NOTHING;
   },
 
-  /** Writes twice with the version of a read. The second time that is outdated, and the answer says what is there. */
+  /** Writes twice with the version from one read. The second write must fail and return the current value. */
   async compareAndSet(sequence) {
     const { part, left, pick, expected, versions } = sequence;
     const [first, second] = [pick(1000), pick(1000)];
@@ -240,11 +243,11 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     const { value, version: seen } = await part.read<number>(KEY, left());
     must(value === (expected.value ?? undefined), `${sayValue(expected)} was read as ${String(value)}`);
     const peeked = part.peek<number>(KEY);
-    // Where there are others, it may be an older one.
+    // With more than one node, a peek may return an older version.
     const isAlone = sequence.cache.members().members.length === 1;
     const isRight = !isAlone || peeked === undefined || peeked.version === seen;
     must(isRight, `a peek named the version ${peeked?.version}, and a read ${seen}`);
-    // What was deleted with its tag, or is stale, still has its version.
+    // A tag-deleted or stale value still has its version, so old versions may still match.
     const isOver = expected.hasVersion !== true && expected.stale === undefined;
     const outdated = isOver ? [...versions].filter((version) => version !== seen) : [];
     const other = outdated[pick(outdated.length + 1)] ?? NO_VERSION;
@@ -273,13 +276,13 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return NOTHING;
   },
 
-  /** The program on another node does it, and this one hears when it is over. */
+  /** Makes a change on another node and waits for its completion. */
   async elsewhere(sequence) {
     const { part, namespace, tag, left, pick, expected } = sequence;
     const by = ELSEWHERE[pick(ELSEWHERE.length)] as (typeof ELSEWHERE)[number];
     const value = pick(1000);
     await changeElsewhere(sequence, pick(1000), { by, namespace, key: KEY, tag, value });
-    // Near copies may be outdated for a while, unless this node has seen something newer.
+    // Read from the replicas, because a near copy may stay stale until this node has seen a newer version.
     const found = (await part.read<number>(KEY, left())).value;
     const next =
       by === "set" ? { value, ttlMs: FOREVER_MS } : by === "deleteTag" ? afterDeletedTag(expected) : NOTHING;
@@ -291,7 +294,7 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
   },
 };
 
-/** Without a time of its own, a new value keeps that of the one before. */
+/** Returns the expected state after an update. Without an explicit TTL, the new value keeps the previous one's TTL. */
 function changed({ value, ...before }: Expected, next: number, ttlMs?: number): Expected {
   const kept = value === undefined || value === null ? {} : before;
   return { ...kept, value: next, ttlMs: ttlMs ?? kept.ttlMs ?? USUAL_MS };

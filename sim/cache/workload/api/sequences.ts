@@ -1,6 +1,6 @@
 /**
- * One client uses a key of its own, in any order and in every way there is. It always knows what must be there, also if one way
- * does not fit together with another.
+ * One client applies a random sequence of all operations to a private key. The expected state is always known, so the test finds
+ * operations that interact badly.
  */
 import { type Lookup, NotSupportedError } from "../../../../src/index.ts";
 import { messageOf } from "../../../../src/base/errors.ts";
@@ -11,9 +11,9 @@ import { isUpTo } from "./ttl-changes.ts";
 import { STEPS } from "./sequence-steps.ts";
 
 const LENGTH = 8;
-/** Where messages are slow there are fewer steps. The last one has so much of the time. */
+/** The fraction of the deadline that is reserved for the last step. On a slow network, the sequence has fewer steps. */
 const LAST = 1 / 4;
-/** What the same key holds outside of all namespaces. */
+/** The value of the same key outside any namespace. */
 const OUTSIDE = -1;
 const NAMES = Object.keys(STEPS);
 
@@ -52,21 +52,21 @@ export async function sequence({ cache, clock, id, left, internalCheck }: ApiCal
   }
 }
 
-/** What came before the step in which something was wrong. */
+/** Wraps an error with the name of the failing step and the steps before it. */
 function after(names: readonly string[], name: string, error: unknown): Error {
   return new Error(`${messageOf(error)}, in ${name} after ${names.join(", ") || "nothing"}`, {
     cause: error,
   });
 }
 
-/** What a read has reported of the key. Some reads report only a part. */
+/** The result of a read. Some read methods return only some of these fields. */
 interface Seen {
   readonly value?: number | undefined;
   readonly remainingMs?: number | undefined;
   readonly version?: string | null;
 }
 
-/** The ways to read it. */
+/** All methods of reading the key. */
 const READS: readonly ((sequence: Sequence) => Promise<Seen>)[] = [
   ({ part, left }) => part.read<number>(KEY, left()),
 
@@ -96,7 +96,7 @@ function seenIn(expected: Expected, found: Lookup<number>): Seen {
   return found.status === "hit" ? found : { value: undefined, version: null };
 }
 
-/** Reads the key in one or two of the ways there are. Both see the same. */
+/** Reads the key with one or two randomly chosen methods, which must agree with each other and with the expected state. */
 async function look(sequence: Sequence, names: readonly string[]): Promise<void> {
   const { part, pick, expected } = sequence;
   const after = `after ${names.join(", ")}`;

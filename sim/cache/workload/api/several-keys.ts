@@ -1,6 +1,6 @@
 /**
- * What concerns several keys or nodes at once, while any of them may fail. Each operation has a namespace of its own, so it
- * knows what must be there.
+ * API operations that involve several keys or nodes, any of which may fail. Each operation has its own namespace, so it knows the
+ * expected contents.
  */
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
@@ -21,17 +21,17 @@ import { loadedValue } from "./load-methods.ts";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 /**
- * How often keys are counted and listed, how long each may take, the pause in between, and what is left for the end. Who counts
- * often does so soon after others have fallen silent, and again when they are suspected.
+ * The number of times that keys are counted or listed, followed by the deadlines, the pause between attempts and the time
+ * reserved for the end. Frequent attempts hit both the time just after a peer stops responding and the time when it is suspected.
  */
 const LOOKS = 12;
 const LIST_MS = 400;
 const COUNT_MS = 100;
 const PAUSE_MS = 50;
 const LAST_MS = 800;
-/** Enough for several keys, unless something is wrong. */
+/** A deadline that is enough for a batch unless a fault is active. */
 const SHORT_MS = 150;
-/** How long a loader takes at most. */
+/** The maximum duration of a load. */
 const LOAD_MS = 200;
 
 const BEFORE = "before";
@@ -39,8 +39,8 @@ const AFTER = "after";
 const ENDS = ["deleteTag", "clear", "deleteTag", "delete", "set"] as const;
 
 /**
- * The source changes while its loader runs, and then the value is deleted or set, perhaps at another node. What was loaded
- * before must not be found after that.
+ * The source changes during a load, and the key is then deleted or set, possibly on another node. The outdated loaded value must
+ * not be found afterwards.
  */
 export async function overtake(apiCall: ApiCall): Promise<void> {
   const { cache, clock, key, id, number, left } = apiCall;
@@ -48,7 +48,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   const part = cache.namespace(namespace);
   const by = ENDS[number % ENDS.length] as (typeof ENDS)[number];
   const change: Change = { by, namespace, key: "value", tag: `source of ${id}`, value: AFTER };
-  // With near copies, a node may read a cleared namespace until it must ask for the generation again.
+  // With near copies, a node may keep reading a cleared namespace until it refreshes the namespace's generation.
   const unawareMs = by === "clear" && apiCall.staleMsMax > 0 ? apiCall.staleMsMax + 1 : 0;
   let source = BEFORE;
   const { opened: hasBegun, open: begin } = createLatch();
@@ -71,7 +71,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   source = AFTER;
   await changeSomewhere(apiCall, change);
   if (unawareMs > 0) await clock.sleep(ms(Math.min(unawareMs, left().deadlineMs)));
-  // A caller who comes now must not share the load that is under way.
+  // A caller that arrives now must not join the load in progress.
   const again = part.getOrLoad("value", load, { ...options, whenUnavailable: "fail", ...left() });
   const next = again.catch(failKnown);
   await clock.sleep(ms(PAUSE_MS / 10));
@@ -83,15 +83,15 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   must(isRight, `"${found}" was found after ${by}, which came after the source had changed`);
 }
 
-/** Those that are counted and are in no namespace. Nobody changes them. */
+/** The prefix of the counted keys outside any namespace. These keys never change. */
 const OUTSIDE = `${API_NAMESPACE} counted outside by `;
 
 /**
- * Counts and lists keys that nobody changes. Every listing is complete. If all replicas of each key hold it before and after that,
- * in the same incarnation, every count is exact, whoever is silent meanwhile.
+ * Counts and lists keys that never change. Every listing must be complete. Every count must be exact, even with unresponsive
+ * nodes, if all replicas hold each key before and afterwards without a restart.
  *
- * A node that is cut off cannot know whether a namespace was cleared, so it answers for none. Those keys that are in none it
- * could count alone, and would leave out what others hold.
+ * An isolated node cannot know whether a namespace was cleared, so it serves no namespace. But it could count the keys outside
+ * namespaces on its own, and would then miss those on other nodes.
  */
 export async function count(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, mayBeFlushed, left } = apiCall;
@@ -136,13 +136,13 @@ export async function count(apiCall: ApiCall): Promise<void> {
   must(least >= held, `of ${held} keys or more that all owners hold, ${least} were counted`);
 }
 
-/** Whether the node suspects most of the others to be gone. */
+/** Whether the node suspects most of its peers to be down. */
 function isCutOff(cache: Cache): boolean {
   const nodes = [...cache.getStateSnapshot().nodes.values()];
   return 2 * nodes.filter(({ isSuspected }) => isSuspected).length > nodes.length;
 }
 
-/** @param areAll whether nobody has stored others */
+/** @param areAll whether the listing must contain no other keys */
 function requireAll(listed: readonly string[], keys: readonly string[], areAll = false): void {
   const missing = keys.find((key) => !listed.includes(key));
   must(
@@ -154,7 +154,7 @@ function requireAll(listed: readonly string[], keys: readonly string[], areAll =
   must(isRight, `of ${keys.length} keys, ${JSON.stringify(listed)} were listed`);
 }
 
-/** @param namespace none for the keys that are in none */
+/** @param namespace omit it to list the keys outside any namespace */
 async function listedIn(
   { cache, left, internalCheck }: ApiCall,
   namespace?: string,
@@ -166,7 +166,8 @@ async function listedIn(
     const page: ListOptions = { namespace, from, count: namespace === undefined ? 20 : 4, deadlineMs };
     const before = nodesOf(cache.members());
     const { keys, next }: KeyPage = await cache.listKeys(page);
-    // Each node reports so many at most, though not all report the same. During a change, the previous members report too.
+    // Each node returns at most `count` keys, but they may differ between nodes. During a membership change, the previous members
+    // respond too.
     const most = (page.count ?? 0) * new Set([...before, ...nodesOf(cache.members())]).size;
     internalCheck(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
     listed.push(...keys);
@@ -175,7 +176,7 @@ async function listedIn(
   return listed.toSorted();
 }
 
-/** Each key has a result of its own, so nobody has to catch what concerns one of them. */
+/** Checks that a batch call reports per-key failures in its results instead of throwing. */
 async function asWhole<Result>(call: Promise<Result>): Promise<Result> {
   const { value, error } = await endOf(call);
   const isOfKeys = error instanceof UnavailableError || error instanceof IndeterminateError;
@@ -184,14 +185,14 @@ async function asWhole<Result>(call: Promise<Result>): Promise<Result> {
   return value as Result;
 }
 
-/** Writes, reads and loads several keys with one call each. Each key has a result of its own, which must be true. */
+/** Writes, reads and loads several keys with one batch call each, and checks the result of every key. */
 export async function batch({ cache, id, number, left, internalCheck }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} batched by ${id}`);
   const options = () => ({ concurrency: 1 + (number % 4), ...left() });
   const { deadlineMs } = left();
-  // Some have too little time while a node is silent. Their results say what became of them.
+  // Some batches get a deadline that is too short while a node is unresponsive. Their per-key results must still be accurate.
   const writingMs = number % 2 === 0 ? deadlineMs : Math.min(deadlineMs, SHORT_MS);
-  // The last value of a key counts.
+  // If a key appears twice in a batch, its last value wins.
   const entries = ["replaced", id].flatMap((name) => KEYS.map((key) => [key, `${name} ${key}`] as const));
   const written = await asWhole(part.setMany(entries, FOREVER_MS, { ...options(), deadlineMs: writingMs }));
   const { writes } = part.getStats();
@@ -227,13 +228,13 @@ export async function batch({ cache, id, number, left, internalCheck }: ApiCall)
   }
 }
 
-/** Each key has one result, in the order in which they were asked for. */
+/** Checks that there is one result per key, in the requested order. */
 function requireOrder(results: ReadonlyMap<string, unknown>, keys: readonly string[] = KEYS): void {
   const order = [...results.keys()].join();
   must(order === keys.join(), `a call for the keys ${keys.join()} had results for ${order}`);
 }
 
-/** What is loaded for a key is what its loader gave for that key, and what is there is not loaded. */
+/** Checks that a batch load calls the loader at most once and returns the right value for each key. */
 async function loadMissing(
   part: Namespace,
   id: string,
@@ -255,16 +256,16 @@ async function loadMissing(
   }
 }
 
-/** All crowds have the same keys, so some are written again before what was there is forgotten. */
+/** All `crowd` operations share these keys, so some are rewritten before their expired records are purged. */
 const CROWD_KEYS = Array.from({ length: 60 }, (_, number) => `one of many ${number}`);
 const CROWD_TTL_MS = 60;
 const CROWD_CONCURRENCY = 20;
 
-/** Many keys that end at the same time. Machines have much to clear away then, and `no-leftovers` sees whether they do. */
+/** Writes many keys that expire at the same time. The `no-leftovers` invariant checks that the nodes clean them all up. */
 export async function crowd({ cache, id, left }: ApiCall): Promise<void> {
   const entries = entriesOf(CROWD_KEYS, id);
   const part = cache.namespace(`${API_NAMESPACE} of crowds`);
-  // An iterator gives its entries once.
+  // Pass an iterator, which `setMany` can consume only once.
   const written = await part.setMany(entries.values(), CROWD_TTL_MS, {
     concurrency: CROWD_CONCURRENCY,
     ...left(),

@@ -1,4 +1,4 @@
-/** Writes a key of its own, or one that others write in the same way, and looks whether the cache still knows it. */
+/** API operations that write a private key, or one that all clients write in the same way, and then check what the cache returns. */
 import { ms } from "@phyxius/clock";
 import { type Namespace, NotSupportedError, CacheError, StoreFullError } from "../../../../src/index.ts";
 import type { KeyPage, ListOptions } from "../../../../src/operations/key-listing.ts";
@@ -19,9 +19,9 @@ import { isUpTo } from "./ttl-changes.ts";
 import { changeSomewhere } from "./peer-programs.ts";
 
 const LIST_LENGTH = 20;
-/** Between two reads that wait for a change. */
+/** The pause between reads that poll for a change. */
 const PAUSE_MS = 4;
-/** More than any run takes. */
+/** A TTL that outlasts any run. */
 const LASTING_MS = 3_600_000;
 
 const UPDATES = [updateDeleted, addToList, writeTogether] as const;
@@ -30,7 +30,7 @@ export async function update(apiCall: ApiCall): Promise<void> {
   await (UPDATES[apiCall.number % UPDATES.length] as (typeof UPDATES)[number])(apiCall);
 }
 
-/** A value was deleted with its tag. While one node updates it, another one writes it anew, which must not be lost. */
+/** Deletes a value through its tag, then updates it on one node while another node sets it. The set must not be lost. */
 async function updateDeleted(apiCall: ApiCall): Promise<void> {
   const { cache, id, left } = apiCall;
   const tag = `updated ${id}`;
@@ -44,7 +44,7 @@ async function updateDeleted(apiCall: ApiCall): Promise<void> {
   must(found.startsWith("new"), `"new" was written during an update, and ${found} was found after both`);
 }
 
-/** Adds to a list, twice at the same time. No change may be lost or made twice. */
+/** Appends to a list twice concurrently. Neither update may be lost or applied twice. */
 async function addToList({ cache, key, id, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const add = async (name: string): Promise<void> => {
@@ -65,8 +65,8 @@ export async function clear(apiCall: ApiCall): Promise<void> {
 }
 
 /**
- * Another node clears a namespace that is in use here. Reads may be of what was there for a while, and no longer. Once one of them
- * has found nothing, all others do.
+ * Another node clears a namespace that this node uses. Reads may return the old value only within the staleness bound, and never
+ * after a read has missed.
  */
 async function clearElsewhere(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
@@ -82,7 +82,7 @@ async function clearElsewhere(apiCall: ApiCall): Promise<void> {
     const { error, atMs } = end ?? { error: null, atMs: Number.POSITIVE_INFINITY };
     if (error !== null) throw error;
     const sinceMs = clock.now().monoMs - atMs;
-    // This also ends the API operation when its time is over while a near copy answers.
+    // `left` throws at the deadline, which ends the loop even if a near copy keeps serving the reads.
     const limit = left();
     const { value } = part.peek<string>("value") ?? { value: await part.get<string>("value", limit) };
     const isLate = isGone || sinceMs > NEAR_STALE_MS;
@@ -95,7 +95,7 @@ async function clearElsewhere(apiCall: ApiCall): Promise<void> {
   }
 }
 
-/** A namespace that is in use here is cleared by another node. What is written after that stays. */
+/** Another node clears a namespace that this node uses. A value written afterwards must survive. */
 async function writeAfterClearing(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
   const namespace = `${API_NAMESPACE} before ${id}`;
@@ -104,7 +104,7 @@ async function writeAfterClearing(apiCall: ApiCall): Promise<void> {
   await changeSomewhere(apiCall, { by: "clear", namespace, key: "value", tag: "", value: "" });
   await part.set("value", id, FOREVER_MS, left());
   if (left().deadlineMs <= NEAR_STALE_MS + SPARE_MS) return;
-  // Until then a read may still be of what was cleared.
+  // Until the staleness bound has passed, a read may still return the cleared value.
   await clock.sleep(ms(NEAR_STALE_MS + 1));
   const found = await part.get("value", left());
   must(
@@ -125,7 +125,7 @@ async function clearHere({ cache, key, id, left }: ApiCall): Promise<void> {
   must(!isSet, `the version ${version} was still valid after its namespace had been cleared`);
 }
 
-/** A compare-and-set that must not succeed. Not every policy can do that. */
+/** Attempts a compare-and-set that is expected to fail. A policy that does not support it counts as a failure to set. */
 async function swapped(
   part: Namespace,
   key: string,
@@ -138,7 +138,7 @@ async function swapped(
   return swap ?? { isSet: false };
 }
 
-/** Values with several tags go with any of them. What has others only stays. */
+/** Checks that deleting a tag removes every value that has the tag, even among others, and no other value. */
 export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const own = `tag of ${id}`;
@@ -159,10 +159,10 @@ export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void
   must(kept === id, `"${lasting}" was gone after a tag had been deleted that it did not have`);
 }
 
-/** A listing has at least so many small pages, if there are enough keys. */
+/** A listing reads at least this many small pages, if there are enough keys. */
 const SMALL_PAGES_MIN = 10;
 
-/** Writes a key that nobody deletes, and looks for it on all pages. */
+/** Writes a key that is never deleted, and checks that some page of a listing contains it. */
 export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Promise<void> {
   const mustEnd = isUndisturbed && left().deadlineMs >= PATIENT_MS;
   const listed = `listed ${key}`;
@@ -171,10 +171,11 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
   let from: number | null = 0;
   const halfMs = left().deadlineMs / 2;
   for (let pages = 0, found = 0; from !== null; pages++) {
-    // With a small `bytesPerKeyPage`, each key takes a round trip. That is no fault of the cache, while keys keep coming.
+    // With a small `bytesPerKeyPage`, each key takes a round trip. Running out of time is not a bug as long as the listing makes
+    // progress.
     const isSteady = found >= SMALL_PAGES_MIN && 2 * found >= pages;
     if (isSteady && left().deadlineMs < halfMs / 2) return;
-    // The namespace grows with the run, and each page takes round trips. So large pages finish a slow listing.
+    // The namespace grows during the run and each page costs round trips, so switch to large pages when time is short.
     const isLate = pages >= SMALL_PAGES_MIN && left().deadlineMs < halfMs;
     const page: ListOptions = { namespace: API_NAMESPACE, from, count: isLate ? undefined : 2 };
     const { keys, next }: KeyPage = await repeated(left, (limit) =>
@@ -193,14 +194,14 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
     from = next;
   }
   must(isFound, `"${listed}" was stored, and is on no page of the keys`);
-  // Which replica counts a key may not have heard of it yet, but only one of them may count it.
+  // The replica that counts a key may not have received it yet, but the key must never be counted twice.
   const alone = `${API_NAMESPACE} with ${key}`;
   await cache.namespace(alone).set("value", id, FOREVER_MS, left());
   const count = await repeated(left, (limit) => cache.countKeys({ namespace: alone, ...limit }));
   must(count <= 1, `of the single key of "${alone}", ${count} were counted`);
 }
 
-/** Nobody else knows the key, so it is as this client has left it. */
+/** Checks the remaining TTL of a private key after a set and a touch, and then deletes the key. */
 export async function remaining({ cache, id, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const own = `lasting ${id}`;
@@ -216,12 +217,12 @@ export async function remaining({ cache, id, left }: ApiCall): Promise<void> {
   must(status === "miss" || status === "unavailable", `"${own}" was deleted, and is a ${status}`);
 }
 
-/** Less than most writes take, so this caller gives up while the others wait. */
+/** A deadline shorter than most writes take, so that this caller gives up while the others wait. */
 const HURRIED_MS = 1;
 
 /**
- * Several callers write a key at the same time through one node, which may do it for all of them at once.
- * The final value is that of one of the writes, and not of one that definitely failed.
+ * Several callers write a key concurrently through one node, which may coalesce the writes. The final value must come from a
+ * write that did not definitely fail.
  */
 async function writeTogether({
   cache,
@@ -232,7 +233,7 @@ async function writeTogether({
   mayBeFlushed,
   left,
 }: ApiCall): Promise<void> {
-  // Outside of all namespaces, where a write has nothing to look up first.
+  // The key has no namespace, so a write needs no lookup first.
   const key = `${API_NAMESPACE} written together by ${id}`;
   const { deadlineMs } = left();
   const hurried = { deadlineMs: Math.min(HURRIED_MS, deadlineMs) };
@@ -254,7 +255,7 @@ async function writeTogether({
   for (const { error } of ends) if (error !== null && !isFailure(error)) throw error;
   const names = ["first", "second", "third", isDeleted ? undefined : "fourth"];
   const mayBeThere = names.filter((_, place) => mayHaveHappened(ends[place]?.error));
-  // Nothing was there before, and a flush leaves nothing.
+  // The key may be absent if every write failed or if the cluster was flushed.
   if (mayBeFlushed === true || ends.every(({ error }) => error !== null)) mayBeThere.push(undefined);
   const { value } = await cache.read<string>(key, left());
   must(

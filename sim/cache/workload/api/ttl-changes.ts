@@ -1,4 +1,4 @@
-/** Changes for how long a value lives, in every way there is, and looks whether it does. Nobody else knows these keys. */
+/** The context of a test that changes the TTL of a private key in some way and then checks when the key expires. */
 import { ms } from "@phyxius/clock";
 import { DEFAULT_TTL_MS, type Entry, type Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, choiceOf, must } from "./api-call.ts";
@@ -10,27 +10,27 @@ interface TtlCase extends Pick<ApiCall, "cache" | "clock" | "number" | "left"> {
   readonly key: string;
 }
 
-/** More than any run takes. */
+/** A TTL that outlasts any run. */
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const TURNS = 6;
-/** Longer than most machines take to make a near copy. */
+/** A short TTL that still leaves most machines time to make a near copy. */
 const SHORT_MS = 50;
-/** A part of that, in which a source gives the value: its time runs from the question on. */
+/** The duration of a load. It uses up part of `SHORT_MS`, because the TTL starts when the source is queried. */
 const LOAD_MS = 30;
-/** The clocks of machines may run slow, by a fifth at most. */
+/** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
 const SLOW = 1.25;
 
-/** A value that may be served for an hour, and for another one while it is loaded again. Returns whether it is stored. */
+/** Loads a value with a TTL of one hour and a stale period of another hour. Returns whether it was stored. */
 async function isLoaded({ part, key, left, number }: TtlCase): Promise<boolean> {
   const times = { ttlMs: HOUR_MS, staleMs: HOUR_MS };
   const loaded = await lookUpOrLoad(number, part, key, () => 1, { ...times, ...left() });
   return loaded.status === "loaded" && loaded.isStored;
 }
 
-/** Each returns for how long the value lives from then on, or null if that is unknown. */
+/** The ways to set or change a TTL. Each returns the value's remaining TTL, or null if it is unknown. */
 const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
-  /** A stale value is only given to those who load it again, also where a near copy was made of it. */
+  /** Only loading calls may return a stale value, even if a near copy of it exists. */
   async function stale({ clock, part, key, left, number }) {
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => 1);
     await load(number, part, key, loader, { ttlMs: SHORT_MS, staleMs: HOUR_MS, ...left() });
@@ -38,7 +38,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return SHORT_MS - LOAD_MS;
   },
 
-  /** The time for which the loaded value might be stale is over with it. */
+  /** An increment with a new TTL removes the loaded value's stale period. */
   async function counted(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
     await ttlCase.part.increment(ttlCase.key, 1, HOUR_MS, ttlCase.left());
@@ -51,7 +51,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return HOUR_MS;
   },
 
-  /** Nobody gives it a new time, however many nodes count. */
+  /** Increments without a TTL keep the original TTL, on whichever node they run. */
   async function countedInTurn({ cache, part, key, left }) {
     await part.increment(key, 1, HOUR_MS, left());
     const change = { by: "increment", namespace: API_NAMESPACE, key, tag: "", value: "" } as const;
@@ -75,7 +75,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return SHORT_MS;
   },
 
-  /** As programs extend a session. */
+  /** Extends the TTL without changing the value, as programs do for sessions. */
   async function extended({ part, key, left }) {
     await part.set(key, 1, HOUR_MS, left());
     await part.update<number>(key, (value) => value, DAY_MS, left());
@@ -89,7 +89,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return DAY_MS;
   },
 
-  /** The last touch counts, also of a value that was loaded. */
+  /** The last touch decides the TTL, even for a loaded value. */
   async function touchedTwice(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
     const { part, key, left } = ttlCase;
@@ -109,13 +109,13 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return loaded.status === "loaded" && loaded.isStored ? lifetimeMs : null;
   },
 
-  /** Given to its caller, and not stored. */
+  /** With a TTL of 0, the loaded value is returned but not stored. */
   async function notAtAll({ part, key, left, number }) {
     await load(number, part, key, () => 1, { ttlMs: 0, ...left() });
     return 0;
   },
 
-  /** That there is no value is remembered for a while only. */
+  /** A negative result is cached only for `negativeTtlMs`. */
   async function negative({ part, key, left, number }) {
     await load(number, part, key, () => undefined, { negativeTtlMs: SHORT_MS, ...left() });
     await part.lookup(key, left());
@@ -127,7 +127,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return DEFAULT_TTL_MS;
   },
 
-  /** A touch never shortens a time to live. */
+  /** A touch never shortens a TTL. */
   async function endless({ part, key, left }) {
     await part.set(key, 1, Number.POSITIVE_INFINITY, left());
     await part.touch(key, HOUR_MS, left());
@@ -139,7 +139,7 @@ const CHANGES: readonly ((ttlCase: TtlCase) => Promise<number | null>)[] = [
     return written.get(key)?.status === "stored" ? DAY_MS : null;
   },
 
-  /** A change is given how much time is left, without that in which the value is stale. */
+  /** The update function receives the remaining TTL, excluding the stale period. */
   async function remainingOf(ttlCase) {
     if (!(await isLoaded(ttlCase))) return null;
     const { part, key, left } = ttlCase;
@@ -156,7 +156,7 @@ export async function lives({ cache, clock, id, number, left }: ApiCall): Promis
   if (ttlMs === null) return;
   if (ttlMs <= SHORT_MS) {
     const waitMs = Math.ceil(ttlMs * SLOW);
-    // The client does not wait for longer.
+    // Skip the check if the client's deadline comes before the expiry.
     if (left().deadlineMs <= waitMs) return;
     await clock.sleep(ms(waitMs));
     const { status } = await ttlCase.part.lookup(key, left());
@@ -168,7 +168,7 @@ export async function lives({ cache, clock, id, number, left }: ApiCall): Promis
   must(isUpTo(ttlMs, leftMs), `"${key}" was to live ${ttlMs} ms, and ends in ${leftMs} ms`);
 }
 
-/** Whether a value that was given so much time just now can end in that time. */
+/** Whether `remainingMs` is plausible for a value that was just written with this TTL. */
 export function isUpTo(ttlMs: number, remainingMs: number): boolean {
   return remainingMs === ttlMs || (remainingMs > ttlMs / 2 && remainingMs < ttlMs);
 }

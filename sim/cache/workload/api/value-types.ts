@@ -1,14 +1,14 @@
-/** Values of every type there is, as programs and their libraries make them. */
+/** Tests values of every supported type, in the forms in which programs and libraries create them. */
 import { ms } from "@phyxius/clock";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
 import { type ApiCall, API_NAMESPACE, FOREVER_MS, must, SPARE_MS } from "./api-call.ts";
 
 const ADDRESS = { city: "London" };
 const BYTES = Uint8Array.of(0, 137, 80, 78, 71, 255);
-/** What the objects of another realm inherit from, such as that of a test runner. */
+/** Imitates `Object.prototype` of another JavaScript realm, such as a test runner's. */
 const REALM: unknown = Object.create(null, { isPrototypeOf: { value: () => true } });
 
-/** A library has marked it, so that it knows it again. */
+/** Adds a hidden symbol property, as libraries do to recognize their objects. */
 function marked<Value extends object>(value: Value): Value {
   return Object.defineProperty(value, Symbol("observed"), { value: true });
 }
@@ -22,18 +22,18 @@ export const VALUES: readonly unknown[] = [
   { name: null },
   0,
   [],
-  // The same object in two places.
+  // An object that is referenced twice.
   { home: ADDRESS, work: ADDRESS },
   { change: -0, note: undefined },
   -0,
   marked({ name: "Ada" }),
   marked(["a", 2]),
-  // Part of a buffer that has other things as well.
+  // A view of part of a larger buffer.
   BYTES.subarray(1, 5),
   "Zo\u00eb",
   { "\u540d\u524d": "\u6771\u4eac \ud83d\ude42" },
   "cut within a character: \ud83d",
-  // As those who parse queries make them.
+  // Query string parsers create objects without a prototype.
   Object.assign(Object.create(null) as object, { page: "2" }),
   Object.assign(Object.create(REALM as object) as object, { page: "2" }),
   Object.freeze({ isDone: false }),
@@ -48,7 +48,7 @@ export const VALUES: readonly unknown[] = [
   null,
 ];
 
-/** JSON has no word for -0, and none for bytes. */
+/** Formats a value for comparison, including -0 and byte arrays, which JSON cannot represent. */
 export function say(value: unknown): string {
   if (value instanceof Uint8Array) return `bytes ${value.join(" ")}`;
   return JSON.stringify(value, (_name, part: unknown) => (Object.is(part, -0) ? "-0" : part)) ?? "nothing";
@@ -60,7 +60,7 @@ export async function types(apiCall: ApiCall): Promise<void> {
   await WAYS[apiCall.number % WAYS.length]?.(apiCall);
 }
 
-/** A value of another type takes the place of the first, where near copies were made of both. */
+/** Overwrites a value with one of another type, and makes near copies of both. */
 async function oneAfterTheOther({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const key = `types ${id}`;
@@ -76,7 +76,7 @@ async function oneAfterTheOther({ cache, clock, id, number, left }: ApiCall): Pr
   must(found === say(value), `${say(value)} was written, and ${found} was found`);
 }
 
-/** A program may do what it likes with what it has given to the cache, and with what it gets. */
+/** Checks that mutating an object passed to or returned by the cache does not change the cached value. */
 async function changedOutside({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const key = `changed ${id}`;
@@ -99,17 +99,17 @@ async function changedOutside({ cache, clock, id, number, left }: ApiCall): Prom
 
 function change(value: { readonly items: number[] } | Uint8Array): void {
   if (value instanceof Uint8Array) {
-    // Whoever sends them to a thread sends all of the memory that they are in.
+    // The bytes must own their buffer, because sending them to a worker thread sends the whole buffer.
     must(value.buffer.byteLength === value.length, "bytes were found that share their memory with others");
     value.fill(7);
   } else value.items.push(0);
 }
 
 const DIGITS = "1234567890123456789";
-/** They are many, and each node that saves its values has to save them too. */
+/** These values get a short TTL, because there are many of them and every export has to include them. */
 const MANY_MS = 10_000;
 
-/** Each value has a key of its own. Most keys begin with the one before, as those of numbered things do. */
+/** Writes every value to its own key in one batch. Most keys have the previous key as a prefix, as numbered keys often do. */
 async function allAtOnce({ cache, id, mayBeFlushed, left }: ApiCall): Promise<void> {
   const values = new Map(
     VALUES.map((value, place) => {

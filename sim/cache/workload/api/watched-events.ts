@@ -1,4 +1,4 @@
-/** What a program hears that watches the events of a key. Its node reports each operation once, and as it has ended. */
+/** Tests the audit events of one key. The node must report each operation exactly once, with its true outcome. */
 import { isDeepStrictEqual } from "node:util";
 import {
   type AuditEntry,
@@ -14,10 +14,10 @@ import { endOf, type ApiCall, API_NAMESPACE, FOREVER_MS, must } from "./api-call
 type Fields = Readonly<Record<string, unknown>>;
 
 interface Step {
-  /** What the types of its entries begin with. */
+  /** The prefix of the step's event types. */
   readonly name: string;
   readonly begins?: Fields;
-  /** Returns what the entry of its end must say. */
+  /** Runs the step and returns the fields that its completion event must have. */
   readonly run: () => Promise<Fields>;
 }
 
@@ -66,7 +66,7 @@ export async function watch({ cache, id, left }: ApiCall): Promise<void> {
     await endOf(cache.read(`${key} or another one`, left()));
     must(heard.length === 0, `a program that watches one key heard of another one: ${textOf(heard)}`);
     for (const { name, begins, run } of steps) {
-      // If no time is left, the cache is not asked, and emits no event.
+      // Throw now if the deadline has passed, because the cache would not be called and would emit no event.
       left();
       const before = heard.length;
       const { value, error } = await endOf(run());
@@ -107,7 +107,7 @@ function says(event: CacheEvent, fields: Fields): boolean {
   return Object.entries(fields).every(([name, value]) => isDeepStrictEqual(reported[name], value));
 }
 
-/** The log has the latest events, and a filter selects exactly those that match. */
+/** Checks that the audit log has the latest events and that each filter selects exactly the matching ones. */
 function lookIntoLog(cache: Cache, heard: readonly CacheEvent[]): void {
   const { key, operation } = heard.at(-1) as CacheEvent & { readonly key: string };
   const all = cache.getAuditLog();
