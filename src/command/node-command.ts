@@ -1,4 +1,4 @@
-/** Runs one node with its server, until it is told to end. */
+/** Runs one node and its Redis server until the process receives a stop signal. */
 import { type Clock, createSystemClock, inBackground, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import { isLoopback, nameOfEndpoint } from "../cluster/endpoints.ts";
@@ -33,7 +33,7 @@ const HUNG_CHECK_MS = ms(1000);
 const SPLITS =
   "MULTI is atomic for each key, not across keys; that needs --policy multi-paxos, and every key on every node";
 
-/** Others could read and change everything. */
+/** Rejects listening on a non-loopback address without a password, because anyone could then read and change all data. */
 function requirePassword({ host = HOST, password, protectedMode = "yes" }: Settings): void {
   if (password !== undefined || protectedMode === "no" || isLoopback(host)) return;
   throw new UsageError(
@@ -41,7 +41,7 @@ function requirePassword({ host = HOST, password, protectedMode = "yes" }: Setti
   );
 }
 
-/** It is used as it is, since clients and other nodes may have it from the same source. */
+/** Warns about whitespace or quotes around a secret. They are not stripped, because clients and peers may use the same raw text. */
 function warnOfStrayCharacters(settings: Settings, log: Log): void {
   for (const name of ["password", "secret", "previousSecret"] as const) {
     const text = settings[name] ?? "";
@@ -55,7 +55,7 @@ function warnOfStrayCharacters(settings: Settings, log: Log): void {
   }
 }
 
-/** Resolves when the node has ended its own incarnation, with the reason. */
+/** Resolves with the reason when the node stops itself after an internal failure. */
 function failureOf(cache: Cache): Promise<{ readonly reason: string }> {
   return new Promise((resolve) => {
     cache.subscribe(
@@ -77,18 +77,18 @@ function processInfoOf(process: NodeJS.Process): ProcessInfo {
   };
 }
 
-/** What a node's process has from its start to its end. */
+/** The resources that live as long as the node's process. */
 interface NodeProcess {
   readonly settings: Settings;
   readonly process: NodeJS.Process;
   readonly log: Log;
   readonly certificates: Certificates | null;
   readonly disk: DiskWatch | null;
-  /** Resolves when the process is told to end. */
+  /** Resolves when the process receives a stop signal. */
   readonly signalled: Promise<NodeJS.Signals>;
 }
 
-/** Lets clients in. @throws UsageError when the port cannot be had */
+/** Starts the Redis server. @throws UsageError if it cannot listen on the port */
 async function serve(
   cache: Cache,
   { settings, process, log, certificates }: NodeProcess,
@@ -144,7 +144,7 @@ export async function runNode(
   try {
     return await runUntilEnd(own, start);
   } finally {
-    // A node that has failed ends without a signal.
+    // Start the watchdog here too, because a node that has failed stops without receiving a signal.
     void killIfDiskHangs(own, clock, watchdog.signal);
     await Promise.all([disk?.stop(), certificates?.stop()]);
     watchdog.abort();
@@ -152,8 +152,8 @@ export async function runNode(
 }
 
 /**
- * Ends a stopping process whose disk hangs. That is a crash for the peers, and loses nothing that was acknowledged. `process.exit` would
- * not do, because it waits for the thread that is blocked in the call to the disk.
+ * Kills a stopping process whose disk hangs. Peers see this as a crash, and no acknowledged write is lost. `process.exit` would
+ * not work, because it waits for the thread that is blocked in the disk call.
  */
 async function killIfDiskHangs(
   { disk, certificates, process, log }: NodeProcess,
@@ -197,14 +197,14 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   const ending = new AbortController();
   const note = ({ code, message }: Problem): void => void problems.set(code, message);
   const starting = start(settings, log, note, { signal: ending.signal, peers: peerOptionsOf(own) });
-  // Whoever waits for others may be told to end.
+  // A stop signal may arrive while the node is still waiting for its peers.
   const started = await Promise.race([starting, signalled]);
   if (typeof started === "string") {
     health.problem = () => "the node is stopping";
     ending.abort();
-    // The start may be blocked in a read, which only a probe can reveal.
+    // Startup may be blocked in a disk read, which only a probe can detect.
     disk?.startProbes();
-    // The others may count on it already.
+    // The peers may already count this node as a member, so leave the cluster properly.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});
     log("info", "the node was stopped before it was ready", { signal: started });
     return EXIT.ok;
@@ -221,7 +221,7 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   const whyNotReady = watchReadiness(cache);
   health.metrics = createMetrics(cache, server, disk, certificates);
   health.problem = () => {
-    // The change for which it was given is complete.
+    // The lost-memory problem is resolved once the membership change is complete.
     if (cache.members().previous === null) problems.delete("lost-memory");
     return ownProblem() ?? whyNotReady();
   };
@@ -231,7 +231,7 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
 
   const signal = await Promise.race([signalled, failed]);
   if (typeof signal !== "string") {
-    // Whatever runs this process starts it again.
+    // Exit with a failure code, so that the supervisor restarts the process.
     log("error", `the node stopped itself because an internal consistency check failed: ${signal.reason}`);
     await server.stop(0);
     health.close();

@@ -5,16 +5,16 @@ import type { Settings } from "./settings.ts";
 
 export const DEFAULT_POLICY = "paxos";
 
-/** A server's own bounds; values and keys of clients are longer than those of most programs. */
+/** The server's limits are higher than the library's defaults, because Redis clients use longer keys and values. */
 export const LIMITS: Partial<Limits> = {
   keyBytesMax: 16_384,
   valueBytesMax: 16_777_216,
   recordsMax: 20_000_000,
-  // What evicted values leave behind is on the heap too, and --max-memory does not count it.
+  // Evicted values leave stubs on the heap, which --max-memory does not count.
   stubsMax: 100_000,
-  // Half of what `Infinity` is in a record.
+  // Half of the number that represents an infinite TTL in a record.
   ttlMsMax: 15_000_000_000_000,
-  // Nobody reads them here.
+  // The server never reads the in-memory event journal.
   journalEntriesMax: 0,
 };
 

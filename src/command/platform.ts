@@ -1,4 +1,4 @@
-/** What the commands take from the machine that they run on. The simulation of the runbooks supplies its own. */
+/** The disk, clock and network that the commands use. The runbook simulations inject their own. */
 import type { Duplex } from "node:stream";
 import { type Clock, createSystemClock } from "@phyxius/clock";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
@@ -7,9 +7,9 @@ import { COMPUTER, type Computer } from "../storage/wal/file-system.ts";
 export interface Platform {
   readonly computer: Computer;
   readonly clock: Clock;
-  /** For the connections between nodes. By default, those of the machine. */
+  /** The sockets and randomness for connections between nodes. Defaults to the real ones. */
   readonly cluster?: Pick<ClusterOptions, "sockets" | "random">;
-  /** Connects to a node's port for clients. By default, over TCP or TLS. */
+  /** Connects to a node's client port. Defaults to a TCP or TLS connection. */
   readonly connect?: (endpoint: { readonly host: string; readonly port: number }) => Promise<Duplex>;
 }
 

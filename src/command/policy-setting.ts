@@ -1,10 +1,10 @@
-/** The setting `policy`: a name, and perhaps parameters, as in `multi-paxos(reads=lease)`. */
+/** Parses the `policy` setting: a name with optional parameters, as in `multi-paxos(reads=lease)`. */
 import type { PolicyOptions } from "../base/policy-parameters.ts";
 import { policyNamed, policyNames } from "../policies/index.ts";
 import { oneOf } from "./setting-values.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** The node checks the parameters when it starts. */
+/** Checks only the syntax of the parameters. The node validates their names and values when it starts. */
 export function policyOf(text: string): { readonly policy: string; readonly policyOptions?: PolicyOptions } {
   const [, name = text, list] = /^([^()]*)\(([^()]*)\)\s*$/.exec(text) ?? [];
   const policy = policyNamed(name.trim().toLowerCase())?.name ?? oneOf(policyNames)(name);

@@ -1,6 +1,6 @@
 /**
- * Parsers for the values of settings, shared by flags, environment variables and the file. Each throws a `UsageError`
- * that says what it expected. None repeats a text that may be a secret.
+ * Parsers for setting values, shared by flags, environment variables and the config file. Each throws a `UsageError` that says
+ * what it expected. No message includes text that may be a secret.
  */
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
@@ -30,13 +30,16 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ]),
 ]);
 
-/** As Redis and Kubernetes read sizes: 1k is 1000 bytes, and 1kb and 1Ki are 1024. Helm writes 5.36870912e+08. */
+/**
+ * Parses a size as Redis and Kubernetes do: 1k is 1000 bytes, and 1kb or 1Ki is 1024. Helm may write exponents, as in
+ * 5.36870912e+08.
+ */
 export function parseBytes(text: string): number {
   const [, count = "", unit = ""] =
     /^((?:\d+(?:_\d{3})*(?:\.\d+)?|\.\d+)(?:e\+?\d+)?)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
   const exact = Number(count.replaceAll("_", "")) * (UNITS.get(unit) ?? Number.NaN);
   const bytes = Math.floor(exact);
-  // 0.5 lacks its unit, and rounding it to 0 would remove the limit.
+  // Reject a value such as 0.5: its unit is missing, and rounding it to 0 would remove the limit.
   const isFraction = exact !== bytes && (bytes === 0 || UNITS.get(unit) === 1);
   if (count !== "" && Number.isSafeInteger(bytes) && !isFraction) return bytes;
   throw new UsageError(`expected a size such as 512mb or 2gb, got ${JSON.stringify(text)}`);
@@ -66,22 +69,22 @@ export function oneOf<Word extends string>(words: readonly Word[]): (text: strin
   };
 }
 
-/** What YAML, jq, JavaScript and Go templates write for a missing value. */
+/** Matches the text that YAML, jq, JavaScript and Go templates produce for a missing value. */
 const NULL = /^(?:~|null|Null|NULL|undefined|<nil>|<no value>)$/;
 
-/** Refuses what a shell, a template or a wrong encoding leaves in the place of a value. */
+/** Rejects an empty value, an unexpanded shell or template placeholder, and text in the wrong encoding. */
 function requireValue(text: string): void {
-  // `docker --env-file` keeps quotes.
+  // A pair of quotes counts as empty too, because `docker --env-file` does not strip quotes.
   if (/^(?:""|''|)$/.test(text.trim()))
     throw new UsageError("the value is empty: give one, or remove the setting");
   if (/^(?:\$\{\w+(?::?[-?].*)?\}|\$\(\w+\)|\[object Object\])$/.test(text.trim())) {
     throw new UsageError("the value is an unexpanded placeholder: the server does not expand variables");
   }
-  // Node.js has put it in the place of bytes of an argument or a variable.
+  // Node.js substitutes U+FFFD for invalid bytes in arguments and environment variables.
   if (text.includes("\uFFFD")) throw new UsageError("the value is not UTF-8 text: convert it to UTF-8");
 }
 
-/** @param isQuoted whether it is in quotes in the file, where "null" is a text */
+/** @param isQuoted whether the value was quoted in the config file, in which case "null" is an ordinary string */
 export function parseSecret(text: string, isQuoted = false): string {
   requireValue(text);
   if (isQuoted || !NULL.test(text.trim())) return text;
@@ -100,7 +103,7 @@ export function parseAddress(text: string): string {
   return parseText(text.trim());
 }
 
-/** A space separates only after a port: `cache 7400` is one mistaken address, and not two members. */
+/** Splits an address list. A space separates only after a port, so `cache 7400` is one invalid address rather than two members. */
 export function parseAddresses(text: string): readonly string[] {
   return text
     .split(/[,;\n]|(?<=:\d+)\s/)
@@ -108,13 +111,13 @@ export function parseAddresses(text: string): readonly string[] {
     .map(parseAddress);
 }
 
-/** `~/` is the home folder. No shell expands it in a file, in a unit of systemd, or after `--journal=`. */
+/** Parses a path and expands `~/`, which no shell does in a config file, in a systemd unit, or after `--journal=`. */
 export function parsePath(text: string): string {
-  // The second is the same in Base64, as a Secret of Kubernetes has it.
+  // The second pattern is "-----BEGIN" in Base64, as it appears in a Kubernetes Secret.
   if (/-----BEGIN |^LS0tLS1CRUdJTi/.test(text)) {
     throw new UsageError("expected the path of a file, got its content");
   }
-  // What exists under that very name is meant: it may be a journal.
+  // Use an existing path literally, however odd its name is, because it may hold a write-ahead log.
   if (existsSync(text)) return text;
   const path = parseText(text, text === "~");
   if (/^~(?:[/\\]|$)/.test(path)) return join(homedir(), path.slice(1));

@@ -1,9 +1,9 @@
 /**
- * Reads the YAML file of `--config`. Each value is the text that was typed: `007` is no number.
+ * Reads the YAML file given by `--config`. Each value is taken as the text that was typed, so `007` is not converted to a number.
  *
- * YAML drops parts of a value without an error: `#x` is a comment, `&x` an anchor, `!x` a tag. That could leave a server
- * without its password, so this module works on the syntax tree and refuses them. Its messages quote no value, and for
- * that reason it does not pass on those of the parser.
+ * YAML silently drops parts of a value: `#x` is a comment, `&x` an anchor, and `!x` a tag. That could leave a server without its
+ * password, so this module works on the syntax tree and rejects them. Its error messages never quote a value, which is why it
+ * does not pass on the parser's messages.
  */
 import { readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -14,7 +14,7 @@ import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** What the file has to know of a setting. */
+/** The part of a setting's definition that the file reader needs. */
 export interface Field {
   readonly parse: (text: string, isQuoted?: boolean) => unknown;
   /** A secret or a certificate must have a value. Any other setting without one keeps its default. */
@@ -26,7 +26,7 @@ interface Source {
   readonly document: Document.Parsed;
 }
 
-/** Loaded on first use: the package has some 70 files, and most nodes start without `--config`. */
+/** The YAML package is loaded on first use, because it has about 70 files and most nodes start without `--config`. */
 const yaml = (): typeof Yaml => createRequire(import.meta.url)("yaml") as typeof Yaml;
 
 const BYTES_MAX = 1_048_576;
@@ -39,7 +39,7 @@ const SYNTAX_ERRORS: Readonly<Partial<Record<ErrorCode, string>>> = {
 };
 const SYNTAX_ERROR = `${EXPECTED_LINES}, with single quotes around a value that has punctuation, got invalid YAML`;
 
-/** What comes along with text from a web page or a chat. */
+/** Artifacts of text pasted from a web page or a chat, each with its error message. */
 const PASTED: readonly (readonly [pattern: RegExp, cause: string])[] = [
   [/^```/m, "a Markdown fence (```): remove that line and the last one"],
   [
@@ -49,8 +49,8 @@ const PASTED: readonly (readonly [pattern: RegExp, cause: string])[] = [
 ];
 
 /**
- * @param fields by their names in the file, such as `max-memory`
- * @returns the parsed values by the same names
+ * @param fields the settings, keyed by their names in the file, such as `max-memory`
+ * @returns the parsed values, keyed by the same names
  * @throws UsageError
  */
 export function readSettingsFile(file: string, fields: ReadonlyMap<string, Field>): Map<string, unknown> {
@@ -112,14 +112,14 @@ function fieldOf(
   const written = yaml().isScalar(key) ? key.source : "";
   const found = [...fields].find(([name]) => lettersOf(name) === lettersOf(written));
   if (found !== undefined) return found;
-  // Anything else may be a piece of a password: `password:abc: d`, or `{ password: abc,d }`.
+  // Do not quote an odd-looking key, because it may be part of a password, as in `password:abc: d` or `{ password: abc,d }`.
   if (value === null || !/^[\w-]+$/.test(written)) throw new UsageError(`${EXPECTED_LINES} ${place}`);
   throw new UsageError(
     `there is no setting "${written}"${didYouMean(written, [...fields.keys()])} (${place})`,
   );
 }
 
-/** Undefined where the setting keeps its default. */
+/** Parses one setting's value. Returns undefined if the setting keeps its default. */
 function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Field, source: Source): unknown {
   const node = resolved(written, source);
   if (kind === "secret" && yaml().isScalar(node)) requireWholeSecret(node, source);
@@ -139,14 +139,14 @@ function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Fiel
       `got a boolean, but this is not a yes/no setting: remove the line or, if you meant a string, ${QUOTE}`,
     );
   }
-  // No client would send it. Nodes only compare `secret` with each other.
+  // No client would send such a password. The cluster `secret` is exempt, because nodes only compare it with each other.
   if (name === "password" && /\p{Cc}/u.test(text)) {
     throw new UsageError(`the value has a line break or a control character, as after | or \\: ${QUOTE}`);
   }
   return parse(text, yaml().isScalar(node) && (node.type !== "PLAIN" || node.tag !== undefined));
 }
 
-/** Follows an alias, and refuses tags and anchors that are more likely the beginning of a value. */
+/** Resolves an alias, and rejects tags and anchors that were probably meant as the start of a value. */
 function resolved(written: ParsedNode | null, { document }: Source): ParsedNode | null {
   if (written === null) return null;
   const node = (yaml().isAlias(written) ? written.resolve(document) : written) as ParsedNode | undefined;
@@ -162,7 +162,7 @@ function resolved(written: ParsedNode | null, { document }: Source): ParsedNode 
 
 function requireWholeSecret(node: Scalar.Parsed, { text }: Source): void {
   if (node.type !== "PLAIN") return;
-  // People put a space after the # of a comment.
+  // A real comment has a space after the #. Without one, the # is probably part of the secret.
   if (/^[ \t]*#\S/.test(text.slice(node.range[1]))) {
     throw new UsageError(`YAML reads # as the beginning of a comment: ${QUOTE}`);
   }

@@ -1,6 +1,6 @@
 /**
- * The settings of a server: on the command line, by an environment variable (`--max-memory` is `PHYXIUS_MAX_MEMORY`), or in a YAML file
- * (`max-memory: 512mb`). What stands first here wins.
+ * The server's settings. Each can be given as a flag (`--max-memory`), as an environment variable (`PHYXIUS_MAX_MEMORY`), or in a
+ * YAML file (`max-memory: 512mb`), in that order of precedence.
  */
 import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
@@ -85,7 +85,7 @@ export type Settings = {
   readonly [Name in SettingName]?: ReturnType<(typeof SETTINGS)[Name]["parse"]> | undefined;
 };
 
-/** `maxMemory` as it is written on the command line. */
+/** Converts a setting's name to its flag spelling, such as `maxMemory` to `max-memory`. */
 export function flagOf(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
@@ -120,7 +120,7 @@ function fileSettings(file: string): Settings {
   );
 }
 
-/** @throws UsageError */
+/** Merges the flags, environment variables and config file, in that order of precedence. @throws UsageError */
 export function mergeSettings(
   flags: Settings & { readonly config?: string | undefined },
   variables: Readonly<Record<string, string | undefined>>,
@@ -139,12 +139,12 @@ export function mergeSettings(
     );
   }
   const fromVariables = variableSettings(own);
-  // A flag that was not given is there too, without a value.
+  // Flags that were not given are present as undefined, and must not override the other sources.
   const fromFlags = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   return { ...(config !== undefined && fileSettings(config)), ...fromVariables, ...fromFlags };
 }
 
-/** Kubernetes tells programs where services are, and one may be called as this program is. */
+/** Recognizes the variables that Kubernetes injects for each Service, which start with PHYXIUS_ if a Service has that name. */
 function isOfService(name: string, value: string | undefined): boolean {
   if (/_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(name)) return true;
   return name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(value ?? "");

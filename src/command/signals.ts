@@ -1,10 +1,10 @@
 /**
- * Signals within this time count as one. After Ctrl+C a program that npm has started hears it from the terminal and from npm,
- * and systemd signals all processes of a unit, of which npm is one.
+ * Signals within this time count as one. Under npm, a signal arrives twice: once from the terminal or systemd, and once forwarded
+ * by npm.
  */
 const SAME_MS = 1000;
 
-/** Resolves with the signal that tells the process to end. The same signal later ends the process at once. */
+/** Resolves with the first SIGTERM or SIGINT. If the same signal arrives again later, it ends the process immediately. */
 export function whenSignalled(process: Pick<NodeJS.Process, "on" | "off">): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     for (const signal of ["SIGTERM", "SIGINT"] as const) {

@@ -1,4 +1,4 @@
-/** The certificates of a node, from the files that its settings name. */
+/** Loads a node's TLS certificates from the files named in its settings. */
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { createSecureContext } from "node:tls";
@@ -11,9 +11,9 @@ import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 
 export interface Identities {
-  /** What clients see. They have a password, and show no certificate. */
+  /** The certificate presented to clients. Clients authenticate with a password, not with a certificate. */
   readonly clients: TlsIdentity;
-  /** For connections between nodes, which have to show one. */
+  /** The identity for connections between nodes, which use mutual TLS. */
   readonly nodes?: TlsIdentity;
   readonly chains: readonly Chain[];
 }
@@ -21,7 +21,7 @@ export interface Identities {
 type ReadFile = (path: string) => Buffer;
 
 function pemOf(bytes: Buffer): string {
-  // An ASN.1 sequence with a length of several bytes.
+  // Binary certificate files start with an ASN.1 sequence tag and a multi-byte length.
   if (bytes[0] === 0x30 && (bytes[1] ?? 0) >= 0x80) {
     throw new UsageError("expected PEM, got a binary file (DER or PKCS #12): convert it with openssl");
   }
@@ -39,12 +39,12 @@ export function readPem(flag: string, file: string, read: ReadFile = readFileSyn
     if (error instanceof TextError) throw new UsageError(`${flag} ${error.describe(file)}`);
     throw new UsageError(`${flag} ${file}: ${messageOf(error)}`);
   }
-  // The check below would take it for none, and find nothing wrong.
+  // `createSecureContext` would treat an empty string as an omitted option, and report no error.
   if (text.trim() === "") throw new UsageError(`${flag} ${file}: the file is empty`);
   return text;
 }
 
-/** Nodes call each other by address; where one name stands for all of them, the certificates have that name. */
+/** Returns the DNS name to expect in peer certificates, if `members` is a single name for all nodes. Nodes connect by IP address. */
 function commonNameOf(members: readonly string[] = []): string | undefined {
   const [only, ...others] = members;
   if (only === undefined || others.length > 0) return undefined;
@@ -63,7 +63,7 @@ export function identitiesOf(
   }
   const clients = { cert: readPem("--tls-cert", tlsCert, read), key: readPem("--tls-key", tlsKey, read) };
   const ca = tlsCa === undefined ? undefined : readPem("--tls-ca", tlsCa, read);
-  // Node.js passes over what is no certificate here.
+  // Node.js silently ignores CA data that is not a certificate.
   if (ca !== undefined && !ca.includes("CERTIFICATE-----")) {
     throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
   }

@@ -1,2 +1,2 @@
-/** Something that whoever starts the server has to change. */
+/** An error in the command line or the settings, which the operator must correct. */
 export class UsageError extends Error {}

@@ -1,8 +1,9 @@
 /**
- * Runs the commands of one turn in one synchronous pass, where the policy has transactions.
+ * Runs the commands of one event loop turn in one synchronous pass, if the policy supports transactions.
  *
- * The commands of one connection, and all that share a key, become one batch, which takes effect in one step. A command waits while
- * an earlier batch has its connection or one of its keys. So pipelines keep their order, and those who wait for a hot key share a write.
+ * The commands of one connection, and all commands that share a key, form one batch, which takes effect atomically. A command
+ * waits while an earlier batch uses its connection or one of its keys. This keeps pipelines in order, and lets commands on a hot
+ * key share a write.
  */
 import type { Clock } from "@phyxius/clock";
 import { BriefMap } from "../base/brief-map.ts";
@@ -27,9 +28,9 @@ import type { Database } from "./commands/execute.ts";
 export interface Job<Result = unknown> {
   readonly client: Client;
   readonly plan: Plan<Result>;
-  /** About how much of a batch it fills: 1 for a short command. */
+  /** Roughly how much of a batch's capacity the job takes: 1 for a short command. */
   readonly weight: number;
-  /** Runs it key by key, if it cannot run as one step. */
+  /** Runs the job key by key. This is the fallback when it cannot run atomically. */
   apart(): Result | Promise<Result>;
   resolve(result: Result): void;
   reject(error: unknown): void;
@@ -38,13 +39,12 @@ export interface Job<Result = unknown> {
 interface Queued {
   readonly job: Job;
   readonly prefix: string;
-  /** After its batch was refused, it runs alone. If it is refused then too, it runs apart. */
+  /** A job whose batch was rejected is retried alone. If it is rejected again, it runs key by key ("apart"). */
   way: "together" | "alone" | "apart";
   result: unknown;
   hasFailed: boolean;
 }
 
-/** What batches need of the server. */
 interface BatchHost {
   readonly clock: Clock;
   readonly replica: Replica | null;
@@ -55,18 +55,18 @@ interface BatchHost {
   databaseOf(client: Client): Database;
 }
 
-/** A batch is computed without a pause, and fits into one entry. */
+/** The weight limit of a batch, which is computed without yielding and must fit into one log entry. */
 const WEIGHT_MAX = 256;
-/** No more batches begin while so many keys are in flight. They would only use up their deadlines. */
+/** No new batch starts while this many keys are in flight, because it would only use up its deadline waiting. */
 const KEYS_IN_FLIGHT = 2048;
 
 export class Batches implements Turner {
-  /** Commands and transactions on several keys that had to run key by key. */
+  /** The number of multi-key commands and transactions that had to run key by key. */
   splits = 0;
   private readonly host: () => BatchHost;
   private readonly transactions: Transactions | null;
   private waiting: Queued[] = [];
-  /** The batch of each client and of each key, from when it is formed until it ends. */
+  /** The batch that each client and each key belongs to, from the batch's creation until it ends. */
   private readonly clients = new BriefMap<Client, Batch>();
   private readonly keys = new BriefMap<string, Batch>();
 
@@ -75,17 +75,17 @@ export class Batches implements Turner {
     this.host = host;
   }
 
-  /** Whether several keys can be changed in one step now. */
+  /** Whether the policy can currently change several keys atomically. */
   get areAtomic(): boolean {
     return this.transactions?.areAtomic() === true;
   }
 
-  /** Whether `add` takes the client's commands. In another database, each first asks for the generation of its namespace. */
+  /** Whether `add` accepts the client's commands. Outside database 0, each command must first look up its namespace's generation. */
   takes({ database, tracker }: Client): boolean {
     return database === 0 && tracker === null && this.areAtomic;
   }
 
-  /** It takes effect after the jobs that its client has added before. */
+  /** Queues a job. It takes effect after the jobs that the same client added earlier. */
   add(job: Job, prefix = ""): void {
     // A client that tracks keys must be able to tell its own writes from those of others.
     const way = job.client.tracker === null ? "together" : "alone";
@@ -93,7 +93,7 @@ export class Batches implements Turner {
     this.host().turns.request(this);
   }
 
-  /** The same for any client. Unless it `takes` that client, no other command of it may be in flight. */
+  /** Like `add`, but works for any client. If `takes(client)` is false, the client must have no other command in flight. */
   async run<Result>(
     client: Client,
     plan: Plan<Result>,
@@ -102,7 +102,7 @@ export class Batches implements Turner {
   ): Promise<Result> {
     const host = this.host();
     const namespace = namespaceOf(client.database);
-    // Only by itself can the read of a key be tracked.
+    // Client tracking can register a read only when the read runs outside a batch.
     if (plan.uses.length === 0 || (client.tracker !== null && !plan.uses.some(isChange))) return apart();
     const prefix = namespace === undefined ? "" : await host.replica?.prefixOf(namespace);
     try {
@@ -110,7 +110,7 @@ export class Batches implements Turner {
         this.add({ client, plan, weight: weight + plan.uses.length, apart, resolve, reject }, prefix);
       });
     } finally {
-      // Which versions a client that tracks keys has seen is not known, so it gives them up.
+      // We do not know which versions a tracking client saw in the batch, so invalidate its cached copies.
       for (const use of client.tracker === null ? [] : plan.uses)
         if (!isChange(use) || use.isSeen === true) host.databaseOf(client).keyed.giveUp?.(use.key);
     }
@@ -119,7 +119,7 @@ export class Batches implements Turner {
   runTurn(): void {
     const { waiting } = this;
     const open = new Set<Batch>();
-    /** The clients and keys of jobs that go on waiting. Nobody overtakes them. */
+    /** The clients and keys of jobs that must keep waiting. Later jobs that use them wait too, to preserve the order. */
     const blocked = new Set<Client | string>();
     this.waiting = [];
     for (const queued of waiting) {
@@ -140,10 +140,10 @@ export class Batches implements Turner {
   }
 
   endTurn(): void {
-    // Replies come later.
+    // There is nothing to send yet: replies are sent when a batch ends.
   }
 
-  /** Adds the job to the batch that has its client and its keys, which merges them if they are several. False if it has to wait. */
+  /** Adds the job to the batch that holds its client or keys, merging batches if needed. Returns false if the job must wait. */
   private place(queued: Queued, open: Set<Batch>, blocked: ReadonlySet<Client | string>): boolean {
     const { job, prefix, way } = queued;
     const { client, plan } = job;
@@ -213,7 +213,7 @@ export class Batches implements Turner {
   }
 }
 
-/** A read has no effect that could be in doubt. */
+/** Turns an indeterminate error into an unavailable error for a read-only job, because a read cannot have had an effect. */
 function errorFor({ plan }: Job, error: unknown): unknown {
   if (!(error instanceof IndeterminateError) || plan.uses.some(isChange)) return error;
   return new UnavailableError("a write in the same batch was not acknowledged; read it again");
@@ -224,7 +224,7 @@ class Batch implements Transaction, Slots {
   jobs: Queued[] = [];
   uses: { readonly key: string; kind: Access["kind"] }[] = [];
   weight = 0;
-  /** How many of its jobs the last run had time for. The others wait for the next batch. */
+  /** How many jobs the last `run` finished within its time limit. The remaining jobs wait for the next batch. */
   computed = 0;
   readonly onWriter: Transaction["onWriter"];
   isOpen: boolean;
@@ -232,12 +232,12 @@ class Batch implements Transaction, Slots {
   comparesVersions = false;
   private readonly host: BatchHost;
   private readonly onEnd: (batch: Batch, error: unknown) => void;
-  /** The place of each key in `uses`; null while there is only one. */
+  /** The index of each key in `uses`, or null while the batch has only one key. */
   private places: Map<string, number> | null = null;
   private slots: Slot[] = [];
   private hits = 0;
   private misses = 0;
-  /** Null while no events are published. */
+  /** The keyspace events of the last `run`, or null if notifications are off. */
   private trail: Trail | null = null;
 
   constructor(host: BatchHost, first: Queued, onEnd: Batch["onEnd"]) {
@@ -315,12 +315,13 @@ class Batch implements Transaction, Slots {
 
   end(error: unknown): void {
     this.onEnd(this, error);
-    // Discarded tables of maps may still point here, and would carry the commands into V8's old generation.
+    // Clear the references: a Map's discarded hash table may still point to this batch, and would get its commands promoted to
+    // V8's old generation.
     this.jobs = this.uses = this.slots = [];
     this.places = null;
   }
 
-  /** Counts and publishes what the last run has done. */
+  /** Adds the hits and misses of the last `run` to the statistics, and publishes its keyspace events. */
   announce(): void {
     const { counts, notifications } = this.host;
     const { database } = this.first.job.client;

@@ -1,13 +1,13 @@
-/** What the server knows of one client. */
+/** The server's state for one client connection. */
 import type { Endpoint } from "../cluster/sockets.ts";
 import type { ReplyWriter } from "./protocol/reply-writer.ts";
 import type { Reply } from "./protocol/reply.ts";
 import type { Text } from "./text.ts";
 
-/** Commands that wait for EXEC. */
+/** The commands queued since MULTI, which run at EXEC. */
 export interface Transaction {
   readonly commands: (readonly Text[])[];
-  /** One of them could not be, so none is run. */
+  /** True if a command was rejected while being queued. EXEC then runs none of them. */
   hasFailed: boolean;
 }
 
@@ -17,76 +17,79 @@ export interface Watched {
   readonly version: string | null;
 }
 
-/** What is kept for a client, in bytes. */
+/** The sizes of a client's buffers, in bytes. */
 export interface Buffers {
-  /** Of a command that is not whole: what was not read yet, and its words. */
+  /** For a partly received command: the bytes not yet parsed, and the bytes of the arguments parsed so far. */
   readonly unread: number;
   readonly words: number;
   /** All input: unfinished, waiting and running commands, watched keys and subscriptions. */
   readonly input: number;
-  /** Of replies: what will be written in a moment, and what the client has not taken. */
+  /** Reply bytes that are about to be written to the socket, and reply bytes that the client has not read yet. */
   readonly unwritten: number;
   readonly untaken: number;
-  /** How many replies wait for others. */
+  /** The number of replies still pending in the client's pipeline. */
   readonly replies: number;
 }
 
-/** What a client has asked for with CLIENT TRACKING. */
+/** A client's CLIENT TRACKING options and state. */
 export interface Tracker {
-  /** The client that is notified in its place; 0 for none. */
+  /** The id of the client that receives the invalidations instead (REDIRECT), or 0 for none. */
   readonly redirect: number;
-  /** It is notified of all keys that begin with one of these (see `beginningOf`); null: of those that it reads. */
+  /**
+   * In BCAST mode, the key prefixes to report, as encoded by `beginningOf`. Null means that only keys the client reads are
+   * tracked.
+   */
   readonly prefixes: readonly string[] | null;
-  /** Which reads count: with `optin` those that CLIENT CACHING announces, with `optout` all others. */
+  /** Which reads are tracked: `optin` tracks only reads that follow CLIENT CACHING, and `optout` tracks all other reads. */
   readonly mode: "all" | "optin" | "optout";
-  /** It does not want to be notified of what it changes itself. */
+  /** NOLOOP: the client receives no invalidations for its own writes. */
   readonly isDeafToItself: boolean;
   /**
-   * Operations by which it has changed keys, the latest, and whether each was seen to leave a value. It was notified of these at once, or
-   * does not want to be.
+   * The ids of the client's most recent write operations, each with whether it was seen to store a value. Change reports for
+   * these operations are skipped, because the client was already notified or has set NOLOOP.
    */
   readonly own: Map<string, boolean>;
-  /** CLIENT CACHING was said: the next command is an exception. */
+  /** True after CLIENT CACHING: the next command is exempt from the default of the tracking mode. */
   isException: boolean;
-  /** The client that was to be notified in its place is gone. */
+  /** True once the REDIRECT target has disconnected. */
   isBroken: boolean;
 }
 
 export interface Client {
   readonly id: number;
   readonly remote: Endpoint;
-  /** Where it has reached this node. */
+  /** The local address on which the client connected. */
   readonly local: Endpoint;
   readonly sinceMs: number;
   readonly writer: ReplyWriter;
   readonly buffers: Buffers;
-  /** It has quit, or was killed, and may still be connected for a moment. */
+  /** True once the client has quit or been killed. Its socket may stay open a little longer. */
   readonly hasEnded: boolean;
   database: number;
   isTrusted: boolean;
   name: Text;
   library: { name: Text; version: Text };
   transaction: Transaction | null;
-  /** Keys that must not change before EXEC, with what was there, by database and key. */
+  /** The keys that must not change before EXEC, with their versions at WATCH, indexed by database and key. */
   readonly watched: Map<string, Watched>;
   readonly channels: Set<string>;
   readonly patterns: Set<string>;
   readonly shards: Set<string>;
   lastCommand: string;
   lastMs: number;
-  /** So many of the next answers are not sent; `Infinity` for all of them. */
+  /** The number of upcoming replies to suppress (CLIENT REPLY). `Infinity` suppresses all of them. */
   silence: number;
-  /** What it wants to be notified of the keys that it keeps; null for nothing. */
+  /** Null if CLIENT TRACKING is off. */
   tracker: Tracker | null;
-  /** Sends what it did not ask for. */
+  /** Sends an unsolicited message, such as a published message or an invalidation. */
   push(reply: Reply): void;
-  /** The same, behind the replies to all that it has asked. */
+  /** Sends an unsolicited message after the replies to all commands in flight. */
   pushAfterReplies(reply: Reply): void;
-  /** Runs what has waited for a reason outside the client. */
+  /** Retries the client's commands that were held back, for example by CLIENT PAUSE. */
   resume(): void;
-  /** Ends the connection when everything was sent. */
+  /** Closes the connection once all output has been sent. */
   quit(): void;
-  /** Ends it at once. */
+  /** Closes the connection immediately. */
   kill(): void;
 }
 
@@ -94,7 +97,7 @@ export function isSubscriber({ channels, patterns, shards }: Client): boolean {
   return channels.size + patterns.size + shards.size > 0;
 }
 
-/** As it was when it came. */
+/** Restores the state of a new connection, for the RESET command. */
 export function resetClient(client: Client, isTrusted: boolean): void {
   client.database = 0;
   client.isTrusted = isTrusted;

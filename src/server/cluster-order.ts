@@ -1,17 +1,17 @@
 /**
- * Which commands of one connection may be in flight together, so that the clients of all nodes see them take effect in order: those
- * that `batches.ts` orders, or else writes of one key, which its queue orders.
+ * Decides which commands of one connection may be in flight together, so that clients of every node see them take effect in
+ * order. These are either commands that `batches.ts` orders, or writes to a single key, which that key's queue orders.
  */
 import type { Overlap } from "./pipeline.ts";
 
 export class ClusterOrder {
   private areBatched = false;
-  /** The key of all commands in flight; null if they have several, or none. */
+  /** The key that all commands in flight use, or null if they use several keys or none. */
   private onlyKey: string | null = null;
 
   /**
-   * Whether the command may start now. If so, it must.
-   * @param isFirst no other is in flight
+   * Whether the command may start now. If this returns true, the caller must start it.
+   * @param isFirst whether the connection has no other command in flight
    */
   admits({ kind, orderedKey, isBatched = false }: Overlap, isFirst: boolean): boolean {
     if (!isFirst && isBatched !== this.areBatched) return false;
@@ -20,7 +20,7 @@ export class ClusterOrder {
       this.onlyKey = isFirst ? (orderedKey ?? null) : null;
       return true;
     }
-    // The queue of a key runs its reads side by side.
+    // Only writes may overlap, because a key's queue runs reads concurrently and so does not order them.
     return kind === "write" && orderedKey === this.onlyKey;
   }
 }

@@ -17,14 +17,14 @@ import { bufferOf, type Text } from "./text.ts";
 export type { Collection, CollectionType };
 export type Field = readonly [name: Text, value: Text];
 
-/** Every write copies the whole collection in memory, and the node does nothing else while it lists one. */
+/** Collections are limited in size because every write copies the whole collection, and listing one blocks the node. */
 const SIZE_MAX = 65_536;
 const BYTES_MAX = 4_194_304;
 /** For more fields than this, unpacking everything is cheaper than a search for each. */
 const SEARCHES_MAX = 32;
 
 const SPECIAL = "`|^";
-/** Base64 follows. */
+/** The prefix of a binary field or value, which is followed by its bytes in Base64. */
 const BINARY = "`b";
 
 function pack(text: Text): string {
@@ -48,7 +48,7 @@ export function isCollection(value: unknown): value is Collection {
   return typeof value === "object" && value !== null && COLLECTION in value;
 }
 
-/** As the command TYPE names it. */
+/** The value's type, as the TYPE command reports it. */
 export function typeOf(value: unknown): CollectionType | "string" | "none" {
   if (value === undefined) return "none";
   return isCollection(value) ? value[COLLECTION] : "string";
@@ -71,7 +71,7 @@ function indexOf(collection: Collection): Map<string, string> {
   return new Map(mapPacked(collection, (name, value) => [name, value]));
 }
 
-/** In the order of insertion. */
+/** Returns all fields in insertion order. */
 export function fieldsOf(collection: Collection): Field[] {
   return mapPacked(collection, (name, value) => [unpack(name), unpack(value)]);
 }
@@ -80,7 +80,7 @@ export function namesOf(collection: Collection): Text[] {
   return mapPacked(collection, unpack);
 }
 
-/** The entries at these places of the order of insertion. It unpacks no others. */
+/** Returns the fields at the given positions in insertion order, without unpacking any others. */
 export function fieldsAt(collection: Collection, places: readonly number[]): Field[] {
   const packed = escapedIn(collection);
   const found = new Map<number, Field>();
@@ -122,10 +122,10 @@ export function withFields(collection: Collection, changes: Changes): Collection
   return next;
 }
 
-/** Searches each field, and copies the rest once. */
+/** Applies a few changes by searching for each field, and copying the unchanged text once. */
 function spliced(collection: Collection, changes: Changes): Collection {
   const packed = escapedIn(collection);
-  /** By where an entry starts: what takes its place. */
+  /** The replacement text for each changed entry, keyed by the entry's start offset. */
   const replaced = new Map<number, string>();
   const added = new Map<string, string>();
   let { size } = collection;
@@ -166,14 +166,14 @@ function repacked(collection: Collection, changes: Changes): Collection {
   ]);
 }
 
-/** The escapes of JSON do not count. No UTF-16 unit takes more than three bytes. */
+/** Checks the byte limit, not counting JSON escapes. The shortcut relies on a UTF-16 unit taking at most three bytes in UTF-8. */
 function isTooLong(collection: Collection): boolean {
   const escaped = escapedIn(collection);
   if (escaped.length * 3 <= BYTES_MAX || Buffer.byteLength(escaped) <= BYTES_MAX) return false;
   return Buffer.byteLength(collection.packed) > BYTES_MAX;
 }
 
-/** @throws Failure */
+/** @throws Failure if the result is over the size limits */
 export function withMembers(set: Collection, members: readonly Text[]): Collection {
   return withFields(
     set,

@@ -1,20 +1,20 @@
-/** How often each command was run, how long that took, and what went wrong: what INFO reports commands and errors. */
+/** The call counts, durations and errors of each command, for the `commandstats` and `errorstats` sections of INFO. */
 
 export interface CommandUse {
   calls: number;
-  /** From the command to its reply. */
+  /** The total time from the start of each call to its reply. */
   totalMs: number;
-  /** Commands that were not run, since they were wrong. */
+  /** The number of calls rejected before execution, for example for wrong arity. */
   refusals: number;
   failures: number;
 }
 
-/** With more kinds, which scripts may make up, no new ones are counted. */
+/** The limit on distinct error prefixes that are counted, because scripts can invent any number of them. */
 const KINDS_MAX = 128;
 
 export class CommandStatistics {
   readonly commands = new Map<string, CommandUse>();
-  /** By their first words. */
+  /** Error counts, keyed by the first word of the error message. */
   readonly errors = new Map<string, number>();
 
   of(name: string): CommandUse {

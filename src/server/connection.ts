@@ -1,9 +1,9 @@
 /**
  * One client's connection: runs its commands and sends the replies in the order of the commands.
  *
- * `turns.ts` says when they run, and `pipeline.ts` how many at a time.
- * From a client that does not take its replies nothing more is read, so it delays nobody but itself. `output-buffers.ts` bounds
- * the memory of those replies, and `input-buffers.ts` that of the requests.
+ * `turns.ts` decides when commands run, and `pipeline.ts` how many run at a time. The server stops reading from a client that
+ * does not read its replies, so such a client delays only itself. `output-buffers.ts` bounds the memory of those replies, and
+ * `input-buffers.ts` the memory of requests.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, Transaction } from "./client.ts";
@@ -23,12 +23,12 @@ import { type Request, type RequestLimits, RequestReader } from "./protocol/requ
 import type { Text } from "./text.ts";
 import type { Turner } from "./turns.ts";
 
-/** With more commands that wait, nothing is read before some of them are done. */
+/** Reading from the socket pauses while more than this many commands are waiting. */
 const WAITING_MAX = 1024;
 /** A subscriber with more unread output than this is disconnected. */
 const UNTAKEN_BYTES_MAX = 33_554_432;
 
-/** A compiled pattern has a function for each character. */
+/** The estimated memory per character of a subscribed pattern, which is compiled to one function per character. */
 const PATTERN_BYTES_PER_CHARACTER = 128;
 
 export interface ConnectionParts {
@@ -36,9 +36,9 @@ export interface ConnectionParts {
   readonly commands: Commands;
   readonly limits: RequestLimits;
   readonly window: CommandWindow;
-  /** Calls back in a moment, together with others. */
+  /** Schedules a callback to run shortly, in one batch with the callbacks of other connections. */
   readonly soon: (run: () => void) => void;
-  /** Called again when a command ends after that. */
+  /** Called when the connection closes, and again if a command finishes after that. */
   readonly onClose: (client: Client) => void;
 }
 
@@ -65,7 +65,7 @@ export class ClientConnection implements Client, Turner, InputClient {
   private readonly output: ClientOutput;
   private readonly reader: RequestReader;
   private requests: Request[] = [];
-  /** The next of them. */
+  /** The index in `requests` of the next request to start. */
   private next = 0;
   /** The memory of the requests that have not started, and of those that wait for EXEC. */
   private waitingBytes = 0;
@@ -80,7 +80,7 @@ export class ClientConnection implements Client, Turner, InputClient {
   private isPaused = false;
   private isClosed = false;
   private isFlushing = false;
-  /** Nothing more is run. Null: the end has not come in sight. */
+  /** Whether the connection ends after the requests already received, or without running any more. Null while it stays open. */
   private end: "after-all" | "now" | null = null;
   private problem: ProtocolError | null = null;
 
@@ -102,7 +102,7 @@ export class ClientConnection implements Client, Turner, InputClient {
     this.reader = new RequestReader(limits, (request) => {
       this.requests.push(request);
       this.waitingBytes += sizeOfWords(request.words);
-      // It may be the password, on which depends how long the next command may be.
+      // Run the request immediately: it may be AUTH, which raises the size limit for the next request.
       if (!this.isTrusted) host.turns.demand(this);
     });
     this.reader.isTrusted = !host.isGuarded;
@@ -198,7 +198,7 @@ export class ClientConnection implements Client, Turner, InputClient {
     this.regulate();
   }
 
-  /** Runs what has come, and then ends. */
+  /** Runs the requests already received, and then closes the connection. */
   finish(): void {
     this.end ??= "after-all";
     this.advance();
@@ -230,7 +230,7 @@ export class ClientConnection implements Client, Turner, InputClient {
     this.hasRead = false;
     this.pipeline.advance(monoMs);
     this.runWaiting();
-    // A client that never waits for its replies always has some that wait; those that were run are let go all the same.
+    // Release the requests that have started. The queue of a client that keeps pipelining may never become empty.
     if (this.next > 0 && this.next >= this.requests.length / 2) {
       this.requests = this.requests.slice(this.next);
       this.next = 0;
@@ -256,12 +256,16 @@ export class ClientConnection implements Client, Turner, InputClient {
       this.next++;
       const started = this.run(request);
       pipeline.add(started, overlap, host.turns.now().monoMs, this.noteStarted(request));
-      // What is cut off from a batch waits for its round trips.
+      // Yield when the turn's time is up, but not in the middle of a batch: the remaining commands would wait for its round
+      // trips.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
   }
 
-  /** Returns how much memory stays in use until the request's reply. That of a transaction passes to its last command. */
+  /**
+   * Returns the bytes that stay in use until the request's reply. The bytes of a transaction are charged to the command that ends
+   * it.
+   */
   private noteStarted({ words }: Request): number {
     const bytes = sizeOfWords(words);
     this.waitingBytes -= bytes;
@@ -291,16 +295,16 @@ export class ClientConnection implements Client, Turner, InputClient {
       this.parts.host.uses.noteError(reply.message);
     }
     if (this.output.isClosed) return;
-    // What was not asked for is no answer.
+    // CLIENT REPLY suppresses only replies, not push messages.
     const isSilent = this.silence > 0 && !(reply instanceof Push);
     if (isSilent) this.silence--;
-    // Subscribers are still sent what they subscribed to.
+    // Subscription confirmations are sent even when replies are suppressed.
     if (!isSilent || reply instanceof Several) this.writer.write(reply);
   }
 
-  /** Nothing is under way. */
+  /** Called when no command is in flight. Flushes the output, and closes the connection if it is ending. */
   private settle(): void {
-    // What was under way when it closed, such as a transaction, may have subscribed to something since.
+    // Clean up again: a command that was running when the socket closed may have subscribed to something since.
     if (this.isClosed) this.parts.onClose(this);
     if (this.problem !== null && this.next === this.requests.length && this.end === null) {
       this.write(new Failure(`ERR Protocol error: ${this.problem.message}`));

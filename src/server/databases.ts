@@ -1,10 +1,10 @@
-/** Redis's databases as namespaces of the cache. Database 0 is the keys that are in no namespace. */
+/** Maps a Redis database to a cache namespace. Database 0 holds the keys that have no namespace. */
 
 export function namespaceOf(database: number): string | undefined {
   return database === 0 ? undefined : `db${database}`;
 }
 
-/** Null for a namespace of a program that embeds the cache. */
+/** Maps a namespace to its Redis database. Returns null for other namespaces, which belong to an embedding program. */
 export function databaseOf(namespace: string | undefined): number | null {
   if (namespace === undefined) return 0;
   const number = /^db(\d+)$/.exec(namespace)?.[1];

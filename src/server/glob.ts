@@ -1,16 +1,16 @@
 /**
- * Whether a text is like a pattern, byte by byte: `*` stands for any, `?` for one, `[a-z]` and `[^a]` for one of several, and a
- * backslash takes their meaning away. Takes at most as many steps as the product of both lengths.
+ * Tests a text against a Redis glob pattern, byte by byte. `*` matches any bytes, `?` one byte, and `[a-z]` or `[^a]` one byte of
+ * a class. A backslash escapes the next character. The running time is at most the product of the two lengths.
  */
 import { bytesOf, type Text } from "./text.ts";
 
 export type Matches = (text: Text) => boolean;
 
-/** One place of the pattern: what it takes, or null for any number of bytes. */
+/** One element of a compiled pattern: a test for one byte, or null for `*`. */
 type Place = ((byte: number) => boolean) | null;
 
 export function createGlob(pattern: Text): Matches {
-  // A compiled pattern is many times larger than its text, and that of a plain channel is never used.
+  // Compile lazily: a compiled pattern is much larger than its text, and plain channel subscriptions never use it.
   let places: readonly Place[] | undefined;
   return (text) => isLike((places ??= placesOf(bytesOf(pattern))), bytesOf(text));
 }
@@ -18,7 +18,7 @@ export function createGlob(pattern: Text): Matches {
 function isLike(places: readonly Place[], bytes: Buffer): boolean {
   let place = 0;
   let at = 0;
-  /** Where to go on when what came after the last star does not fit. */
+  /** The positions to backtrack to if the pattern after the last `*` fails to match. */
   let starPlace = -1;
   let starAt = 0;
   while (at < bytes.length) {
@@ -62,7 +62,7 @@ const CLOSING = 93;
 const BACKSLASH = 92;
 const DASH = 45;
 
-/** @returns what one of the class is, and where the class ends */
+/** Parses a character class such as `[a-z]`. Returns its test function and the offset of its closing bracket. */
 function classAt(pattern: Buffer, start: number): [takes: (byte: number) => boolean, end: number] {
   const isNegated = pattern[start] === CARET;
   const ranges: [low: number, high: number][] = [];

@@ -1,4 +1,4 @@
-/** What commands of all clients share. */
+/** The server state that the commands of all clients share. */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { Endpoint } from "../cluster/sockets.ts";
@@ -31,12 +31,12 @@ export interface ServerCounts {
   failures: number;
   readBytes: number;
   writtenBytes: number;
-  /** Keys that reads have found, and not found. */
+  /** The numbers of key reads that found a value, and that found none. */
   hits: number;
   misses: number;
 }
 
-/** What only the process knows. */
+/** The process id, memory use and CPU time, for INFO. */
 export interface ProcessInfo {
   readonly id: number;
   readonly usedBytes: number;
@@ -46,21 +46,21 @@ export interface ProcessInfo {
 
 export interface Host {
   readonly cache: Cache;
-  /** Null for an object that only imitates a cache. */
+  /** The internals of the cache node. Null if `cache` is not a real node, such as a test stub. */
   readonly replica: Replica | null;
   readonly clock: Clock;
-  /** The node's own, from which times to live count. It may stand still during a turn of the event loop. */
+  /** The cache node's clock, from which TTLs are measured. It may stand still during a turn of the event loop. */
   readonly expiryClock: Pick<Clock, "now">;
   readonly turns: Turns;
   readonly batches: Batches;
   readonly splitGuard: SplitGuard;
   /** This node's name. */
   readonly self: string;
-  /** Where it listens. */
+  /** The address on which the server listens. */
   readonly endpoint: Endpoint;
   readonly startedMs: number;
   readonly databases: number;
-  /** Most bytes that values may take; 0 without a bound. */
+  /** The memory limit for values in bytes, or 0 for no limit. */
   readonly bytesMax: number;
   readonly clientsMax: number;
   readonly pipelineOrder: "cluster" | "batched" | "node" | "serial";
@@ -78,14 +78,14 @@ export interface Host {
   readonly counts: ServerCounts;
   readonly rates: Rates;
   readonly uses: CommandStatistics;
-  /** Whether commands need a password first. */
+  /** Whether clients must authenticate before they can run commands. */
   readonly isGuarded: boolean;
   isPassword(user: Text, password: Text): boolean;
-  /** The keys of a database. */
+  /** Returns the cache operations for a database's namespace. */
   keyedOf(database: number): KeyedOperations;
-  /** A database as the client reads and changes it; by default the one that it has selected. */
+  /** Returns the client's view of a database, by default the one that it has selected. */
   databaseOf(client: Client, index?: number): Database;
   readonly processInfo: () => ProcessInfo;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
 }

@@ -16,9 +16,9 @@ export interface InputClient {
   /** Whether the client must send more before its request or transaction can run. */
   readonly isUploading: boolean;
   readonly isDisconnected: boolean;
-  /** Must call `update`, and pause or resume the socket accordingly. */
+  /** The implementation must call `InputBuffers.update`, and then pause or resume the socket according to `isThrottled`. */
   regulate(): void;
-  /** Must end the connection and call `update`. */
+  /** The implementation must close the connection and call `InputBuffers.update`. */
   evict(): void;
 }
 
@@ -27,17 +27,17 @@ export const INPUT_BYTES_MAX = 67_108_864;
 export const UNCOUNTED_BYTES_MAX = 8192;
 /** Node.js reads about this much more from a socket after it was paused. */
 const READ_AHEAD_BYTES = 65_536;
-/** Input has stalled after four ticks. One long timer would also fire when it is this node that has stalled. */
+/** Input counts as stalled after four idle ticks. A single long timer would also fire if this node itself had stalled. */
 const TICK_MS = ms(500);
 const IDLE_TICKS_MAX = 4;
-/** An upload that grows by less than this in those ticks counts as stalled. */
+/** An upload that grows by less than this within `IDLE_TICKS_MAX` ticks counts as stalled. */
 const PROGRESS_BYTES_MIN = 1_048_576;
 /** Each further stall in a row disconnects this many times more clients. */
 const ESCALATION = 8;
 
 export class InputBuffers {
   bytes = 0;
-  /** 0 for no limit. */
+  /** The limit on `bytes`, or 0 for no limit. */
   readonly bytesMax: number;
   private readonly ceilingBytes: number;
   private readonly clock: Clock;
@@ -120,12 +120,13 @@ export class InputBuffers {
     if (hasAdvanced || first?.isBeingServed === true) return this.noteProgress();
     // A single client delays nobody, so it may take its time.
     if (++this.idleTicks < IDLE_TICKS_MAX || this.held.size === 1) return;
-    // A paused upload may or may not have stalled. The oldest ones go first, because a healthy one soon becomes the largest.
+    // We cannot tell whether a paused upload has stalled. Evict the oldest first, not the largest, because a healthy upload soon
+    // becomes the largest.
     const uploads = [...this.held.keys()].filter((client) => client.isUploading && !client.isDisconnected);
     const suspects = new Set([...(first === undefined ? [] : [first, ...uploads]), ...this.largestFirst()]);
     const victims = [...suspects].filter((client) => !client.isBeingServed).slice(0, this.evictionsMax);
     this.evictionsMax = Math.min(this.held.size, this.evictionsMax * ESCALATION);
-    // Stalled uploads that were paused would fill a small gap again at once.
+    // Evict down to half the limit, because paused uploads that have stalled would immediately refill a small gap.
     this.evict(victims, first === undefined ? this.bytesMax : this.bytesMax / 2);
     this.noteProgress();
   }

@@ -1,8 +1,8 @@
 /**
- * Runs the commands of one database. Those on one key run in the order in which the server started them, whoever sent them, and
- * different keys run concurrently. To the clients of this server that is the same as running all commands one after another.
+ * Runs the commands of one database. Commands on one key run in the order in which the server started them, across all clients,
+ * and different keys run concurrently. This server's clients cannot distinguish that from running all commands sequentially.
  *
- * Commands that wait for the same key become one operation of the cache, so they share its round trips and its sync.
+ * Commands that wait for the same key are combined into one cache operation, so they share its round trips and its disk sync.
  */
 import { BriefMap } from "../base/brief-map.ts";
 import type { Clock } from "@phyxius/clock";
@@ -21,14 +21,17 @@ import type { Notifications } from "./notifications.ts";
 import { readThenWrite } from "./read-then-write.ts";
 import type { ClientKeys } from "./tracking/client-keys.ts";
 
-/** What a command, a script or a transaction does with one key. */
+/** The work that a command, script or transaction performs on one key. */
 export interface KeyStep<Result> {
   readonly key: string;
-  /** `read` sees only the value, `time` only its TTL, and `overwrite` nothing: it stores a value whatever is there. */
+  /**
+   * `read` needs only the value, and `time` only the TTL. `overwrite` needs neither, because it replaces the value
+   * unconditionally.
+   */
   readonly kind: "read" | "time" | "write" | "overwrite";
-  /** Of a `write`: see `KeyCommand.isUnconditional`. */
+  /** Applies only to a `write`. See `KeyCommand.isUnconditional`. */
   readonly isUnconditional?: boolean | undefined;
-  /** May be called more than once. If it throws, the key stays as it was. */
+  /** This function may be called more than once. If it throws, the key is left unchanged. */
   readonly work: (slot: Slot) => Result;
 }
 
@@ -44,20 +47,20 @@ interface Job extends KeyStep<unknown> {
   readonly keyed: ClientKeys;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** Its batch was refused, perhaps because of another job; or it needs what the policy cannot do for a batch. */
+  /** True if the job's batch was rejected, perhaps because of another job, or if the policy cannot run this job in a batch. */
   mustRunAlone: boolean;
 }
 
 type Outcome = { readonly result: unknown; readonly isHit: boolean } | { readonly error: unknown };
 
-/** A key after the first jobs of a batch, or after all of them. */
+/** The key's state and the jobs' outcomes after a batch, which may have had time for only its first jobs. */
 interface Applied {
   readonly slot: Slot;
   readonly outcomes: readonly Outcome[];
 }
 
 const BATCH_MAX = 64;
-/** A batch runs without yielding to the event loop. After so long, its other jobs wait for the next one. */
+/** A batch runs without yielding to the event loop. After this time, its remaining jobs are left for the next batch. */
 export const BATCH_MS_MAX = 20;
 /** After these errors it is certain that nothing was written. */
 const REFUSALS = [InvalidArgumentError, NotSupportedError, StoreFullError, UnreadableValueError];
@@ -69,7 +72,7 @@ const isRead = ({ kind }: KeyStep<unknown>): boolean => kind === "read" || kind 
 export class KeyQueues {
   private readonly database: number;
   private readonly parts: KeyQueuesParts;
-  /** The jobs that wait, for each key with an operation in flight. */
+  /** The waiting jobs of each key that has an operation in flight. */
   private readonly queues = new BriefMap<string, Job[]>();
 
   constructor(database: number, parts: KeyQueuesParts) {
@@ -77,7 +80,7 @@ export class KeyQueues {
     this.parts = parts;
   }
 
-  /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
+  /** Runs the step, or enqueues it before returning. The result is synchronous if neither a peer nor the disk is needed. */
   run<Result>(
     keyed: ClientKeys,
     { key, kind: wanted, isUnconditional, work }: KeyStep<Result>,
@@ -140,7 +143,7 @@ export class KeyQueues {
     return held === undefined ? this.occupy(key, keyed.get(key), answer) : answer(held.value);
   }
 
-  /** The usual command finds its key free, and needs no job and no batch. Others queue up until its operation ends. */
+  /** The fast path for an idle key, which needs no job or batch. Later commands on the key queue up until the operation ends. */
   private occupy<Found, Result>(
     key: string,
     operation: Promise<Found>,
@@ -185,7 +188,8 @@ export class KeyQueues {
       const running = batches.map((batch) =>
         this.runBatch(batch, queue).catch((error: unknown) => {
           if (error instanceof UnavailableError) {
-            // These have waited through the whole attempt. Otherwise each batch would add a deadline to the wait of the next.
+            // Also fail the jobs that waited through this whole attempt. Otherwise each batch would add another timeout to their
+            // wait.
             for (const { reject } of queue.splice(0, behind)) reject(error);
             behind = 0;
           }
@@ -217,7 +221,8 @@ export class KeyQueues {
     if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
       return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
-      // Of several attempts, the one that was decided on need not be the last. So each carries its own outcomes.
+      // The callback may run several times, and the attempt that commits need not be the last. Each attempt therefore returns its
+      // own outcomes.
       return keyed.updateEntry(
         key,
         (entry) => {
@@ -259,11 +264,11 @@ function store(keyed: ClientKeys, key: string, { value, expiry }: Slot): Promise
   return keyed.set(key, storedFormOf(value), expiry.ttlMs, optionsFor(expiry));
 }
 
-/** Takes the jobs that run next. Each batch is one operation, and only reads run beside each other. */
+/** Takes the next jobs from the queue, as batches of one cache operation each. Only read batches run concurrently. */
 function takeBatches(queue: Job[]): readonly (readonly Job[])[] {
   const first = queue[0] as Job;
   if (first.mustRunAlone || queue.length === 1) return [queue.splice(0, 1)];
-  // Reads at the front need not wait for a disk.
+  // Reads at the front of the queue are not batched with writes, so that they need not wait for the disk.
   const joins = isRead(first)
     ? isRead
     : ({ keyed, mustRunAlone }: Job) => keyed === first.keyed && !mustRunAlone;
@@ -274,7 +279,7 @@ function takeBatches(queue: Job[]): readonly (readonly Job[])[] {
   return [jobs.filter(isLikeFirst), ...jobs.filter((job) => !isLikeFirst(job)).map((job) => [job])];
 }
 
-/** Rejects the jobs that the error is about, and returns those that must run again. */
+/** Handles a failed batch: rejects the jobs that the error applies to, and returns the jobs to retry. */
 function failBatch(batch: readonly Job[], error: unknown): readonly Job[] {
   if (batch.length === 1 || batch.every(isRead) || error instanceof UnavailableError) {
     for (const { reject } of batch) reject(error);
@@ -284,7 +289,7 @@ function failBatch(batch: readonly Job[], error: unknown): readonly Job[] {
     for (const job of batch) job.mustRunAlone = true;
     return batch;
   }
-  // A read that ran again could see a write that was sent after it.
+  // Reads before the last write are not retried, because they could then see a write that was sent after them.
   const end = batch.findLastIndex((job) => !isRead(job)) + 1;
   const unread = new UnavailableError("a write of the same key was not acknowledged; read it again");
   for (const job of batch.slice(0, end)) job.reject(isRead(job) ? unread : error);

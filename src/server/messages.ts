@@ -1,7 +1,4 @@
-/**
- * Messages that clients publish, to subscribers at every node. As with Redis they reach whoever listens at that moment, once at
- * most.
- */
+/** Publish/subscribe across all nodes. As in Redis, a message is delivered at most once, to the clients subscribed at that moment. */
 import type { Clock } from "@phyxius/clock";
 import type { Client } from "./client.ts";
 import { createGlob, type Matches } from "./glob.ts";
@@ -11,30 +8,30 @@ import { Push } from "./protocol/reply.ts";
 import { clientKeyOf, keyOf, type Text } from "./text.ts";
 
 /**
- * What clients listen to. Redis Cluster keeps messages of shards to some of its nodes; here they differ from others by nothing but
- * their names.
+ * The kinds of subscription. Redis Cluster confines shard channels to some nodes, but here they are just a separate set of
+ * channel names.
  */
 export type Topic = "channels" | "patterns" | "shards";
 
 export interface Messages {
-  /** Resolves with how many clients were reached, at the nodes that answer in time. */
+  /** Resolves with the number of subscribers reached on the nodes that respond in time. */
   publish(to: "channels" | "shards", channel: Text, message: Text): Promise<number>;
   subscribe(topic: Topic, client: Client, name: Text): void;
   unsubscribe(topic: Topic, client: Client, name: Text): void;
-  /** It listens to nothing any more. */
+  /** Cancels all of the client's subscriptions. */
   forget(client: Client): void;
-  /** What somebody listens to, at any node. */
+  /** The channels or patterns that have a subscriber on any node. */
   names(topic: Topic): Promise<readonly Text[]>;
-  /** How many listen to each of these, at all nodes. */
+  /** The number of subscribers of each name, across all nodes. */
   countsOf(topic: Topic, names: readonly Text[]): Promise<readonly number[]>;
-  /** How many names somebody listens to at this node. */
+  /** The number of channels or patterns that have a subscriber on this node. */
   sizeOf(topic: Topic): number;
   stop(): void;
 }
 
-/** How nodes call the messages that they pass on. */
+/** The request topics that nodes use to forward published messages to each other. */
 const TOPICS = { channels: "publish", shards: "publish-shard" } as const;
-/** How they ask each other for the names that somebody listens to, and how many do. */
+/** The request topic that nodes use to query each other's subscriber counts. */
 const LISTENERS = "listeners";
 
 interface Listeners {
@@ -44,7 +41,7 @@ interface Listeners {
 
 export function createMessages(nodes: Nodes, clock: Clock): Messages {
   const outboxes = new Map<string, Outbox>();
-  /** By their names in the form of keys, which is the same for the same bytes. */
+  /** The local subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys. */
   const listening: Readonly<Record<Topic, Map<string, Listeners>>> = {
     channels: new Map(),
     patterns: new Map(),
@@ -91,7 +88,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
     nodes.onAsk(LISTENERS, (body) => countsHere(...(body as [Topic, string[] | null]))),
   ];
 
-  /** @param names all, if it is null */
+  /** @param names the names to count subscribers for, or null for all */
   function countsHere(topic: Topic, names: readonly string[] | null): Record<string, number> {
     const here = listening[topic];
     const asked = names === null ? [...here.keys()] : names.filter((name) => here.has(name));
@@ -124,7 +121,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
       for (const peer of outboxes.keys()) if (!peers.includes(peer)) outboxes.delete(peer);
       if (peers.length === 0) return deliver(to, channel, message);
       const texts = [encodeText(channel), encodeText(message)] as const;
-      // This node is asked like the others, so what is too long for them reaches nobody.
+      // Deliver locally through a request too, so that a message too large for the peers reaches no subscriber at all.
       const counts = await Promise.all([
         nodes.ask(nodes.self, TOPICS[to], texts),
         ...peers.map((peer) => outboxOf(peer).send(TOPICS[to], ...texts)),

@@ -1,4 +1,4 @@
-/** MONITOR: sends clients each command that the others give this node. */
+/** MONITOR: streams every command that this node receives to the monitoring clients. */
 import type { Clock } from "@phyxius/clock";
 import { nameOfEndpoint } from "../cluster/endpoints.ts";
 import type { Client } from "./client.ts";
@@ -7,7 +7,7 @@ import { bytesOf, optionOf, type Text } from "./text.ts";
 export interface Monitors {
   add(client: Client): void;
   delete(client: Client): void;
-  /** A command that is run, or waits for EXEC. */
+  /** Reports a command that is being run or queued in a transaction. */
   note(client: Client, words: readonly Text[]): void;
 }
 
@@ -21,7 +21,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
 };
 
-/** On one line, each byte that is no plain character by its number. */
+/** Quotes an argument on one line, escaping every byte that is not printable ASCII. */
 function quote(word: Text): string {
   const escaped = bytesOf(word)
     .toString("latin1")
@@ -34,7 +34,7 @@ function quote(word: Text): string {
 
 const HIDDEN = "(redacted)";
 
-/** Without passwords. */
+/** Returns the command's words with credentials redacted. */
 function shown(words: readonly Text[]): readonly Text[] {
   const [name = ""] = words;
   if (optionOf(name) === "AUTH") return [name, ...words.slice(1).map(() => HIDDEN)];
@@ -43,7 +43,7 @@ function shown(words: readonly Text[]): readonly Text[] {
   for (let at = 1; at < reported.length; at++) {
     const option = optionOf(reported[at] as Text);
     if (option === "AUTH") reported.fill(HIDDEN, at + 1, at + 3);
-    // The name may be "auth".
+    // Skip the client name, which could itself be "auth".
     else if (option === "SETNAME") at++;
   }
   return reported;

@@ -35,11 +35,11 @@ export const EVENT_FLAGS = {
 
 export type KeyEvent = keyof typeof EVENT_FLAGS;
 
-/** What `A` stands for. */
+/** The event classes that the flag `A` abbreviates. */
 const ALL = "g$lshzxetd";
 const FLAGS = `${ALL}nKEm`;
 
-/** Each flag once, in Redis's order, with `A` spelled out. Null if there is an unknown one. */
+/** Normalizes the flags: expands `A`, removes duplicates and sorts them as Redis does. Returns null if a flag is unknown. */
 export function parseFlags(text: string): string | null {
   const given = text.split("A").join(ALL).split("");
   if (!given.every((flag) => FLAGS.includes(flag))) return null;

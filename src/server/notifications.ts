@@ -1,4 +1,4 @@
-/** Keyspace notifications. The node that ran a command publishes its events, so the setting is one for the whole cluster. */
+/** Keyspace notifications. The node that runs a command publishes its events, so all nodes must share the same flags. */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { after } from "../base/timers.ts";
 import type { Cache } from "../node/cache.ts";
@@ -10,22 +10,22 @@ import { askOthers } from "./other-nodes.ts";
 import { bytesOf, clientKeyOf, type Text, textOf } from "./text.ts";
 
 export interface Notifications {
-  /** As `parseFlags` gives them. */
+  /** The current flags, as normalized by `parseFlags`. */
   flags(): string;
-  /** Sets the flags of this node, or without any adopts those of its peers. */
+  /** Sets this node's flags. If none are given, it adopts the flags of its peers. */
   start(flags: string | undefined): void;
-  /** Sets the flags of all nodes that answer. */
+  /** Sets the flags on this node and on every peer that responds. */
   configure(flags: string): Promise<void>;
   wants(event: KeyEvent): boolean;
   publish(database: number, key: string, events: readonly KeyEvent[]): void;
-  /** How many values have expired at this node, announced or not. */
+  /** The number of values that have expired on this node, whether or not a notification was published. */
   expired(): number;
   stop(): void;
 }
 
-/** The body is the new flags, or null to ask for the present ones. */
+/** The topic of requests between nodes. The body is the new flags, or null to query the current flags. */
 const TOPIC = "notify-keyspace-events";
-/** How often expired values are looked for while they are announced. The node itself looks much less often. */
+/** How often to sweep for expired values while `expired` events are enabled. The node's regular sweep is much less frequent. */
 const SWEEP_MS = 100;
 
 export function createNotifications(
@@ -88,7 +88,7 @@ export function createNotifications(
   return {
     flags: () => flags,
     start(given) {
-      // It fails only if the node stops meanwhile.
+      // Adopting the peers' flags fails only if this node stops meanwhile, so the error is ignored.
       if (given === undefined) adopt().catch(() => {});
       else setFlags(given);
     },

@@ -1,4 +1,4 @@
-/** Asks the servers of all other nodes. What is said is JSON. */
+/** Sends JSON requests to the servers on all other nodes. */
 import type { Cache } from "../node/cache.ts";
 import { UnavailableError } from "../base/errors.ts";
 import type { Json } from "../base/messages.ts";
@@ -6,10 +6,10 @@ import { bytesOf, type Text, textOf } from "./text.ts";
 
 export type Nodes = Pick<Cache, "ask" | "getStateSnapshot" | "members" | "onAsk" | "self">;
 
-/** So long everybody waits for a node that has not answered for a while. */
+/** The short deadline for requests to a node that is already considered unhealthy. */
 const UNHEALTHY_MS = 20;
 
-/** Resolves with what they answer. A node that is gone, or has no server, is left out. */
+/** Resolves with the responses of all other nodes, omitting nodes that are unreachable or run no server. */
 export async function askOthers(
   { ask, getStateSnapshot, members, self }: Nodes,
   topic: string,

@@ -1,8 +1,8 @@
 /**
- * Published messages on their way to one peer: in order, at most once, and one batch at a time.
+ * The queue of published messages for one peer. They are sent in order, at most once, and one batch at a time.
  *
- * A publisher waits for the peer only to learn how many subscribers it has. Once the peer is late, nobody waits for it until it
- * answers again. It is still sent the messages.
+ * A publisher waits for the peer only to learn how many subscribers it has. Once the peer is late, publishers stop waiting for it
+ * until it responds again, but the messages are still sent.
  */
 import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../base/errors.ts";
@@ -21,14 +21,14 @@ interface Letter {
   readonly resolve: (reached: number) => void;
 }
 
-/** A peer is late after four ticks. One long timer would also fire when it is this node that has stalled. */
+/** A peer counts as late after four ticks. A single long timer would also fire if this node itself had stalled. */
 const TICK_MS = ms(50);
 const TICKS_MAX = 4;
-/** Sizes are in characters, and a message counts as so many more. */
+/** The overhead that is added to each message's size. All sizes here are in characters. */
 const LETTER_SIZE = 128;
 const BATCH_SIZE_MAX = 131_072;
 const BACKLOG_SIZE_MAX = 33_554_432;
-/** A peer that does not answer loses the messages that are older. */
+/** When a request to the peer fails, queued messages older than this are dropped. */
 const AGE_MS_MAX = 5000;
 
 export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => Promise<Json>): Outbox {

@@ -7,7 +7,7 @@
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** Output that waits for one or more clients. */
+/** A piece of queued output, which several clients may share. */
 export interface Chunk {
   readonly bytes: Buffer;
   /** Null for a chunk that is too short to be worth sharing. */
@@ -17,12 +17,12 @@ export interface Chunk {
 
 /** A client whose socket accepts no more output for now. */
 export interface BlockedClient {
-  /** Must release the client's chunks and call `unblock`. */
+  /** The implementation must release the client's chunks and call `OutputBuffers.unblock`. */
   disconnect(): void;
 }
 
 export const OUTPUT_BYTES_MAX = 67_108_864;
-/** A client has stopped reading after four ticks. One long timer would also fire when it is this node that has stalled. */
+/** A client counts as not reading after four idle ticks. A single long timer would also fire if this node itself had stalled. */
 const TICK_MS = ms(500);
 const IDLE_TICKS_MAX = 4;
 const SHARED_BYTES_MIN = 16_384;
@@ -33,7 +33,7 @@ const SAMPLE_BYTES = 64;
 export class OutputBuffers {
   /** The memory in use: all chunks, and the write buffers of blocked sockets. */
   bytes = 0;
-  /** 0 for no limit. */
+  /** The limit on `bytes`, or 0 for no limit. */
   readonly bytesMax: number;
   private readonly clock: Clock;
   private readonly storedBytes: () => number;
@@ -81,7 +81,7 @@ export class OutputBuffers {
     if (this.blocked.size === 0) this.stopTimer();
   }
 
-  /** Call it after the output has grown. */
+  /** Disconnects clients if the output is over the limit. Call it whenever the output has grown. */
   enforceLimit(): void {
     const { bytesMax, blocked } = this;
     if (bytesMax === 0 || this.bytes <= bytesMax) return;

@@ -1,11 +1,11 @@
-/** CLIENT PAUSE: what the clients of this node ask waits for a while, or only what writes. */
+/** CLIENT PAUSE: holds back all commands, or only writes, from this node's clients for a given time. */
 import { type Clock, ms, type TimerHandle } from "@phyxius/clock";
 import type { Client } from "./client.ts";
 
 export interface Pause {
-  /** What waits at the moment; null for nothing. */
+  /** Which commands are currently held back, or null if there is no pause. */
   readonly kind: "write" | "all" | null;
-  /** One that is under way gets no shorter, and lets no more through. */
+  /** Starts a pause. If one is already active, this can only make it longer or stricter. */
   begin(kind: "write" | "all", forMs: number): void;
   end(): void;
 }

@@ -1,22 +1,22 @@
-/** The commands of one connection that have started and are not answered yet: how many may be, and their replies in order. */
+/** Tracks one connection's commands in flight. It limits their number, and writes their replies in request order. */
 import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Reply } from "./protocol/reply.ts";
 
-/** How a command overlaps with the others of its connection. */
+/** How a command may overlap with the other commands of its connection. */
 export interface Overlap {
   /** An `exclusive` command waits for all earlier ones, and all later ones wait for it. */
   readonly kind: "read" | "write" | "exclusive";
-  /** About how many operations of the cache it is worth. */
+  /** The approximate number of cache operations that the command needs. */
   readonly cost: number;
-  /** Set where the clients of other nodes must see the order too: see `cluster-order.ts`. */
+  /** The command's key, set if clients of other nodes must also see the pipeline's order. See `cluster-order.ts`. */
   readonly orderedKey?: string;
   readonly isBatched?: boolean;
 }
 
 /** A reply that comes after the command has returned, without the cost of a promise. */
 export class LateReply {
-  /** The pipeline sets it within the turn in which the command starts. */
+  /** The callback for the reply. The pipeline sets it in the same turn in which the command starts. */
   settle: ((reply: Reply) => void) | null = null;
 }
 
@@ -33,22 +33,22 @@ interface Place extends Pick<Overlap, "kind" | "cost"> {
   readonly deferred: Deferred | null;
 }
 
-/** The size of a read is not known in advance. */
+/** Limits the reads in flight, because the size of their replies is not known in advance. */
 const READS_MAX = 128;
 
 export class Pipeline {
-  /** The memory that the arguments of these commands take. */
+  /** The memory used by the arguments of the commands in flight. */
   bytes = 0;
   private readonly window: CommandWindow;
   private readonly write: (reply: Reply) => void;
   private readonly onReply: () => void;
   private readonly places: Place[] = [];
-  /** So many places at the front have taken effect, or are deferred and have started. */
+  /** The number of commands at the front that have taken effect, or that were deferred and have now started. */
   private passed = 0;
   private cost = 0;
   private reads = 0;
 
-  /** @param onReply called when a reply has come, for which `advance` must be called */
+  /** @param onReply called when a reply arrives. The owner must then call `advance`. */
   constructor(window: CommandWindow, write: (reply: Reply) => void, onReply: () => void) {
     this.window = window;
     this.write = write;
@@ -99,7 +99,7 @@ export class Pipeline {
     else reply.then(settle, (error: unknown) => settle(failureOf(error)));
   }
 
-  /** Writes the replies whose turn has come, and starts the deferred commands whose turn has. */
+  /** Writes the completed replies at the front, and starts each deferred command whose predecessors have taken effect. */
   advance(nowMs: number): void {
     const { places } = this;
     for (;;) {

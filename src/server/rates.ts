@@ -3,7 +3,7 @@ import type { Clock } from "@phyxius/clock";
 
 type Totals = Readonly<Record<"commands" | "readBytes" | "writtenBytes", number>>;
 
-/** Per second. */
+/** Returns the current rates per second. */
 export type Rates = () => Totals;
 
 const SPAN_MS_MIN = 1000;
@@ -16,7 +16,7 @@ export function createRates(clock: Pick<Clock, "now">, totals: Totals): Rates {
     const now = sample();
     if (now.atMs - newer.atMs >= SPAN_MS_MIN) [older, newer] = [newer, now];
     const seconds = Math.max(SPAN_MS_MIN, now.atMs - older.atMs) / 1000;
-    // CONFIG RESETSTAT lowers the totals.
+    // Clamp at zero, because CONFIG RESETSTAT lowers the totals.
     const rateOf = (name: keyof Totals): number => Math.max(0, now[name] - older[name]) / seconds;
     return {
       commands: rateOf("commands"),

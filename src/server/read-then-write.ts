@@ -1,6 +1,6 @@
 /**
- * Unconditional commands, such as DEL and EXPIRE, under a policy that cannot read and write a key in one step. The write is the same
- * whatever was read, so none of another client is lost. Only the reply says what was there a moment before.
+ * Runs an unconditional command, such as DEL or EXPIRE, under a policy without atomic read-modify-write. The write does not
+ * depend on the value read, so no other client's update is lost. Only the reply may reflect a slightly older state.
  */
 import { WITH_END } from "../operations/exact-end.ts";
 import { expiryIn, optionsFor } from "./commands/expiry.ts";

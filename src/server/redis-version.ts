@@ -1,2 +1,2 @@
-/** What clients take the server for: they ask it which commands it has. From 7.4 on redis-py offers its client-side cache. */
+/** The Redis version reported to clients, which use it to detect features. redis-py enables client-side caching from 7.4 on. */
 export const REDIS_VERSION = "7.4.0";

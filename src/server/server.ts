@@ -1,6 +1,6 @@
 /**
- * Lets Redis clients use a cache: any client, at any node, for the whole cluster. It speaks RESP2 and RESP3, and knows nothing of the
- * operating system, so it runs in a simulation as well.
+ * Serves a cache to Redis clients over RESP2 and RESP3. Any client can connect to any node, and reach the whole cluster's data.
+ * Sockets and the clock are injected, so the server also runs in a simulation.
  */
 import { type Clock, createSystemClock, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
@@ -38,18 +38,18 @@ import { replicaOf } from "../node/replica.ts";
 import { Turns } from "./turns.ts";
 
 export interface ServerOptions {
-  /** A node of the cluster. Commands that depend on what is there need one with the policy `paxos` or `multi-paxos`. */
+  /** A node of the cluster. Read-modify-write commands, such as INCR, need the policy `paxos` or `multi-paxos`. */
   readonly cache: Cache;
   readonly sockets: Sockets;
-  /** That of the system by default. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock | undefined;
-  /** `127.0.0.1` by default: nobody else's machine. */
+  /** The address to listen on. Defaults to `127.0.0.1`, which accepts only local connections. */
   readonly host?: string | undefined;
-  /** 6379 by default; 0 takes any that is free. */
+  /** Defaults to 6379. Port 0 picks any free port. */
   readonly port?: number | undefined;
-  /** What clients have to say first; nothing by default. */
+  /** The password that clients must send with AUTH. By default, none is required. */
   readonly password?: string | undefined;
-  /** How many of them `SELECT` knows; 16 by default. */
+  /** The number of databases that `SELECT` accepts. Defaults to 16. */
   readonly databases?: number | undefined;
   /** Further clients get an error and are disconnected; 10,000 by default. Each client takes a file descriptor. */
   readonly clientsMax?: number | undefined;
@@ -65,23 +65,23 @@ export interface ServerOptions {
   readonly inputBytesMax?: number | undefined;
   /** The longest argument, in bytes; 64 MiB by default. The cache has limits of its own (`limits.valueBytesMax`). */
   readonly wordBytesMax?: number | undefined;
-  /** What INFO reports the process. */
+  /** Supplies the process id, memory use and CPU time that INFO reports. */
   readonly processInfo?: (() => ProcessInfo) | undefined;
-  /** What CONFIG GET reports the cache: whether it keeps a journal, and how much it may hold. */
+  /** The cache settings that CONFIG GET reports: whether it has a write-ahead log, and its memory limit. */
   readonly settings?: { readonly isDurable?: boolean; readonly bytesMax?: number } | undefined;
-  /** Which keyspace notifications are published, as Redis's flags, such as `KEA`. By default those of the other nodes, or none. */
+  /** The keyspace notifications to publish, as Redis flags such as `KEA`. Defaults to the flags of the other nodes, or none. */
   readonly notifyKeyspaceEvents?: string | undefined;
   /**
-   * Whose clients see the commands of a pipeline take effect in order: those of the whole `cluster` (the default), or only those
-   * of this `node`, which lets a cluster run them concurrently. With `serial`, a cluster runs every command alone. `batched` is
-   * another name of `cluster`.
+   * Which clients see the commands of a pipeline take effect in order: the clients of the whole `cluster` (the default), or only
+   * the clients of this `node`, which lets a cluster run the commands concurrently. With `serial`, a cluster runs a pipeline one
+   * command at a time. `batched` is an alias of `cluster`.
    */
   readonly pipelineOrder?: "cluster" | "batched" | "node" | "serial" | undefined;
   /** A `MULTI` transaction that cannot be atomic runs key by key (`warn`, the default), or fails with `CROSSSLOT` (`reject`). */
   readonly splitTransactions?: "warn" | "reject" | undefined;
   /** Receives a warning at the first transaction that is split. */
   readonly onWarning?: ((message: string) => void) | undefined;
-  /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
+  /** Returns a uniform random number in [0, 1), for commands such as RANDOMKEY and SPOP. Defaults to a fixed sequence. */
   readonly random?: (() => number) | undefined;
 }
 
@@ -93,7 +93,7 @@ export interface CacheServer {
   readonly inputBytes: number;
   /** The memory of the output that clients have not read yet. */
   readonly outputBytes: number;
-  /** Accepts nobody any more, finishes what clients have asked, and ends their connections; at once after `withinMs`. */
+  /** Stops accepting connections, finishes the requests already received, and disconnects the clients, by force after `withinMs`. */
   stop(withinMs?: number): Promise<void>;
 }
 
@@ -293,14 +293,14 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["c
 }
 
 /**
- * Ids of clients are unique in the cluster: who gives one to another node, by CLIENT TRACKING for example, means nobody there, and
- * is told so. They stay below 2^53.
+ * Gives each node its own range of client ids, below 2^53. An id that is passed to the wrong node, for example in CLIENT TRACKING
+ * REDIRECT, then causes an error instead of naming an unrelated client.
  */
 function lastIdBefore({ self, members }: Pick<Cache, "self" | "members">): number {
   return members().members.length === 1 ? 0 : (hashText(self) >>> 11) * 4_294_967_296;
 }
 
-/** Runs what is given to it after a millisecond, all at once. */
+/** Creates a scheduler that collects callbacks, and runs them together after one millisecond. */
 function createSoon(clock: Clock): (run: () => void) => void {
   let waiting: (() => void)[] = [];
   return (run) => {

@@ -4,13 +4,13 @@ interface Part {
   stop(): void;
 }
 
-/** By node and by what makes them: the parts that its servers have in common, and how many servers use each. */
+/** For each node and factory function: the part that the node's servers share, and how many servers use it. */
 const inUse = new WeakMap<Nodes, Map<unknown, { readonly part: Part; servers: number }>>();
 
 /**
- * What the servers of one node have in common, since other nodes ask each node once.
+ * Shares one part among all servers of a node. This is needed because peers send each request once per node, not per server.
  *
- * @param create makes it for the first of them; it stops with the last one
+ * @param create creates the part for the first server. The part is stopped when the last server stops.
  */
 export function inCommon<Made extends Part, Owner extends Nodes, More extends unknown[]>(
   nodes: Owner,
@@ -26,7 +26,7 @@ export function inCommon<Made extends Part, Owner extends Nodes, More extends un
   return {
     ...(shared.part as Made),
     stop() {
-      // Whoever stops a server twice takes nothing from the others.
+      // Stopping a server twice must not decrement the reference count twice.
       if (isStopped) return;
       isStopped = true;
       if (--shared.servers > 0) return;

@@ -3,7 +3,7 @@ import { StoreFailure } from "./commands/failures.ts";
 const REMEDY =
   "An atomic transaction needs the policy multi-paxos, every key on every node, no server command such as SELECT between its commands, and a size within the limits";
 
-/** Decides about transactions that cannot run as one atomic step. */
+/** Warns about, or rejects, transactions that cannot run atomically. */
 export interface SplitGuard {
   /** Call it before any key of such a transaction is used. @throws Failure if the server rejects them */
   admit(): void;

@@ -1,19 +1,22 @@
 /**
- * Bytes from and for clients. What is UTF-8 is a string, and anything else a `Uint8Array`; so each text has one form, and what
- * a client writes as text a program that embeds the cache reads as a string.
+ * A byte string exchanged with clients. Valid UTF-8 is represented as a string, and anything else as a `Uint8Array`. Each text
+ * thus has exactly one representation, and a program that embeds the cache reads a client's text as a string.
  *
- * Keys of the cache are strings. Where a client's key is none, each byte that is in the way stands in it as a character that
- * Unicode leaves to private use, so every key of a client has one of its own, and comes back byte by byte.
+ * Cache keys must be strings. In a client's key that is not valid UTF-8, each invalid byte is escaped as a Unicode private-use
+ * character, so every client key maps to a distinct cache key and can be restored byte for byte.
  */
 import { isAscii, isUtf8 } from "node:buffer";
 
 export type Text = string | Uint8Array;
 
-/** Private use, plane 16: this and the byte. */
+/** An escaped byte is represented by this code point (private use, plane 16) plus the byte's value. */
 const BYTE_MARK = 0x10_fe_00;
-/** Stands for the empty key, which the cache does not have. */
+/** Represents the empty key, which the cache does not allow. */
 const EMPTY = String.fromCodePoint(0x10_fd_00);
-/** What cannot stand for itself: the marks, and the character that only keys of namespaces begin with. */
+/**
+ * Matches the characters that must be escaped: the escape characters themselves, and a leading NUL, which is reserved for
+ * namespaces.
+ */
 const MARKED = /^\0|[\u{10fd00}\u{10fe00}-\u{10feff}]/u;
 const MARK = /[\u{10fe00}-\u{10feff}]/u;
 
@@ -27,22 +30,22 @@ export function bytesOf(text: Text): Buffer {
   return typeof text === "string" ? Buffer.from(text) : bufferOf(text);
 }
 
-/** The same memory. */
+/** Returns a Buffer view of the same memory, without copying. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** For what is read as words and numbers: nothing else that is no UTF-8 looks like one. */
+/** Converts a text to a string for parsing keywords and numbers. Invalid UTF-8 is decoded as Latin-1, and never matches either. */
 export function wordOf(text: Text): string {
   return typeof text === "string" ? text : bufferOf(text).toString("latin1");
 }
 
-/** A name of commands or of their options, which clients may write in small letters too. */
+/** Converts a command or option name to upper case, since these names are case-insensitive. */
 export function optionOf(text: Text): string {
   return wordOf(text).toUpperCase();
 }
 
-/** The key of the cache that stands for a client's. */
+/** Encodes a client's key as a cache key. */
 export function keyOf(text: Text): string {
   if (typeof text === "string") {
     if (text === "") return EMPTY;
@@ -51,7 +54,7 @@ export function keyOf(text: Text): string {
   return markedKey(bytesOf(text));
 }
 
-/** The client's key that a key of the cache stands for. */
+/** Decodes a cache key to the client's key. This is the inverse of `keyOf`. */
 export function clientKeyOf(key: string): Text {
   if (key === EMPTY) return "";
   if (!mayBeMarked(key) || !MARK.test(key)) return key;
@@ -62,7 +65,7 @@ export function clientKeyOf(key: string): Text {
   return textOf(Buffer.concat(parts));
 }
 
-/** Cheap, and true of all that is marked: such characters begin with one of the last surrogates, or it is a zero in front. */
+/** A cheap test before `MARKED`: every escape character starts with the high surrogate U+DBFF, and the other case is a leading NUL. */
 function mayBeMarked(text: string): boolean {
   return text.charCodeAt(0) === 0 || text.includes("\u{dbff}");
 }
@@ -80,7 +83,7 @@ function markedKey(bytes: Buffer): string {
   return key;
 }
 
-/** How many bytes the character has that begins there; 0 if none does. */
+/** Returns the length of the UTF-8 character at this offset, or 0 if the bytes there are invalid. */
 function characterSize(bytes: Buffer, at: number): number {
   const first = bytes[at] as number;
   const size = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;

@@ -1,8 +1,8 @@
 /** The numeric settings that CONFIG SET changes on one node, with their defaults. */
 export const TUNABLES = {
-  /** Beyond so many tracked keys, the oldest are invalidated; 0 for no limit. */
+  /** Beyond this many tracked keys, the oldest are invalidated. 0 means no limit. */
   "tracking-table-max-keys": 1_000_000,
-  // Collections have one encoding here. These decide only what OBJECT ENCODING calls it.
+  // Hashes and sets have only one encoding here. These settings affect only the name that OBJECT ENCODING reports.
   "hash-max-listpack-entries": 512,
   "hash-max-listpack-value": 64,
   "set-max-intset-entries": 512,
@@ -10,7 +10,7 @@ export const TUNABLES = {
 
 export type Tunables = typeof TUNABLES;
 
-/** Also by its name before Redis 7. Null if there is none. */
+/** Looks up a setting by name, also accepting the "ziplist" names from before Redis 7. Returns null if it is unknown. */
 export function tunableOf(name: string): keyof Tunables | null {
   const present = name.replace("ziplist", "listpack");
   return Object.hasOwn(TUNABLES, present) ? (present as keyof Tunables) : null;

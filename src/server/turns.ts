@@ -6,15 +6,15 @@
 import type { Clock, Instant } from "@phyxius/clock";
 import type { Replica } from "../node/replica.ts";
 
-/** A connection with something to do. */
+/** A connection or batch queue that has work to do in a turn. */
 export interface Turner {
-  /** Runs commands until the turn `isOver`. */
+  /** Runs commands until none is left or `Turns.isOver` becomes true. */
   runTurn(): void;
-  /** Sends its replies. */
+  /** Sends the replies that the turn produced. */
   endTurn(): void;
 }
 
-/** After so long, timers and other nodes are served before the remaining commands. */
+/** The time limit of a turn. After it, timers and peer messages are handled before the remaining commands. */
 const TURN_MS = 5;
 
 export class Turns {
@@ -46,7 +46,7 @@ export class Turns {
     return now;
   }
 
-  /** Gives it a turn when the input that is ready has been read. On a clock without an event loop, that is now. */
+  /** Schedules a turn for after all ready input has been read. With a clock that has no event loop, the turn runs immediately. */
   request(turner: Turner): void {
     this.waiting.add(turner);
     this.schedule();
@@ -62,7 +62,7 @@ export class Turns {
     });
   }
 
-  /** Gives it a turn of its own now, unless one is running. */
+  /** Runs a turn for this participant immediately, or schedules one if a turn is already running. */
   demand(turner: Turner): void {
     if (this.last === null) this.run([turner]);
     else this.request(turner);

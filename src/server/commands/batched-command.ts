@@ -9,10 +9,10 @@ import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts";
 
-/** Arguments of this length weigh as much as one more key. */
+/** This many bytes of arguments add as much weight to a command as one more key. */
 const LENGTH_PER_KEY = 256;
 
-/** @throws Failure */
+/** @throws Failure if the arguments are invalid */
 export function keyPlanOf(host: Sources, command: KeyCommand, words: readonly Text[], nowMs: number): Plan {
   if (command.together !== undefined) return command.together(words);
   if (command.step === undefined) return new KeyPlan(partOf(command, words, nowMs, host));
@@ -30,7 +30,7 @@ export function admitSplit({ splitGuard }: Host, plan: Plan): void {
   if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();
 }
 
-/** A command on keys in a batch. It is the usual one, so it is one object and no promise. */
+/** A key command that runs in a batch. This is the hot path, so one object is both the job and its pending reply, with no promise. */
 export class BatchedCommand extends LateReply implements Job<Reply> {
   readonly client: Client;
   readonly plan: Plan;
@@ -42,7 +42,7 @@ export class BatchedCommand extends LateReply implements Job<Reply> {
   private readonly nowMs: number;
   private readonly startedMs: number;
 
-  /** @throws Failure */
+  /** @throws Failure if the arguments are invalid */
   constructor(host: Host, client: Client, name: string, command: KeyCommand, words: readonly Text[]) {
     super();
     this.host = host;

@@ -1,4 +1,4 @@
-/** BITFIELD: whole numbers of any width, packed side by side in a value. */
+/** BITFIELD: reads and writes integers of any bit width inside a string value. */
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text, textOf, wordOf } from "../text.ts";
 import { bitAt, offsetOf, setBit } from "./bits.ts";
@@ -13,12 +13,12 @@ interface Field {
   readonly offset: number;
 }
 
-/** What becomes of a number that the field has no room for; null leaves the field as it is. */
+/** An OVERFLOW mode: maps a number into the field's range, or returns null to leave the field unchanged. */
 type Fit = (value: bigint, field: Field) => bigint | null;
 
 interface Step {
   readonly field: Field;
-  /** Left out to read it. */
+  /** Absent for a GET step. */
   readonly write?: { readonly value: bigint; readonly isAdded: boolean; readonly fit: Fit };
 }
 
@@ -32,7 +32,7 @@ function fieldOf(type: Text, place: Text): Field {
       "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.",
     );
   }
-  // It may be counted in fields of that type.
+  // An offset that starts with "#" is counted in fields of this width instead of in bits.
   const isCounted = wordOf(place).startsWith("#");
   const offset = isCounted ? offsetOf(wordOf(place).slice(1), bits) : offsetOf(place);
   return { isSigned: sign === "i", bits, offset };
@@ -59,7 +59,6 @@ const FITS: Readonly<Record<string, Fit>> = {
   },
 };
 
-/** @throws Failure */
 function stepsOf([, , ...words]: readonly Text[]): readonly Step[] {
   const steps: Step[] = [];
   let fit: Fit = wrap;
@@ -102,7 +101,6 @@ function store(bytes: Uint8Array, { bits, offset }: Field, value: bigint): void 
   for (let at = bits - 1; at >= 0; at--, left >>= 1n) setBit(bytes, offset + at, Number(left & 1n));
 }
 
-/** @returns the reply of that step */
 function run(bytes: Uint8Array, { field, write }: Step): Reply {
   const held = read(bytes, field);
   if (write === undefined) return held;

@@ -1,4 +1,4 @@
-/** Commands on single bits of a value, the highest bit of a byte first. */
+/** Commands on the individual bits of a value. Bit 0 is the most significant bit of the first byte. */
 import { Failure } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text, textOf, wordOf } from "../text.ts";
 import { syntaxError } from "./failures.ts";
@@ -6,10 +6,13 @@ import type { KeyCommands } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
 import { withRoom } from "./room.ts";
 
-/** As many as a value of Redis can have. */
+/** The number of bits in the largest value that Redis allows (512 MiB). */
 const BITS_MAX = 4_294_967_296;
 
-/** @param unit how many bits are counted as one */
+/**
+ * Parses a bit offset.
+ * @param unit the number of bits by which the parsed number is multiplied
+ */
 export function offsetOf(text: Text, unit = 1): number {
   const offset = /^(?:0|[1-9]\d{0,9})$/.test(wordOf(text)) ? Number(wordOf(text)) * unit : BITS_MAX;
   if (offset < BITS_MAX) return offset;
@@ -26,7 +29,7 @@ export function setBit(bytes: Uint8Array, offset: number, bit: number): void {
   bytes[byte] = bit === 1 ? (bytes[byte] as number) | mask : (bytes[byte] as number) & ~mask;
 }
 
-/** The first bit, and the one after the last, of a range in bytes or bits; from the end where they are negative. */
+/** Resolves a BYTE or BIT range, whose negative indexes count from the end, to its first bit and exclusive end bit. */
 type Range = (bytes: Uint8Array) => readonly [first: number, end: number];
 
 function rangeOf([from = "0", to = "-1", unit = "BYTE"]: readonly Text[]): Range {
@@ -41,7 +44,7 @@ function rangeOf([from = "0", to = "-1", unit = "BYTE"]: readonly Text[]): Range
   };
 }
 
-/** Where the bit comes first; -1 if it does not. */
+/** Returns the offset of the first bit in the range that equals `bit`, or -1. */
 function find(bytes: Uint8Array, bit: number, first: number, end: number): number {
   const skipped = bit === 1 ? 0 : 0xff;
   for (let at = first; at < end; at++) {
@@ -115,7 +118,7 @@ export const BITS: KeyCommands = {
         const bytes = bytesOf(text);
         const [first, end] = placesOf(bytes);
         const found = find(bytes, bit, first, end);
-        // Without an end, zeros seem to follow the value.
+        // As in Redis, if no end is given, the value is treated as if it were followed by zeros.
         return found < 0 && bit === 0 && range.length < 2 && first < end ? bytes.length * 8 : found;
       };
     },

@@ -1,4 +1,4 @@
-/** INCREX: a counter that stays within bounds, and may begin to expire with the same step. */
+/** INCREX: increments a counter within bounds, and can set its expiry in the same atomic step. */
 import { Decimal, Failure, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";
 import { NEVER } from "./expiry.ts";
@@ -15,14 +15,13 @@ interface Options {
   readonly addend: Text;
   readonly lowest: Text | null;
   readonly highest: Text | null;
-  /** What is beyond a bound becomes that bound. */
+  /** SATURATE: a result beyond a bound is clamped to that bound. */
   readonly isSaturated: boolean;
   readonly expiry: ExpiryOption | null;
-  /** What ends already keeps its end. */
+  /** ENX: the expiry is set only if the key has none yet. */
   readonly isFirstExpiry: boolean;
 }
 
-/** @throws Failure */
 function optionsOf([, , ...words]: readonly Text[]): Options {
   const values = new Map<string, Text>();
   const flags = new Set<string>();
@@ -58,8 +57,8 @@ function optionsOf([, , ...words]: readonly Text[]): Options {
 }
 
 /**
- * A counter that begins here is a number, as it is for programs that embed the cache; one that a client has set as text stays
- * text, and so does what a number cannot say exactly.
+ * Stores a counter's value. A new counter is stored as a number, which is what programs that embed the cache expect. A counter
+ * that a client set as text stays text, and an integer too large for a double becomes text.
  */
 export function putCount(slot: Slot, total: bigint): void {
   const isExact = Number.isSafeInteger(Number(total));
@@ -71,7 +70,7 @@ function opposite(text: string): string {
   return text.startsWith("-") ? text.slice(1) : `-${text}`;
 }
 
-/** What the counter becomes; null if that is out of bounds. */
+/** Returns the counter's next value, or null if it would be out of bounds. */
 function nextOf(held: Text, { addend, lowest, highest, isSaturated }: Options): string | null {
   const sum = decimalSumOf(held, addend);
   const bound =

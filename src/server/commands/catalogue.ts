@@ -1,4 +1,4 @@
-/** COMMAND: which commands there are, as clients and redis-cli ask for it. */
+/** COMMAND and its subcommands, which client libraries and redis-cli use to discover the available commands. */
 import { createGlob } from "../glob.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -8,10 +8,11 @@ import type { KeyPlaces, PlainCommand, PlainCommands } from "./plain-command.ts"
 import { withSubcommands } from "./subcommands.ts";
 
 export type Command = { readonly name: string } & (
-  { readonly key: KeyCommand; readonly plain: null } | { readonly key: null; readonly plain: PlainCommand }
+  | { readonly key: KeyCommand; readonly plain: null }
+  | { readonly key: null; readonly plain: PlainCommand }
 );
 
-/** Null for a command without keys. */
+/** Returns the positions of the command's key arguments, or null if it has none. */
 function placesOf({ key, plain }: Command): KeyPlaces | null {
   if (key === null) return plain.keys ?? null;
   return { first: 1, last: key.step === undefined ? 1 : -1, step: key.step ?? 1 };
@@ -23,7 +24,7 @@ function flagsOf({ key, plain }: Command): readonly string[] {
   return plain?.keys?.last === "counted" ? [...flags, "movablekeys"] : flags;
 }
 
-/** Its name, how many words it has, what it does, and where its keys stand. */
+/** The command's entry in COMMAND INFO: its name, arity, flags and key positions. */
 function entryOf(command: Command): Reply {
   const { arity } = command.key ?? command.plain;
   const places = placesOf(command);
@@ -41,7 +42,7 @@ function entryOf(command: Command): Reply {
   ];
 }
 
-/** @throws Failure */
+/** Extracts the key arguments for COMMAND GETKEYS. */
 function keysIn(command: Command | undefined, words: readonly Text[]): readonly Text[] {
   if (command === undefined) throw new Failure("ERR Invalid command specified");
   const places = placesOf(command);
@@ -52,7 +53,7 @@ function keysIn(command: Command | undefined, words: readonly Text[]): readonly 
   const { first, last, step } = places;
   const count = Number(wordOf(words[first - 1] as Text));
   const end = last === "counted" ? first + count * step : last < 0 ? words.length : last + 1;
-  // Too many are announced, or it is no number.
+  // The key count exceeds the number of arguments, or is not a number.
   if (!(end <= words.length)) return [];
   return words.slice(first, end).filter((_word, at) => at % step === 0);
 }
@@ -70,7 +71,7 @@ function docsOf({ key }: Command): Reply {
   ]);
 }
 
-/** Of COMMAND LIST. There are no modules, and no categories. @throws Failure */
+/** Parses the FILTERBY option of COMMAND LIST. This server has no modules or ACL categories, so those filters match nothing. */
 function filterOf([, , option, kind, value, ...more]: readonly Text[]): (name: string) => boolean {
   if (option === undefined) return () => true;
   if (optionOf(option) !== "FILTERBY" || kind === undefined || value === undefined || more.length > 0) {
@@ -81,7 +82,7 @@ function filterOf([, , option, kind, value, ...more]: readonly Text[]): (name: s
   return () => false;
 }
 
-/** @param listed all of them, each once */
+/** @param listed returns every command exactly once */
 export function createCatalogue(listed: () => readonly Command[]): PlainCommands {
   const called = (name: Text): Command | undefined => listed().find((each) => each.name === optionOf(name));
   const asked = (names: readonly Text[]): readonly (Command | undefined)[] =>

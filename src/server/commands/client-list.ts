@@ -1,4 +1,4 @@
-/** What CLIENT reports clients, and how it finds those that are meant. */
+/** Formats clients for CLIENT LIST and CLIENT INFO, and parses the filters of CLIENT LIST and CLIENT KILL. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import { type Client, isSubscriber } from "../client.ts";
 import type { Host } from "../host.ts";
@@ -61,7 +61,7 @@ export function lineOf({ clock }: Host, client: Client): string {
 const TYPES: Readonly<Record<string, IsMeant>> = {
   normal: (client) => !isSubscriber(client),
   pubsub: isSubscriber,
-  // Nodes are no clients of each other.
+  // Nodes do not connect to each other as clients, so the replication types match nothing.
   master: () => false,
   replica: () => false,
   slave: () => false,
@@ -73,7 +73,7 @@ function ofType(name: Text): IsMeant {
   return isMeant;
 }
 
-/** Of CLIENT LIST. @throws Failure */
+/** Parses the filter of CLIENT LIST. @throws Failure */
 export function listedBy([, , option, ...values]: readonly Text[]): IsMeant {
   if (option === undefined) return () => true;
   const [first] = values;
@@ -111,7 +111,7 @@ const FILTERS: Readonly<Record<string, (value: Text, self: Client) => IsMeant>> 
   },
 };
 
-/** Of CLIENT KILL: by all that is said, the last time counts. @throws Failure */
+/** Parses the filters of CLIENT KILL. A client must match all of them. If a filter is repeated, the last one wins. @throws Failure */
 export function killedBy(self: Client, words: readonly Text[]): IsMeant {
   const filters = new Map([["SKIPME", (client: Client) => client !== self]]);
   for (let at = 2; at < words.length; at += 2) {

@@ -1,4 +1,4 @@
-/** CLIENT: what clients say of themselves, and what is done with all of those at this node. */
+/** The CLIENT command, which inspects and controls the connections to this node. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
@@ -20,7 +20,7 @@ function kill(host: Host, client: Client, words: readonly Text[]): Reply {
     ? ({ remote }: Client) => nameOfEndpoint(remote) === wordOf(address as Text)
     : killedBy(client, words);
   const found = [...host.clients.values()].filter(isMeant);
-  // It is notified first, if it has ended itself.
+  // A client that kills itself still receives the reply before it is disconnected.
   for (const each of found)
     if (each === client) each.quit();
     else each.kill();
@@ -29,7 +29,7 @@ function kill(host: Host, client: Client, words: readonly Text[]): Reply {
   return OK;
 }
 
-/** As many answers as it takes, the one of this command included. */
+/** For each CLIENT REPLY mode, the number of replies to suppress, including the reply to CLIENT REPLY itself. */
 const SILENCES: Readonly<Record<string, (before: number) => number>> = {
   ON: () => 0,
   OFF: () => Number.POSITIVE_INFINITY,
@@ -111,11 +111,11 @@ export const CLIENTS: PlainCommands = {
           throw new Failure("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
         countOf(id);
-        // No command here waits for what others may do.
+        // This server has no blocking commands, so there is never a client to unblock.
         return 0;
       },
     },
-    // Nothing is kept of single clients that could be given up, or that counts as use.
+    // NO-EVICT and NO-TOUCH are accepted for compatibility, and have no effect.
     "NO-EVICT": { arity: 3, run: (_host, _client, [, , word = ""]) => requireSwitch(word) },
     "NO-TOUCH": { arity: 3, run: (_host, _client, [, , word = ""]) => requireSwitch(word) },
     ...TRACKING,

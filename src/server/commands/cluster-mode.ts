@@ -1,9 +1,9 @@
 /**
- * For clients in the mode for Redis Cluster, which ask which node has which keys: any has all, so each names itself. When it fails,
- * they ask the next one that they know.
+ * Supports clients in Redis Cluster mode, which ask which node owns which slots. Every node can serve every key, so each node
+ * names itself for all slots. When that node fails, the client asks the next node that it knows.
  *
- * Other clients look here for what kind of server this is, and must not take it for Redis Cluster, since that has one database and
- * refuses commands on keys of several nodes. So nothing here says that it is one, and CLUSTER NODES is refused.
+ * Other clients use these commands to detect the kind of server. They must not mistake it for Redis Cluster, which has only one
+ * database and rejects commands across slots. For that reason no reply claims cluster mode, and CLUSTER NODES is rejected.
  */
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";

@@ -1,4 +1,4 @@
-/** What the commands on hashes and on sets have in common. */
+/** Helpers shared by the hash commands and the set commands. */
 import {
   type Collection,
   type CollectionType,
@@ -16,7 +16,10 @@ import type { KeyCommand } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
 import type { Slot } from "./slot.ts";
 
-/** @param answer gets the words after the key */
+/**
+ * Creates a read-only command on a hash or set.
+ * @param answer computes the reply from the collection and the arguments after the key
+ */
 export function reader(
   type: CollectionType,
   arity: number,
@@ -25,7 +28,7 @@ export function reader(
   return { arity, kind: "read", plan: (words) => (slot) => answer(slot.collection(type), words.slice(2)) };
 }
 
-/** Returns how many of them were there. */
+/** Removes the named fields or members, and returns how many of them existed. */
 export function removeFrom(
   slot: Slot,
   type: CollectionType,
@@ -39,7 +42,10 @@ export function removeFrom(
   return held.size - next.size;
 }
 
-/** HSCAN and SSCAN. Any page would read the whole collection, so the first one has everything, as with small ones in Redis. */
+/**
+ * HSCAN and SSCAN. Each page would have to read the whole collection, so the first page returns everything, as Redis does for
+ * small collections.
+ */
 export function scanner(type: CollectionType): KeyCommand {
   return {
     arity: -3,
@@ -67,22 +73,22 @@ export function scanner(type: CollectionType): KeyCommand {
   };
 }
 
-/** A few bytes of a request can ask for any number of repetitions. */
+/** Limits the size of a sample with repetitions, because a tiny request could otherwise demand a huge reply. */
 const REPEATS_MAX = 100_000;
 const SAMPLE_LENGTH_MAX = 67_108_864;
 
-/** The count of HRANDFIELD and SRANDMEMBER. @throws Failure */
+/** Parses the count argument of HRANDFIELD and SRANDMEMBER. @throws Failure */
 export function sampleCountOf(text: Text): number {
   const count = countOf(text);
   if (count >= -REPEATS_MAX) return count;
   throw new Failure(`ERR value is out of range, must be at least -${REPEATS_MAX}`);
 }
 
-/** Up to `count` distinct entries, or for a negative count exactly so many, with repetitions. @throws Failure */
+/** Picks up to `count` distinct random entries. A negative count picks exactly `-count` entries, which may repeat. @throws Failure */
 export function sample(collection: Collection, count: number, random: () => number): readonly Field[] {
   let left = collection.size;
   if (left === 0 || count >= left) return fieldsOf(collection);
-  /** A place that was drawn stands for the last one that is left. */
+  /** A sparse Fisher-Yates shuffle: each index that was drawn maps to the last index that has not been drawn. */
   const swapped = new Map<number, number>();
   const places = Array.from({ length: Math.abs(count) }, () => {
     const at = Math.floor(random() * left);

@@ -1,4 +1,4 @@
-/** Commands that read several values to make something new of them: BITOP and LCS. Run key by key, others may change one while the next is read. */
+/** BITOP and LCS, which compute a result from several values. When they run key by key, another client may write between the reads. */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
@@ -27,7 +27,7 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
   NOT: (one) => ~one & 0xff,
 };
 
-/** Byte by byte, with zeros behind the shorter ones. */
+/** Applies the operation byte by byte, padding shorter values with zeros. */
 function combine([first, ...others]: readonly Buffer[], operation: Operation): Buffer {
   const all = others.length === 0 && operation === OPERATIONS["NOT"] ? [Buffer.of()] : others;
   const result = Buffer.alloc(

@@ -1,4 +1,4 @@
-/** What may be asked of the server's settings. Most are fixed when it starts. */
+/** The CONFIG command. Most settings are fixed when the server starts. */
 import { createGlob } from "../glob.ts";
 import type { Host } from "../host.ts";
 import { formatFlags, parseFlags } from "../notification-flags.ts";
@@ -48,7 +48,7 @@ function invalid(name: string, problem: string): Failure {
   return new Failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`);
 }
 
-/** Changes all or nothing. A fixed setting may be set to the value that it has. */
+/** CONFIG SET: applies either all changes or none. Setting a fixed option to its current value is allowed. */
 async function configure(host: Host, words: readonly Text[]): Promise<Reply> {
   if (words.length % 2 !== 0) throw syntaxError();
   const settings = new Map(settingsOf(host));

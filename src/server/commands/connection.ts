@@ -51,13 +51,13 @@ function hello(host: Host, client: Client, [, version, ...options]: readonly Tex
   ]);
 }
 
-/** Names stand in lists, between spaces. */
+/** Validates a client name. Spaces are not allowed because they separate the fields of CLIENT LIST. */
 export function requireName(name: Text): Text {
   if (/^[!-~]*$/.test(wordOf(name))) return name;
   throw new Failure("ERR Client names cannot contain spaces, newlines or special characters.");
 }
 
-/** @throws Failure */
+/** Parses a database index. @throws Failure if it is out of range */
 export function databaseOf({ databases }: Host, index: Text): number {
   const database = countOf(index);
   if (database < 0 || database >= databases) throw new Failure("ERR DB index is out of range");

@@ -1,4 +1,4 @@
-/** DUMP and RESTORE, by which values move from and to Redis: its MIGRATE sends them here. */
+/** DUMP and RESTORE, which move values to and from Redis. The MIGRATE command of Redis sends RESTORE to its target. */
 import { payloadOf, type Restored, restoredFrom } from "../dumps/payload.ts";
 import { Failure, OK } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";
@@ -14,7 +14,7 @@ const PROBLEMS: Readonly<Record<Extract<Restored, { problem: unknown }>["problem
   format: "Bad data format",
 };
 
-/** How long a value was not used, and how often it was, means nothing here. */
+/** The eviction hints of RESTORE, which this server validates and then ignores. */
 const HINTS: ReadonlyMap<string, { readonly max: number; readonly rule: string; readonly other: string }> =
   new Map([
     ["IDLETIME", { max: Number.POSITIVE_INFINITY, rule: ">= 0", other: "FREQ" }],
@@ -63,6 +63,6 @@ export const DUMPS: KeyCommands = {
         content === null ? null : payloadOf(content),
   },
   RESTORE: restore,
-  // What MIGRATE of a node of Redis Cluster sends.
+  // A Redis Cluster node sends this variant of RESTORE when it runs MIGRATE.
   "RESTORE-ASKING": restore,
 };

@@ -1,6 +1,4 @@
-/**
- * Runs commands on keys: each key is read or changed in one step, whoever else writes. Several keys are not changed together.
- */
+/** Runs commands key by key. Each key is read or changed atomically, but a command on several keys is not atomic as a whole. */
 import type { Clock } from "@phyxius/clock";
 import { eachOf } from "../../operations/many.ts";
 import type { KeyQueues, KeyStep } from "../key-queues.ts";
@@ -13,13 +11,13 @@ import { isChange, type Planned } from "./plan.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import type { Slot } from "./slot.ts";
 
-/** A database as one client uses it. */
+/** One client's view of a database. */
 export interface Database {
   readonly keyed: ClientKeys;
   readonly queues: KeyQueues;
 }
 
-/** Where commands get time and randomness. */
+/** The clock and the random number source that commands use. */
 export interface Sources {
   readonly expiryClock: Pick<Clock, "now">;
   readonly random: () => number;
@@ -27,12 +25,15 @@ export interface Sources {
 
 type Part = KeyStep<Reply>;
 
-/** How many keys of one command are under way at a time. */
+/** The most keys of one command that are in flight at a time. */
 export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
-/** Otherwise a lock or a rate limit window would lose the time that its command spent in queues and retries. */
+/**
+ * Computes the expiry when the command executes. Otherwise time spent in queues and retries would shorten a lock or a rate limit
+ * window.
+ */
 function plannedAtExecution(
   plan: KeyCommand["plan"],
   words: readonly Text[],
@@ -59,7 +60,7 @@ export function partOf(
   };
 }
 
-/** @throws Failure */
+/** Splits a command into one step per key. @throws Failure if the arguments are invalid */
 export function planOf(
   command: KeyCommand,
   words: readonly Text[],
@@ -79,7 +80,7 @@ function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly T
   return parts;
 }
 
-/** One command, by the shortest way. */
+/** Runs one command through the key queues, with a fast path for single-key commands. */
 export function runKeyCommand(
   { keyed, queues }: Database,
   command: KeyCommand,
@@ -91,7 +92,7 @@ export function runKeyCommand(
   const { parts, join } = planOf(command, words, nowMs, sources);
   if (command.kind !== "write")
     return eachOf(parts, CONCURRENCY, async (part) => queues.run(keyed, part)).then(join);
-  // Of several values for one key, nobody may see any but the last.
+  // If MSET names a key twice, only the last value may become visible.
   const writes =
     command.isBlind === undefined ? parts : [...new Map(parts.map((part) => [part.key, part])).values()];
   return changeEach(writes, CONCURRENCY, (part) => queues.run(keyed, part)).then(join);
@@ -114,8 +115,8 @@ export function readEach<Result>(
 }
 
 /**
- * Changes a key in one step. What the work throws is thrown, and nothing has changed.
- * @param isUnconditional see `KeyCommand`
+ * Changes a key atomically. If `work` throws, the error is passed on and the key is unchanged.
+ * @param isUnconditional see `KeyCommand.isUnconditional`
  */
 export async function change<Result>(
   { keyed, queues }: Database,
@@ -126,16 +127,16 @@ export async function change<Result>(
   return queues.run(keyed, { key, kind: "write", isUnconditional, work });
 }
 
-/** Whether the steps of one key are unconditional together. Those after an overwrite see only what the others have written. */
+/** Whether a sequence of steps on one key is independent of the key's old value. Steps after an overwrite never see that value. */
 function areUnconditional(parts: readonly Part[]): boolean {
   const first = parts.find(({ kind, isUnconditional }) => kind === "overwrite" || isUnconditional !== true);
   return first === undefined || first.kind === "overwrite" || !parts.some(isChange);
 }
 
 /**
- * Runs several commands: all that concern one key as one change, and keys side by side. A command that fails does not keep
- * the others from their result.
- * @param guard looks at a key first; what it throws is thrown, and nothing has changed
+ * Runs several commands. All steps on one key form one atomic change, and different keys run concurrently. A failing command does
+ * not affect the results of the others.
+ * @param guard checks each key before its steps run. If it throws, the error is passed on and the key is unchanged.
  */
 export async function runTogether(
   database: Database,

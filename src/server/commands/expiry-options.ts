@@ -1,10 +1,10 @@
-/** When a value ends, as options of several commands say it. */
+/** Parses the expiry options (EX, PX, EXAT and PXAT) that several commands share. */
 import { optionOf, type Text } from "../text.ts";
 import { type Expiry, NEVER } from "./expiry.ts";
 import { invalidExpiry, syntaxError } from "./failures.ts";
 import { countOf, integerOf } from "./numbers.ts";
 
-/** In milliseconds, and whether it counts to a point in time. */
+/** The unit's length in milliseconds, and whether the time is an absolute timestamp rather than a duration. */
 type Unit = readonly [unitMs: number, isPoint: boolean];
 
 const UNITS: Readonly<Record<string, Unit>> = {
@@ -14,21 +14,21 @@ const UNITS: Readonly<Record<string, Unit>> = {
   PXAT: [1, true],
 };
 
-/** What 64 bits do not hold is no time. */
+/** As in Redis, a time that overflows a signed 64-bit integer is invalid. */
 const INT64_END = 9_223_372_036_854_775_808;
-/** What would live longer never ends: 475 years, the longest time to live that nodes take. */
+/** The longest TTL that nodes accept, about 475 years. A longer TTL is treated as no expiry. */
 const TTL_MS_MAX = 15_000_000_000_000;
 
 export interface ExpiryOption {
   readonly name: string;
-  /** None for an option that stands alone. */
+  /** Absent for an option without an argument, such as KEEPTTL or PERSIST. */
   readonly time?: Text;
 }
 
 /**
- * Reads the option at a place. If it is said again, the last time counts; different ones contradict each other.
+ * Parses the expiry option at index `at`. If an option is repeated, the last one wins. Two different options are a syntax error.
  *
- * @param alone the option that needs no time
+ * @param alone the name of the option that takes no time argument
  * @throws Failure
  */
 export function expiryOptionAt(
@@ -45,7 +45,7 @@ export function expiryOptionAt(
   return { name, time };
 }
 
-/** @throws Failure */
+/** Converts an expiry option to an `Expiry`. @throws Failure unless the time is positive and in range */
 export function expiryOf(command: string, { name, time = "" }: ExpiryOption, nowMs: number): Expiry {
   const unit = UNITS[name] as Unit;
   const expiry = expiryOfTime(command, time, unit, nowMs);
@@ -53,10 +53,10 @@ export function expiryOf(command: string, { name, time = "" }: ExpiryOption, now
   return expiry;
 }
 
-/** The same where the time may be 0 or less. */
+/** Converts a time argument to an `Expiry`. Unlike in `expiryOf`, the time may be zero or negative. */
 export function expiryOfTime(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): Expiry {
   const givenMs = countOf(time) * unitMs;
-  // Near the limit a double is too coarse.
+  // Compare as BigInt, because a double is not precise enough near the 64-bit limit.
   const isTooEarly = givenMs < 0 && integerOf(time) * BigInt(unitMs) < -INT64_END;
   if (isTooEarly || givenMs + (isPoint ? 0 : nowMs) > INT64_END) throw invalidExpiry(command);
   const ttlMs = isPoint ? givenMs - nowMs : givenMs;

@@ -1,4 +1,4 @@
-/** The error replies, worded as clients know them. */
+/** Error replies, with the same wording as in Redis, because clients match on it. */
 import { CacheError } from "../../base/errors.ts";
 import { Failure } from "../protocol/reply.ts";
 

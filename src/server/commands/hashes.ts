@@ -1,4 +1,3 @@
-/** Commands on hashes. */
 import { type Field, fieldsOf, namesOf, valueOf, valuesOf, withFields } from "../collection.ts";
 import { Failure, OK, PairList, Pairs, type Reply } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text, wordOf } from "../text.ts";
@@ -25,7 +24,7 @@ function setter(answer: (added: number) => Reply): KeyCommand {
   };
 }
 
-/** @param adderOf checks the increment, and returns what adds it to the value of a field */
+/** @param adderOf validates the increment, and returns a function that adds it to a field's value */
 function counter(
   event: "hincrby" | "hincrbyfloat",
   adderOf: (by: Text) => (held: Text) => bigint | string,

@@ -1,4 +1,4 @@
-/** All commands by name, and how one is run. */
+/** The table of all commands, and the dispatcher that validates, queues and starts them. */
 import { type Client, isSubscriber } from "../client.ts";
 import type { Host } from "../host.ts";
 import type { Overlap, Started } from "../pipeline.ts";
@@ -37,17 +37,17 @@ import { unknownCommand } from "./unsupported.ts";
 import { WHOLE_DATABASE } from "./whole-database.ts";
 
 export interface Commands {
-  /** @throws Failure */
+  /** Starts the command, or queues it if a transaction is open. @throws Failure */
   run(client: Client, words: readonly Text[]): Started;
-  /** @param isAlone no other command of the client is in flight or waits */
+  /** @param isAlone whether the client has no other command in flight or waiting */
   readonly overlapOf: (client: Client, words: readonly Text[], isAlone: boolean) => Overlap;
-  /** Whether it has to wait for the end of a pause. */
+  /** Whether the command must wait until a CLIENT PAUSE ends. */
   isHeld(client: Client, words: readonly Text[]): boolean;
 }
 
 /**
- * Lines of HTTP. A page in somebody's browser may have made it send one to this machine, with commands in it; what comes after
- * them is nobody's command.
+ * These words start lines of an HTTP request. A malicious web page can make a browser send such a request to this port, with
+ * commands in its body, so the connection is closed as soon as one of them arrives.
  */
 const HTTP: ReadonlySet<string> = new Set(["POST", "HOST:"]);
 
@@ -88,7 +88,7 @@ export function createCommands(host: Host): Commands {
   for (const [name, key] of Object.entries(onKeys)) add({ name, key, plain: null });
   for (const [name, command] of Object.entries(plain)) add({ name, key: null, plain: command });
 
-  /** As most clients write it, too. */
+  /** Registers the command in upper and lower case, so that most lookups need no case conversion. */
   function add(command: Command): void {
     commands.set(command.name, command);
     commands.set(command.name.toLowerCase(), command);
@@ -103,7 +103,7 @@ export function createCommands(host: Host): Commands {
     return command?.key?.kind === "write" || command?.plain?.isWrite === true;
   }
 
-  /** As one step if it has several keys and the policy can do that. Otherwise key by key. */
+  /** Starts a command. A multi-key command runs atomically if the policy supports that, and otherwise key by key. */
   function start(
     client: Client,
     { name, key, plain }: Command,
@@ -118,7 +118,7 @@ export function createCommands(host: Host): Commands {
     const run = (plan: Plan | null | undefined): Reply | Promise<Reply> => {
       if (!plan || !hasSeveralKeys(plan)) return apart();
       const split = (): Reply | Promise<Reply> => {
-        // A script is never split: it fails at its second key.
+        // A script is never split across keys. It fails instead if it declares more than one key.
         if (!name.startsWith("EVAL")) admitSplit(host, plan);
         return apart();
       };
@@ -170,7 +170,7 @@ export function createCommands(host: Host): Commands {
     return reply;
   }
 
-  /** @throws Failure if it cannot be run */
+  /** @throws Failure if the command is unknown, has the wrong arity, or is not allowed in the connection's state */
   function check(client: Client, words: readonly Text[], command: Command | undefined): void {
     if (command === undefined) throw unknownCommand(words);
     const { arity } = command.key ?? command.plain;
@@ -214,11 +214,11 @@ export function createCommands(host: Host): Commands {
   return {
     run(client, words) {
       const command = commandOf(words);
-      // A transaction may turn tracking on.
+      // EXEC counts too, because a transaction may contain CLIENT TRACKING ON.
       const mayTrack = client.tracker !== null || command?.name === "EXEC";
       if (!mayTrack || command?.name === "CLIENT") return runOrQueue(client, words, command);
       const endCommand = (): void => host.tracking.endCommand(client);
-      // CLIENT CACHING is about the next command or transaction, however that ends.
+      // CLIENT CACHING applies only to the next command or transaction, whether that succeeds or fails.
       const endException = (): void => {
         if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
       };
@@ -228,7 +228,8 @@ export function createCommands(host: Host): Commands {
         return reply;
       } finally {
         if (reply instanceof Promise) reply.then(endCommand, endCommand);
-        // A command on keys has begun its reads, and the next one may not wait for it. Others may read later.
+        // A key command has already started its reads, and the next command may start before it ends, so reset the flag now.
+        // Other commands may start their reads later.
         if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
         else endException();
       }

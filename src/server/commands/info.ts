@@ -1,4 +1,7 @@
-/** INFO, in the words that clients and monitors read. The figures are those of this node, and cost the same with any number of keys. */
+/**
+ * INFO, with the field names of Redis that clients and dashboards expect. The figures describe this node, and take constant time
+ * in the number of keys.
+ */
 import { replicaOf } from "../../node/replica.ts";
 import { namespaceOf } from "../databases.ts";
 import type { Host } from "../host.ts";
@@ -30,7 +33,7 @@ async function keyspace({ cache, databases }: Host): Promise<Fields> {
   );
 }
 
-/** A number of bytes, and the same as `1.50M`. */
+/** Returns two INFO fields: the size in bytes, and a `_human` field such as `1.50M`. */
 function sizeFields(name: string, bytes: number): Fields {
   let [size, unit] = [bytes, 0];
   for (; size >= 1024 && unit < 4; unit++) size /= 1024;
@@ -57,7 +60,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     pubsub_clients: [...clients.values()].filter(isSubscriber).length,
   }),
   memory: ({ cache, processInfo, bytesMax, scripts, input, output }) => ({
-    // Dashboards divide it by `maxmemory`, so it counts what that limits.
+    // Dashboards divide `used_memory` by `maxmemory`, so it counts only the bytes that `maxmemory` limits.
     ...sizeFields("used_memory", replicaOf(cache)?.bytes() ?? 0),
     ...sizeFields("used_memory_rss", processInfo().usedBytes),
     mem_clients_normal: input.bytes + output.bytes,

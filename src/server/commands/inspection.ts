@@ -1,4 +1,4 @@
-/** OBJECT and MEMORY: what tools ask of single values, to find those that are large. */
+/** OBJECT and MEMORY, which tools use to inspect individual values, for example to find large keys. */
 import type { Client } from "../client.ts";
 import { type Collection, fieldsOf, isCollection, namesOf, typeOf } from "../collection.ts";
 import type { Host } from "../host.ts";
@@ -10,7 +10,7 @@ import { isInteger } from "./numbers.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
 import { type Subcommands, withSubcommands } from "./subcommands.ts";
 
-/** What Redis calls the forms in which it keeps strings. */
+/** Redis reports the encoding `embstr` for strings up to this length, and `raw` for longer ones. */
 const SHORT_LENGTH_MAX = 44;
 
 function collectionEncodingOf(value: Collection, { tunables }: Host): string {
@@ -31,10 +31,10 @@ function encodingOf(value: Text | Collection, _key: Text, host: Host): string {
   return bytesOf(value).length <= SHORT_LENGTH_MAX ? "embstr" : "raw";
 }
 
-/** What a key needs beside the bytes of itself and its value, about. */
+/** The approximate memory that an entry needs in addition to the bytes of its key and value. */
 const OVERHEAD_BYTES = 200;
 
-/** Answers about the value of a key, if it has one. */
+/** Creates a subcommand that describes a key's value, and replies with null if the key is missing. */
 function about(
   describe: (value: Text | Collection, key: Text, host: Host) => string | number,
 ): PlainCommand["run"] {
@@ -81,7 +81,7 @@ export const INSPECTION: PlainCommands = {
       arity: -3,
       run(host, client, words) {
         const [, , , option, count] = words;
-        // How many parts of a value to look at; here all count.
+        // SAMPLES is validated but ignored, because the whole value is always measured.
         const isCount =
           option !== undefined && optionOf(option) === "SAMPLES" && /^\d+$/.test(wordOf(count ?? ""));
         if (words.length > 3 && !(words.length === 5 && isCount)) throw syntaxError();

@@ -3,40 +3,40 @@ import type { Text } from "../text.ts";
 import type { Plan } from "./plan.ts";
 import type { Slot } from "./slot.ts";
 
-/** What a command does with a key. May be called more than once. */
+/** The effect of a command on one key. It may be called more than once, because updates are retried. */
 export type Work = (slot: Slot) => Reply;
 
-/** A command on keys, each of which is read or changed by itself. */
+/** A command that reads or changes each of its keys independently. */
 export interface KeyCommand {
-  /** How many words there are, the name included; negative for at least so many. */
+  /** The number of words including the command name. A negative arity -N means at least N words. */
   readonly arity: number;
-  /** `read` and `time` change nothing; `time` needs to know nothing but when the value ends. */
+  /** `read` and `time` commands change nothing. A `time` command needs only the key's expiry, not its value. */
   readonly kind: "read" | "time" | "write";
-  /** How many words belong to each of several keys; left out where there is one, and all others are about it. */
+  /** For a multi-key command, the number of arguments per key. Absent for a single-key command. */
   readonly step?: 1 | 2;
-  /** Of the replies for several keys, the one. */
+  /** Combines the per-key replies of a multi-key command into one reply. */
   readonly join?: (replies: readonly Reply[]) => Reply;
   /**
-   * Reads the words, from the name on; for one of several keys, these are the name and the words of that key.
+   * Parses the command's words, starting with its name. A multi-key command is planned once per key, with only that key's
+   * arguments.
    * @throws Failure
    */
   readonly plan: (words: readonly Text[], nowMs: number, random: () => number) => Work;
-  /** It may set an expiry time. Unless it is blind, `plan` is called again with the time at which it executes. */
+  /** Whether the command may set an expiry. If so, `plan` is called again at execution time, unless `isBlind` holds. */
   readonly setsExpiry?: boolean;
-  /** Takes the place of `plan` where several keys can be changed in one step. @throws Failure */
+  /** Used instead of `plan` when the policy can change several keys atomically. @throws Failure */
   readonly together?: (words: readonly Text[]) => Plan;
-  /** Whether the words say to store a value, whatever is there. Every policy can do that. */
+  /** Whether these arguments store a value without reading the old one. Every policy supports such a write. */
   readonly isBlind?: (words: readonly Text[], nowMs: number) => boolean;
   /**
-   * Whether what it writes is the same whatever is there, and its reply says no more than that something was. Policies that cannot
-   * update a key in one step can do that: see `read-then-write.ts`.
+   * Whether the write is independent of the old value, and the reply reveals at most whether the key existed. Even policies
+   * without atomic updates can run such a command: see `read-then-write.ts`.
    */
   readonly isUnconditional?: (words: readonly Text[], nowMs: number) => boolean;
 }
 
 export type KeyCommands = Readonly<Record<string, KeyCommand>>;
 
-/** Whether there are as many words as a command of that arity has. */
 export function hasArity(words: readonly Text[], arity: number): boolean {
   return arity < 0 ? words.length >= -arity : words.length === arity;
 }

@@ -1,4 +1,4 @@
-/** Commands on keys, whatever their values are. */
+/** Commands that work on keys of any type, such as DEL, EXISTS and EXPIRE. */
 import { typeOf } from "../collection.ts";
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -15,7 +15,7 @@ const remove: KeyCommand = {
   isUnconditional: () => true,
   plan: () => (slot) => {
     const isThere = !slot.isEmpty;
-    // Also where nothing is: what a program is loading at the moment must not come after it.
+    // Delete even a missing key, so that a `getOrLoad` in progress cannot store its stale value after the DEL.
     slot.remove();
     return isThere ? 1 : 0;
   },
@@ -29,7 +29,7 @@ const exists: KeyCommand = {
   plan: () => (slot) => (slot.isEmpty ? 0 : 1),
 };
 
-/** Whether an expiry may be replaced by another one. */
+/** A condition of EXPIRE (NX, XX, GT or LT): whether `next` may replace the current expiry. */
 type Condition = (held: Expiry, next: Expiry) => boolean;
 
 const CONDITIONS: Readonly<Record<string, Condition>> = {
@@ -70,7 +70,7 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
   };
 }
 
-/** @param format gives the reply for a value that expires */
+/** @param format computes the reply for a key that has an expiry */
 function remaining(format: (expiry: Expiry, nowMs: number) => number): KeyCommand {
   return {
     arity: 2,

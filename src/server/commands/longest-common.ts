@@ -1,10 +1,10 @@
-/** The longest text that two others have in common, if bytes may be left out of both. */
+/** The longest common subsequence of two byte strings, for the LCS command. */
 import { Failure } from "../protocol/reply.ts";
 
-/** So many pairs of bytes are compared at most: everybody waits meanwhile. */
+/** The limit on the product of the two lengths, because the computation blocks the node. */
 const PAIRS_MAX = 16_777_216;
 
-/** Where both have the same bytes in a row. */
+/** A run of consecutive bytes that both strings share: its start offset in each string, and its length. */
 export interface Match {
   readonly one: number;
   readonly other: number;
@@ -13,11 +13,11 @@ export interface Match {
 
 export interface Common {
   readonly text: Uint8Array;
-  /** From the end on. */
+  /** The matching runs, from last to first. */
   readonly matches: readonly Match[];
 }
 
-/** @throws Failure */
+/** @throws Failure if the strings are too long */
 export function commonOf(one: Uint8Array, other: Uint8Array): Common {
   if (one.length * other.length > PAIRS_MAX) {
     throw new Failure(
@@ -25,7 +25,7 @@ export function commonOf(one: Uint8Array, other: Uint8Array): Common {
     );
   }
   const width = other.length + 1;
-  /** How long the longest is, of what both begin with. */
+  /** The dynamic programming table: the length of the longest common subsequence for each pair of prefixes. */
   const lengths = new Uint32Array((one.length + 1) * width);
   for (let row = 1; row <= one.length; row++) {
     for (let column = 1; column <= other.length; column++) {

@@ -1,4 +1,4 @@
-/** Messages between clients. */
+/** The publish/subscribe commands. */
 import type { Client } from "../client.ts";
 import { createGlob } from "../glob.ts";
 import type { Topic } from "../messages.ts";
@@ -7,12 +7,12 @@ import { clientKeyOf, wordOf } from "../text.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
 import { type Subcommands, withSubcommands } from "./subcommands.ts";
 
-/** Shards are counted by themselves. */
+/** The client's subscription count. As in Redis, shard channels are counted separately from channels and patterns. */
 function countOf(topic: Topic, { channels, patterns, shards }: Client): number {
   return topic === "shards" ? shards.size : channels.size + patterns.size;
 }
 
-/** One answer for each name. */
+/** Creates a subscribe command, which sends one reply per channel or pattern. */
 function subscription(word: string, topic: Topic): PlainCommand {
   return {
     arity: -2,
@@ -27,7 +27,7 @@ function subscription(word: string, topic: Topic): PlainCommand {
   };
 }
 
-/** Without names it ends all. */
+/** Creates an unsubscribe command. Without arguments, it cancels all of the client's subscriptions of that kind. */
 function cancellation(word: string, topic: Topic): PlainCommand {
   return {
     arity: -1,

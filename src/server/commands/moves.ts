@@ -1,6 +1,6 @@
 /**
- * Commands that take a value to another key. Run key by key, each of the two keys is changed in one step of its own, and the value is at its new
- * place before it leaves the old one: whatever fails in between, it is there twice, and never lost.
+ * RENAME, MOVE and COPY. When they run key by key, each of the two keys is changed in its own atomic step. The value is written
+ * to the destination before it is removed from the source, so a failure in between can duplicate it but never lose it.
  */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
@@ -17,7 +17,7 @@ import type { PlainCommands } from "./plain-command.ts";
 import { moving, type Plan, storing } from "./plan.ts";
 import { nextOf } from "./slot.ts";
 
-/** A key, how it is read, and how the client changes it. */
+/** The source or destination of a move: a key, with the means to read and change it in its database. */
 interface Place {
   readonly key: string;
   readonly database: number;
@@ -26,7 +26,7 @@ interface Place {
   readonly notify: (...events: KeyEvent[]) => void;
 }
 
-/** A copy at the new place, and what was there before. */
+/** The version that a move wrote at the destination, and the entry that it replaced. */
 interface Copy {
   readonly version: string | null;
   readonly before: Entry;
@@ -50,7 +50,7 @@ function isSame(from: Place, to: Place): boolean {
   return from.key === to.key && from.database === to.database;
 }
 
-/** Null if something else is there, and must stay. */
+/** Copies the entry to the destination. Returns null if `isKept` is set and the destination holds another value. */
 async function write(to: Place, entry: Entry, last: Copy | null, isKept: boolean): Promise<Copy | null> {
   const expiry = expiryIn(entry);
   for (;;) {
@@ -69,7 +69,7 @@ async function write(to: Place, entry: Entry, last: Copy | null, isKept: boolean
   }
 }
 
-/** Removes the value if it is that version; otherwise says whether there is another one. */
+/** Removes the value if it still has this version. Otherwise reports whether the key was changed or deleted. */
 function removeVersion(from: Place, version: string | null): Promise<"removed" | "changed" | "gone"> {
   return from.changes.keyed.updateEntry(from.key, (entry) => {
     if (entry === undefined) return { result: "gone" };
@@ -79,7 +79,7 @@ function removeVersion(from: Place, version: string | null): Promise<"removed" |
   });
 }
 
-/** Puts back what the copy has replaced, unless somebody has changed the key since. */
+/** Restores the value that the copy replaced, unless the key has been changed since. */
 function undo(to: Place, { version, before }: Copy): Promise<void> {
   return to.changes.keyed.updateEntry(to.key, (entry) => {
     if (entry?.version !== version) return { result: undefined };
@@ -91,9 +91,9 @@ function undo(to: Place, { version, before }: Copy): Promise<void> {
 }
 
 /**
- * What others write to the old key meanwhile is taken along. Of several who move the same value, one gets it.
+ * Moves a value, and starts over if another client writes to the source meanwhile. Only one of several concurrent moves succeeds.
  *
- * @param isKept what is at the new key stays, and nothing is moved
+ * @param isKept if true, an existing value at the destination is kept, and nothing is moved
  */
 async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | "occupied" | "missing"> {
   let copy: Copy | null = null;
@@ -164,7 +164,6 @@ function planRename([, source = "", target = ""]: readonly Text[], isKept: boole
   });
 }
 
-/** @throws Failure */
 function copyOptionsOf(
   host: Host,
   client: Client,

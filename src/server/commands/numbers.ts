@@ -1,4 +1,4 @@
-/** Numbers as clients write them. */
+/** Parsing and exact arithmetic for the integers and decimal numbers in commands. */
 import { Failure } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { notAnInteger } from "./failures.ts";
@@ -12,31 +12,31 @@ function readInteger(text: Text): bigint | null {
   return value === null || value > INT64_MAX || value < INT64_MIN ? null : value;
 }
 
-/** Whether it is one of 64 bits, in its only form. */
+/** Whether the text is a signed 64-bit integer in canonical form, without a plus sign or leading zeros. */
 export function isInteger(text: Text): boolean {
   return readInteger(text) !== null;
 }
 
-/** @throws Failure */
+/** @throws Failure unless the text is a signed 64-bit integer */
 export function integerOf(text: Text): bigint {
   const value = readInteger(text);
   if (value === null) throw notAnInteger();
   return value;
 }
 
-/** One that is used for counting and measuring. @throws Failure */
+/** Parses an integer as a JavaScript number, for counts, offsets and durations. @throws Failure */
 export function countOf(text: Text): number {
   return Number(integerOf(text));
 }
 
-/** @throws Failure where 64 bits are not enough */
+/** @throws Failure if the sum overflows a signed 64-bit integer */
 export function sumOf(one: bigint, other: bigint): bigint {
   const sum = one + other;
   if (sum <= INT64_MAX && sum >= INT64_MIN) return sum;
   throw new Failure("ERR increment or decrement would overflow");
 }
 
-/** @throws Failure for the least, whose opposite 64 bits do not have */
+/** @throws Failure for the smallest 64-bit integer, whose negation overflows */
 export function negated(value: bigint): bigint {
   if (value === INT64_MIN) throw new Failure("ERR decrement would overflow");
   return -value;
@@ -45,7 +45,7 @@ export function negated(value: bigint): bigint {
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,3}))?$/i;
 const HEXADECIMAL = /^([+-]?)(0x[\da-f]{1,16})$/i;
 const INFINITE = /^[+-]?inf(?:inity)?$/i;
-/** Sums are rounded to so many places. */
+/** Sums are rounded to this many decimal places. */
 const PLACES_MAX = 17;
 
 export function isDecimal(text: Text): boolean {
@@ -57,7 +57,7 @@ export function isDecimal(text: Text): boolean {
   }
 }
 
-/** @throws Failure if it is no number */
+/** @throws Failure if the text is not a number */
 export function isFiniteDecimal(text: Text): boolean {
   return decimalOf(text) !== null;
 }
@@ -79,7 +79,7 @@ export function decimalSumOf(one: Text, other: Text): string {
   return sum < 0n && /[1-9]/.test(text) ? `-${text}` : text;
 }
 
-/** Negative if the first is less, and 0 if they are the same. @throws Failure */
+/** Returns -1, 0 or 1 if the first number is less than, equal to or greater than the second. @throws Failure */
 export function compareDecimals(one: Text, other: Text): number {
   const [a, b] = [decimalOf(one), decimalOf(other)];
   if (a === null || b === null) throw new Failure("ERR value is not a valid float");
@@ -93,7 +93,7 @@ interface Decimal {
   readonly places: number;
 }
 
-/** Null if it is infinite. @throws Failure if it is none */
+/** Parses a decimal number, and returns null for infinity. @throws Failure if the text is not a number */
 function decimalOf(text: Text): Decimal | null {
   if (INFINITE.test(wordOf(text))) return null;
   const [, minus, hexadecimal] = HEXADECIMAL.exec(wordOf(text)) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Which commands of a connection may be in flight together: those that join a batch or the queues of all their keys as they start (see
- * `batches.ts` and `key-queues.ts`), and those whose effect on the connection is over by then.
+ * Decides which commands of a connection may be in flight together. A command may overlap with others if, as it starts, it either
+ * joins a batch or the queues of all its keys (see `batches.ts` and `key-queues.ts`), or completes its effect on the connection.
  */
 import type { Client } from "../client.ts";
 import { sha1 } from "../digests.ts";
@@ -12,10 +12,10 @@ import { CONCURRENCY } from "./execute.ts";
 import type { KeyCommand } from "./key-command.ts";
 
 const EXCLUSIVE: Overlap = { kind: "exclusive", cost: 0 };
-/** Only its reply takes room. */
+/** A command that only changes the connection's state is cheap: it holds nothing but its reply. */
 const LOCAL: Overlap = { kind: "write", cost: 1 / 8 };
 const LOCAL_IN_BATCH: Overlap = { ...LOCAL, isBatched: true };
-/** Arguments of this length cost as much as one more key. */
+/** This many bytes of arguments add as much cost to a command as one more key. */
 const LENGTH_PER_KEY = 4096;
 
 function keysIn({ step }: KeyCommand, words: readonly Text[]): number {
@@ -34,7 +34,10 @@ export function createOverlapOf(
 ): (client: Client, words: readonly Text[], isAlone: boolean) => Overlap {
   const { scripts, cache, pipelineOrder, batches } = host;
 
-  /** Otherwise other nodes are asked for the script, or compiling it eats into the deadlines of the commands in flight. */
+  /**
+   * Only a compiled script may overlap. Any other must be fetched from peers, or compiled while the deadlines of other commands
+   * run.
+   */
   function isCompiled(command: string, script: Text): boolean {
     return scripts.isHere(command.startsWith("EVALSHA") ? wordOf(script).toLowerCase() : sha1(script));
   }
@@ -50,7 +53,7 @@ export function createOverlapOf(
     return { kind: "write", cost: Math.max(1, cost) };
   }
 
-  /** The queues order only the commands of this node's clients. */
+  /** Whether the key queues are enough to keep a pipeline in order. They order commands only as seen by this node's clients. */
   function isOrderedByQueues(): boolean {
     if (pipelineOrder === "node") return true;
     if (host.replica?.hasPeers() === true) return false;
@@ -80,7 +83,7 @@ export function createOverlapOf(
     if (key !== null) {
       const cost = costOf(keysIn(key, words), words);
       if (key.kind === "write") return { kind: "write", cost, isBatched: true };
-      // The replies of a batch come together, whether the client takes them or not.
+      // Count the stored value's size, because a batch produces all its replies at once even if the client is not reading.
       const length = isAlone ? 0 : (host.replica?.lengthOf(keyOf(words[1] ?? "")) ?? 0);
       return { kind: "read", cost: cost + Math.floor(length / LENGTH_PER_KEY), isBatched: true };
     }
@@ -91,7 +94,7 @@ export function createOverlapOf(
       : EXCLUSIVE;
   }
 
-  /** Such a command may go to a batch, which is in no order with the queues. */
+  /** A multi-key command may run in a batch, and batches are not ordered relative to the key queues. */
   function mayHaveSeveralKeys({ key, name }: Command, words: readonly Text[]): boolean {
     if (key !== null) return key.together !== undefined || keysIn(key, words) > 1;
     return name === "EXEC" || (name.startsWith("EVAL") && words[2] !== "0" && words[2] !== "1");

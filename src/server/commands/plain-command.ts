@@ -4,23 +4,26 @@ import type { Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import type { Plan } from "./plan.ts";
 
-/** Where the keys stand among the words, and how far apart. The last is counted from the end if it is negative. */
+/** The positions of a command's key arguments: the first, the last and the stride. A negative `last` counts from the end. */
 export interface KeyPlaces {
   readonly first: number;
-  /** Or the word before the first says how many they are. */
+  /** "counted" means that the argument before the first key gives the number of keys, as in EVAL. */
   readonly last: number | "counted";
   readonly step: number;
 }
 
-/** A command that is not about certain keys, or not about each by itself. */
+/** A command that has no keys, or that does not treat each of its keys independently. */
 export interface PlainCommand {
-  /** As of `KeyCommand`. */
+  /** The number of words including the command name. A negative arity -N means at least N words. */
   readonly arity: number;
-  /** Looks at the words before the command is run, or put off until the end of a transaction. @throws Failure */
+  /** Validates the arguments before the command runs or is queued in a transaction. @throws Failure */
   readonly check?: (words: readonly Text[]) => void;
-  /** @throws Failure */
   readonly run: (host: Host, client: Client, words: readonly Text[]) => Reply | Promise<Reply>;
-  /** The same as one step on keys of the client's database, for batches and transactions. Null if it is none. @throws Failure */
+  /**
+   * Plans the command as one atomic step in the client's database, for batches and transactions. Returns null if that is
+   * impossible.
+   * @throws Failure
+   */
   readonly together?: (
     host: Host,
     client: Client,
@@ -28,17 +31,17 @@ export interface PlainCommand {
     nowMs: number,
   ) => Plan | Promise<Plan> | null;
   readonly keys?: KeyPlaces;
-  /** The second word belongs to its name. */
+  /** Whether the second word is part of the command's name, as in CONFIG GET. */
   readonly hasSubcommands?: boolean;
-  /** Others may find something changed after it. */
+  /** Whether the command can have an effect that other clients see. */
   readonly isWrite?: boolean;
-  /** Takes effect after the earlier commands of its connection, but later ones need not wait for it. */
+  /** Whether the command waits for the earlier commands of its connection, without making later ones wait for it. */
   readonly isDeferred?: boolean;
-  /** Runs at once within a transaction, and does not wait for its end. */
+  /** Whether the command runs immediately inside MULTI, instead of being queued until EXEC. */
   readonly isImmediate?: boolean;
-  /** Clients may say it before they have shown a password. */
+  /** Whether the command is allowed before authentication. */
   readonly isOpen?: boolean;
-  /** Subscribers who speak the older protocol may say it. */
+  /** Whether a RESP2 client may send the command while it has subscriptions. */
   readonly isForSubscribers?: boolean;
 }
 

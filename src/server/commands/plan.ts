@@ -1,4 +1,4 @@
-/** Commands as functions of the keys that they use, so that they can run as one step on several keys. */
+/** A plan describes a command as a function of the keys that it uses, so that it can run atomically on several keys. */
 import type { Access } from "../../policies/transaction.ts";
 import type { KeyStep } from "../key-queues.ts";
 import type { Reply } from "../protocol/reply.ts";
@@ -8,28 +8,28 @@ import type { Slot } from "./slot.ts";
 
 export interface Use {
   readonly key: string;
-  /** As of `KeyStep`. An `overwrite` must happen whatever the other keys hold. */
+  /** See `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
   readonly kind: "read" | "time" | "write" | "overwrite";
-  /** A script has read it, besides changing it. */
+  /** True if a script has read the key in addition to changing it. */
   isSeen?: boolean;
 }
 
 export interface Slots {
   of(key: string): Slot;
-  /** The same for a read that counts as a hit or a miss. */
+  /** Like `of`, but also counts the access as a keyspace hit or miss. */
   read(key: string): Slot;
 }
 
 export interface Plan<Result = Reply> {
-  /** In the order of their use. A key may occur several times. */
+  /** The keys in the order in which they are used. A key may occur several times. */
   readonly uses: readonly Use[];
-  /** It asks `Slot.isAt`. */
+  /** Whether the plan compares the versions of watched keys, using `Slot.isAt`. */
   readonly isWatched?: boolean;
-  /** May be called more than once. Call it through `attempt`. */
+  /** Runs the command, possibly more than once. Call it through `attempt`, which undoes its changes if it throws. */
   readonly run: (slots: Slots) => Result;
 }
 
-/** A command on keys, each of which it uses by itself. */
+/** A key command, split into one independent step per key. */
 export interface Planned {
   readonly parts: readonly KeyStep<Reply>[];
   readonly join: (replies: readonly Reply[]) => Reply;
@@ -43,7 +43,7 @@ export function hasSeveralKeys({ uses }: Pick<Plan, "uses">): boolean {
   return uses.some(({ key }) => key !== uses[0]?.key);
 }
 
-/** The usual plan, of a command on one key. */
+/** The plan of a single-key command, which is the common case. */
 export class KeyPlan implements Plan {
   readonly uses: readonly [KeyStep<Reply>];
 
@@ -72,7 +72,7 @@ export function reading(keys: readonly Text[], answer: (slots: readonly Slot[]) 
   return { uses, run: (slots) => answer(uses.map(({ key }) => slots.read(key))) };
 }
 
-/** Changes the target by what the sources hold. */
+/** Plans a command that reads the source keys and writes the target key. */
 export function storing(
   target: Text,
   sources: readonly Text[],
@@ -90,7 +90,7 @@ export function storing(
   };
 }
 
-/** Changes two keys, which may be the same. */
+/** Plans a command that changes two keys, which may be the same key. */
 export function moving(source: Text, target: Text, move: (from: Slot, to: Slot) => Reply): Plan {
   const [from, to] = [keyOf(source), keyOf(target)];
   return {
@@ -104,10 +104,10 @@ export function failing(error: unknown): Plan {
   return { uses: [], run: () => failure };
 }
 
-/** If the plan throws, its keys stay as they were. */
+/** Runs the plan. If it throws, its changes to the keys are undone. */
 export function attempt<Result>(plan: Plan<Result>, slots: Slots): Result {
   const { uses } = plan;
-  // A read changes nothing, and an overwrite does not fail.
+  // No undo is needed here: a read changes nothing, and an overwrite cannot fail.
   if (uses.length === 1 && uses[0]?.kind !== "write") return plan.run(slots);
   const undos = uses.map(({ key }) => slots.of(key).saved());
   try {
@@ -118,7 +118,7 @@ export function attempt<Result>(plan: Plan<Result>, slots: Slots): Result {
   }
 }
 
-/** As in a transaction: a command that fails does not keep the others from their results. */
+/** Combines plans into one that runs them in order. As in MULTI, a failing command does not stop the others. */
 export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
   return {
     uses: plans.flatMap(({ uses }) => uses),
@@ -133,7 +133,7 @@ export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
   };
 }
 
-/** How a key is used as a whole. After an overwrite, nothing depends on what it held. */
+/** Merges one more use into a key's overall access kind. If the first use is an overwrite, the old value is never needed. */
 export function kindAfter(before: Access["kind"] | undefined, { kind }: Use): Access["kind"] {
   const next = kind === "time" ? "read" : kind;
   if (before === undefined) return next;

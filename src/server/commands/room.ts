@@ -1,17 +1,16 @@
 import { Failure } from "../protocol/reply.ts";
 
-/** What Redis allows, too. */
+/** The same limit as in Redis (512 MiB). */
 const VALUE_BYTES_MAX = 536_870_912;
-/** A few words of a client can ask for so many zeros, and everybody waits while they are written. */
+/** Limits zero padding, because a tiny SETRANGE or SETBIT request could otherwise block the node for a long time. */
 const ZEROS_MAX = 4_194_304;
 
-/** @throws Failure */
 export function requireLength(bytes: number): void {
   if (bytes <= VALUE_BYTES_MAX) return;
   throw new Failure("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-/** A copy with room for so many bytes from there on, and zeros in between. @throws Failure */
+/** Returns a copy of the value, padded with zeros so that `bytes` bytes fit at offset `start`. @throws Failure if it is too long */
 export function withRoom(held: Uint8Array, start: number, bytes: number): Buffer {
   requireLength(start + bytes);
   if (start - held.length > ZEROS_MAX) {

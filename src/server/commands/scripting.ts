@@ -1,7 +1,7 @@
 /**
- * The whole script is one step, whoever else writes. It may use several keys only where the policy can change them together.
- * It may run more than once, so effects outside its keys are rejected. Each run reads the clock once, after its keys have been read.
- * A script that fails changes nothing.
+ * EVAL and the other scripting commands. A whole script is atomic. It may use several keys only if the policy can change them
+ * atomically. A script may be retried, so effects outside its keys are rejected. Each run reads the clock once, after its keys
+ * have been read. A script that fails changes nothing.
  */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
@@ -26,9 +26,9 @@ export function createScripting(
   isCommand: (words: readonly Text[]) => boolean,
 ): PlainCommands {
   /**
-   * What a script can do: commands on its keys, PING, and ask for the time.
+   * Implements `redis.call` for one run of a script, which may use PING, TIME and commands on its declared keys.
    *
-   * @param isReader it may not change them
+   * @param isReader whether write commands are rejected
    */
   function commandsOn(
     slots: Slots,
@@ -61,7 +61,6 @@ export function createScripting(
     };
   }
 
-  /** @throws Failure */
   function planScript(host: Host, words: readonly Text[], areAtomic: boolean): Plan | Promise<Plan> {
     const count = countOf(words[2] as Text);
     if (count < 0) throw new Failure("ERR Number of keys can't be negative");
@@ -102,7 +101,7 @@ export function createScripting(
     return found instanceof Promise ? found.then(planIt) : planIt(found);
   }
 
-  /** As one change of its only key. */
+  /** Runs a script's plan as one atomic update of its only key. */
   function runPlan(host: Host, client: Client, plan: Plan): Reply | Promise<Reply> {
     const key = plan.uses[0]?.key;
     const runOn = (slot: Slot): Reply => plan.run({ of: () => slot, read: () => slot });
@@ -135,7 +134,7 @@ export function createScripting(
     EVALSHA: evaluate,
     EVALSHA_RO: { ...evaluate, isWrite: false },
     FUNCTION: withSubcommands("FUNCTION", {
-      // None can be loaded, so there is nothing to list or to delete.
+      // Functions cannot be loaded, so there is nothing to list or delete.
       LIST: { arity: -2, run: () => [] },
       FLUSH: { arity: -2, run: () => OK },
       LOAD: {

@@ -1,17 +1,16 @@
-/** Commands about the server that are asked by tools, and say little. */
+/** Small server commands that tools send, such as TIME, ROLE and SLOWLOG. Most have a fixed reply. */
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { withSubcommands } from "./subcommands.ts";
 
-/** Seconds, and microseconds within the second. */
+/** The reply to TIME: the Unix time in seconds, and the microseconds within that second. */
 export function timeReply(wallMs: number): Reply {
   const micros = Math.floor(wallMs * 1000);
   return [String(Math.floor(micros / 1_000_000)), String(micros % 1_000_000)];
 }
 
-/** @throws Failure */
 export function timeoutMsOf(text: Text): number {
   const timeoutMs = /^-?\d{1,18}$/.test(wordOf(text)) ? Number(wordOf(text)) : null;
   if (timeoutMs === null) throw new Failure("ERR timeout is not an integer or out of range");
@@ -25,7 +24,7 @@ export const SERVER_COMMANDS: PlainCommands = {
     run: ({ expiryClock }) => timeReply(expiryClock.now().wallMs),
   },
   ROLE: { arity: 1, run: () => ["master", 0, []] },
-  /** What was answered is confirmed by as many nodes as it takes, and nobody else has to be waited for. */
+  /** An acknowledged write has already reached as many nodes as the policy requires, so WAIT returns immediately. */
   WAIT: {
     arity: 3,
     run(_host, _client, [, replicas = "", timeout = ""]) {

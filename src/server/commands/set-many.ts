@@ -1,4 +1,4 @@
-/** MSETEX: several values with one time to live. */
+/** MSETEX: sets several keys with the same TTL. */
 import { Failure, type Reply } from "../protocol/reply.ts";
 import type { Host } from "../host.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -11,7 +11,7 @@ import { failureAmong } from "./several-changes.ts";
 
 const OPTION = /^(?:NX|XX|KEEPTTL|EX|PX|EXAT|PXAT)$/;
 
-/** One SET for each key. @throws Failure */
+/** Expands MSETEX into one SET per key. @throws Failure */
 function setsOf(
   host: Host,
   [, given = "", ...words]: readonly Text[],
@@ -24,7 +24,7 @@ function setsOf(
   const options = words.slice(2 * count);
   const names = options.map(optionOf);
   const isConditional = names.includes("NX") || names.includes("XX");
-  // Every second word may be a time.
+  // Each remaining word must be an option name or an option's time argument.
   if (!names.every((name) => OPTION.test(name) || /^\d/.test(name))) throw syntaxError();
   if (isConditional && count > 1 && !areAtomic) {
     throw new Failure(

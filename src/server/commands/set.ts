@@ -1,4 +1,3 @@
-/** SET, with all its options. */
 import { OK } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text } from "../text.ts";
 import { type Expiry, NEVER } from "./expiry.ts";
@@ -12,7 +11,7 @@ type Condition = (slot: Slot) => boolean;
 interface SetOptions {
   readonly condition: Condition | null;
   readonly returnsOld: boolean;
-  /** Undefined keeps what is left. */
+  /** Undefined for KEEPTTL, which keeps the key's current expiry. */
   readonly expiry: Expiry | undefined;
 }
 
@@ -65,7 +64,7 @@ export const set: KeyCommand = {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined && expiry.ttlMs > 0;
   },
-  // With a time that is past, it deletes.
+  // A SET whose expiry is in the past deletes the key, so it is unconditional although it is not blind.
   isUnconditional(words, nowMs) {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined;
@@ -84,13 +83,13 @@ export const set: KeyCommand = {
   },
 };
 
-/** Whether a text is the one that the client means, in whatever form it is. */
+/** Whether two texts have the same bytes. */
 export function isSame(one: Text, other: Text): boolean {
   if (typeof one === "string" || typeof other === "string") return one === other;
   return bytesOf(one).equals(bytesOf(other));
 }
 
-/** DELEX, and DELIFEQ, which is the same with one condition. */
+/** DELEX, and DELIFEQ, which is short for DELEX with the IFEQ condition. */
 export const deleteIf: KeyCommand = {
   arity: -2,
   kind: "write",

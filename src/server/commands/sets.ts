@@ -1,4 +1,4 @@
-/** Commands on one set. */
+/** Commands on a single set. */
 import { namesOf, valueOf, valuesOf, withMembers } from "../collection.ts";
 import { Failure, Members } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
@@ -8,7 +8,7 @@ import type { KeyCommands } from "./key-command.ts";
 import { countOf, isInteger } from "./numbers.ts";
 import type { Slot } from "./slot.ts";
 
-/** Returns how many of them are new. */
+/** Adds the members, and returns how many of them were new. */
 export function addTo(slot: Slot, members: readonly Text[]): number {
   const held = slot.collection("set");
   const next = withMembers(held, members);

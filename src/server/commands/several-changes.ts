@@ -1,4 +1,4 @@
-/** Commands that change several keys, each by itself, of which some may fail. */
+/** Error handling for commands that change several keys one by one, where only some of the changes may fail. */
 import { eachOf } from "../../operations/many.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
@@ -11,7 +11,7 @@ const isUndone = (reply: Reply): boolean =>
 const isRejected = (reply: Reply): boolean =>
   reply instanceof StoreFailure && !(reply instanceof UncertainFailure);
 
-/** The reply if one of the changes has failed. That nothing has happened is said only if it is true of all. */
+/** Returns the command's error reply if any change failed. It reports "nothing happened" only if that is true for every key. */
 export function failureAmong(replies: readonly Reply[]): Failure | undefined {
   const failure = replies.find((reply) => reply instanceof Failure);
   if (!(failure instanceof StoreFailure) || replies.every(isUndone)) return failure;
@@ -21,7 +21,8 @@ export function failureAmong(replies: readonly Reply[]): Failure | undefined {
 }
 
 /**
- * After a failure no more changes begin, and it is thrown when none is under way: none overtakes the client's next command.
+ * Applies the changes concurrently. After a failure no new change starts, and the error is thrown only once the running changes
+ * have ended, so that none of them can overtake the client's next command.
  *
  * @throws Failure
  */

@@ -59,7 +59,7 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
         database,
         key,
         (slot) => {
-          // Where the target is also a source, what others have added to it meanwhile must not be lost.
+          // If the target is also a source, use its current members, so that concurrent additions are not lost.
           const present = sets.map((members, at) =>
             keyOf(keys[at] as Text) === key ? membersIn(slot) : members,
           );
@@ -73,7 +73,7 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
   };
 }
 
-/** The member leaves its set first, so that only one of several concurrent moves gets it. */
+/** SMOVE, key by key. The member is removed from the source first, so that only one of several concurrent moves succeeds. */
 async function move(database: Database, from: string, to: string, member: Text): Promise<Reply> {
   const source = await read(database, from, (slot) => slot.collection("set"));
   if (source.size === 0) return 0;
@@ -104,7 +104,7 @@ async function move(database: Database, from: string, to: string, member: Text):
   }
 }
 
-/** Reads the words of SINTERCARD. @throws Failure */
+/** Parses the arguments of SINTERCARD. @throws Failure */
 function intersectionCountOf([, given = "", ...words]: readonly Text[]) {
   const count = isInteger(given) ? countOf(given) : 0;
   if (count < 1) throw new Failure("ERR numkeys should be greater than 0");
@@ -152,7 +152,7 @@ export const SEVERAL_SETS: PlainCommands = {
     together: (_host, _client, [, source = "", target = "", member = ""]) =>
       moving(source, target, (from, to) => {
         if (from.collection("set").size === 0) return 0;
-        // Throws for another type.
+        // Throws WRONGTYPE if the destination is not a set.
         to.collection("set");
         if (valueOf(from.collection("set"), member) === null) return 0;
         if (from === to) return 1;

@@ -1,6 +1,6 @@
 /**
- * One key, as a command sees it and leaves it. Commands on a key work on nothing else, so they can be run as one change, alone
- * or several of them in a transaction or a script; and more than once, if somebody else was quicker.
+ * A slot is the working copy of one key, which a command reads and modifies. Commands touch nothing but slots, so one or several
+ * of them can be applied as an atomic change, and can be retried after a conflicting write.
  */
 import { appended } from "../../base/iterables.ts";
 import { jsonOf } from "../../storage/store/whole-json.ts";
@@ -18,22 +18,22 @@ import { bytesOf, type Text, textOf } from "../text.ts";
 import { type Expiry, NEVER } from "./expiry.ts";
 import { wrongType } from "./failures.ts";
 
-/** How long a value of a server's node may be as JSON. */
+/** The size limit for a value's JSON on a server node. */
 const JSON_BYTES_MAX = 16_777_216;
-/** What JSON needs for a zero, and no character needs more. */
+/** The longest JSON escape of one character, such as that of a zero byte. */
 const ESCAPE_BYTES = 6;
 
-/** What has happened to several keys, in its order. */
+/** The keyspace events of several keys, in the order in which they happened. */
 export type Trail = (readonly [key: string, event: KeyEvent])[];
 
-/** `appended` leaves an empty list as it is. */
+/** Slots can share this empty array, because `appended` never modifies an empty array. */
 const NO_EVENTS: KeyEvent[] = [];
 
 export class Slot {
-  /** As programs that embed the cache know it; undefined for none. */
+  /** The value as a program that embeds the cache sees it, or undefined if the key is missing. */
   value: unknown;
   expiry: Expiry;
-  /** What has happened to it, for keyspace notifications. */
+  /** The keyspace events that commands have caused on this key. */
   events = NO_EVENTS;
   private readonly version: string | null;
   private trail: { readonly key: string; readonly events: Trail } | null = null;
@@ -46,7 +46,7 @@ export class Slot {
     this.version = version;
   }
 
-  /** Its events are added to the trail as well. */
+  /** From now on, also appends this slot's events to the shared trail. */
   noteIn(events: Trail, key: string): void {
     this.trail = { key, events };
   }
@@ -55,30 +55,30 @@ export class Slot {
     return this.value === undefined;
   }
 
-  /** The string that clients read; null for none. @throws Failure for another type */
+  /** The value as a Redis string, or null if the key is missing. @throws Failure if it is a hash or a set */
   get text(): Text | null {
     if (isCollection(this.value)) throw wrongType();
     return this.isEmpty ? null : clientTextOf(this.value);
   }
 
-  /** The value, whatever its type; null for none. */
+  /** The value of any type, or null if the key is missing. */
   get content(): Text | Collection | null {
     return isCollection(this.value) ? this.value : this.text;
   }
 
-  /** An empty one if there is no value. @throws Failure for another type */
+  /** The value as a hash or set, which is empty if the key is missing. @throws Failure if it has another type */
   collection(type: CollectionType): Collection {
     if (this.isEmpty) return emptyCollection(type);
     if (typeOf(this.value) !== type) throw wrongType();
     return this.value as Collection;
   }
 
-  /** Whether it still holds that version; null stands for no value. */
+  /** Whether the key is unmodified and has this version. A null version means that the key is missing. */
   isAt(version: string | null): boolean {
     return this.version === version && this.events.length === 0;
   }
 
-  /** @param expiry by default it keeps the one that it has */
+  /** @param expiry if omitted, the key keeps its current expiry */
   put(event: KeyEvent, value: unknown, expiry?: Expiry): void {
     const isNew = this.isEmpty;
     if (isNew) this.note("new");
@@ -89,7 +89,7 @@ export class Slot {
     if (event === "set" && expiry !== undefined && this.expiry !== NEVER) this.note("expire");
   }
 
-  /** What is over at once is deleted. */
+  /** Sets the expiry. An expiry in the past deletes the key. */
   expire(expiry: Expiry): void {
     if (expiry === NEVER && this.expiry === NEVER) return;
     if (expiry.ttlMs > 0) this.note(expiry === NEVER ? "persist" : "expire");
@@ -138,7 +138,7 @@ export class Slot {
     }
   }
 
-  /** Returns how to undo all changes from now on. */
+  /** Returns a function that undoes all changes made after this call. */
   saved(): () => void {
     const { value, expiry, isKept, isChanged } = this;
     const { length } = this.events;
@@ -150,26 +150,26 @@ export class Slot {
     };
   }
 
-  /** What has become of it. */
+  /** The change to store in the cache, or undefined if the slot is unchanged. */
   next(): EntryChange<unknown>["next"] {
     if (!this.isChanged) return undefined;
     return nextOf(storedFormOf(this.value), this.isKept || this.isEmpty ? undefined : this.expiry);
   }
 }
 
-/** @param expiry without it the value keeps the one that it has */
+/** @param expiry if omitted, the key keeps its current expiry */
 export function nextOf(value: unknown, expiry?: Expiry): EntryChange<unknown>["next"] {
   const next = { value, ttlMs: expiry?.ttlMs };
   return expiry === undefined || expiry === NEVER ? next : Object.assign(next, { [END]: expiry.endMs });
 }
 
-/** What a program has stored that is no text and no bytes, clients see as JSON. */
+/** Clients see a value as JSON if an embedding program stored something other than a string or bytes. */
 function clientTextOf(value: unknown): Text {
   if (typeof value === "string") return value;
   return value instanceof Uint8Array ? textOf(value) : jsonOf(value);
 }
 
-/** A text that is too long as JSON, such as a bitmap with many zeros, is stored as bytes, if these need less. */
+/** A string whose JSON would exceed the size limit, such as a bitmap with many zeros, is stored as bytes if it then fits. */
 export function storedFormOf(value: unknown): unknown {
   if (typeof value !== "string" || value.length * ESCAPE_BYTES + 2 <= JSON_BYTES_MAX) return value;
   const base64Bytes = (Buffer.byteLength(value) * 4) / 3;

@@ -1,4 +1,4 @@
-/** Commands on values. */
+/** Commands on string values. */
 import { isCollection } from "../collection.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { bytesOf, keyOf, type Text, textOf, wordOf } from "../text.ts";
@@ -14,7 +14,7 @@ import type { Slot } from "./slot.ts";
 
 const get: KeyCommand = { arity: 2, kind: "read", plan: () => (slot) => slot.text };
 
-/** @param by how much is added, from the words */
+/** @param by extracts the increment from the command's arguments */
 function counter(arity: number, by: (words: readonly Text[]) => bigint): KeyCommand {
   return {
     arity,
@@ -33,7 +33,7 @@ function add(slot: Slot, addend: bigint): bigint {
   return total;
 }
 
-/** SET with a time to live, in the unit of that option. */
+/** SETEX and PSETEX: SET with a TTL in the unit of the given option. */
 function timed(option: "EX" | "PX"): KeyCommand {
   return {
     arity: 4,
@@ -153,7 +153,7 @@ export const STRINGS: KeyCommands = {
     },
     plan(words) {
       if (words.length % 2 === 0) throw wrongArity("msetnx");
-      // All or nothing is what it is for, and each key is changed by itself.
+      // MSETNX must be all or nothing, which is impossible for several keys when each is changed separately.
       if (words.length > 3) {
         throw new Failure(
           "CROSSSLOT Keys in request don't hash to the same slot: MSETNX can set one key here, so set each with SET NX",

@@ -1,11 +1,11 @@
-/** Commands whose second word says what they do. */
+/** Dispatch for commands with subcommands, such as CLIENT and CONFIG. */
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { wrongArity } from "./failures.ts";
 import { hasArity } from "./key-command.ts";
 import type { PlainCommand } from "./plain-command.ts";
 
-/** By the second word. They get all words, and count them. */
+/** Subcommands by name. Their arguments and arity include the names of the command and the subcommand. */
 export type Subcommands = Readonly<Record<string, Pick<PlainCommand, "arity" | "run">>>;
 
 export function withSubcommands(

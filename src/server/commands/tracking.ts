@@ -1,4 +1,4 @@
-/** The subcommands of CLIENT by which clients keep values themselves, and are notified when these change. */
+/** The CLIENT subcommands for client-side caching: TRACKING, CACHING, TRACKINGINFO and GETREDIR. */
 import type { Client, Tracker } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, Members, OK, Pairs, type Reply } from "../protocol/reply.ts";
@@ -37,7 +37,7 @@ function wantedOf({ clients }: Host, options: readonly Text[]): Wanted {
   return wanted;
 }
 
-/** What cannot be together, or not with what the client has asked for before. @throws Failure */
+/** @throws Failure if the options conflict with each other, or with the client's current tracking mode */
 function requireCompatible({ flags, prefixes }: Wanted, before: Tracker | null): void {
   const isBroadcast = flags.has("BCAST");
   const other = "before disabling tracking for this client, and then re-enabling it with a different mode.";
@@ -61,7 +61,7 @@ function requireCompatible({ flags, prefixes }: Wanted, before: Tracker | null):
   }
 }
 
-/** Those that it had, and the new ones, in order. @throws Failure */
+/** Returns the client's existing and new prefixes, sorted. @throws Failure if any of them overlap */
 function prefixesOf(given: readonly Text[], had: readonly string[]): readonly string[] {
   const wanted = given.map(beginningOf);
   const overlap = (one: string, other: string): boolean => one.startsWith(other) || other.startsWith(one);

@@ -1,4 +1,4 @@
-/** The commands of a transaction that use certain keys. They run as one step where the policy can, and otherwise key by key. */
+/** Runs the key commands of a transaction: atomically if the policy supports that, and otherwise key by key. */
 import { WITH_END } from "../../operations/exact-end.ts";
 import type { Access } from "../../policies/transaction.ts";
 import type { Client } from "../client.ts";
@@ -26,7 +26,7 @@ import { Slot, storedFormOf, type Trail } from "./slot.ts";
 export interface TransactionStep {
   readonly words: readonly Text[];
   readonly plan: Plan;
-  /** How it runs by itself. */
+  /** How to run the command if the transaction has to be split. */
   readonly apart: Planned | PlainCommand;
 }
 
@@ -67,7 +67,7 @@ export function runAsOne<Result>(
   return host.batches.run(client, plan, apart, weight);
 }
 
-/** @throws if the steps fail as a whole */
+/** Returns one reply per step. The promise rejects only if the steps fail as a whole. */
 export function runSteps(host: Host, client: Client, steps: readonly TransactionStep[]): Promise<Reply[]> {
   const plan = inSequence(steps.map((step) => step.plan));
   return runAsOne(host, client, steps, plan, async () => {
@@ -81,7 +81,7 @@ export function runSteps(host: Host, client: Client, steps: readonly Transaction
   });
 }
 
-/** `runApart` runs a script by itself, even beside commands on the same key. */
+/** Whether `runApart` would split these steps even on a single key, because it runs a script separately from other commands. */
 function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
   const onKeys = steps.filter(({ plan }) => plan.uses.length > 0);
   return onKeys.length > 1 && onKeys.some(({ apart }) => !("parts" in apart));
@@ -102,7 +102,7 @@ function commonFailure(
   return new UncertainFailure(`UNCERTAIN ${uncertain.message.replace(/^UNCERTAIN /, "")}`);
 }
 
-/** Commands on keys are one step for each key, up to the next command on several. */
+/** Runs the steps key by key. Consecutive key commands are atomic per key, and any other command runs separately between them. */
 async function runApart(host: Host, client: Client, steps: readonly TransactionStep[]): Promise<Reply[]> {
   const replies: Reply[][] = [];
   const planned: Planned[] = [];
@@ -123,8 +123,8 @@ async function runApart(host: Host, client: Client, steps: readonly TransactionS
 }
 
 /**
- * The only key on whose value the commands depend, if they set each other key and then hand it to a command on several, as in
- * `SET draft`, `RENAME draft key`. Otherwise null.
+ * Recognizes a transaction that depends on the old value of only one key, because every other key is first overwritten and then
+ * consumed by a multi-key command, as in `SET draft`, `RENAME draft key`. Returns that key, or null.
  */
 function targetOf(steps: readonly TransactionStep[]): string | null {
   const kinds = new Map<string, Access["kind"]>();
@@ -139,7 +139,7 @@ function targetOf(steps: readonly TransactionStep[]): string | null {
   return handed.size > 0 && target?.[1] === "write" && more.length === 0 ? target[0] : null;
 }
 
-/** Computes all commands within one update of the target, and then stores what is left of the other keys. */
+/** Runs all commands within one atomic update of the target key, and then stores the final state of the other keys. */
 async function runAtTarget(
   host: Host,
   client: Client,

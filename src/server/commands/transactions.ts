@@ -1,4 +1,4 @@
-/** MULTI, EXEC and WATCH. `transaction-steps.ts` says how far the commands on keys are one step. */
+/** MULTI, EXEC and WATCH. See `transaction-steps.ts` for when the commands of a transaction are atomic. */
 import type { Client, Transaction } from "../client.ts";
 import type { Host } from "../host.ts";
 import { Failure, NO_LIST, OK, type Reply } from "../protocol/reply.ts";
@@ -16,7 +16,7 @@ export interface Runner {
   run(client: Client, words: readonly Text[]): Reply | Promise<Reply>;
 }
 
-/** EXEC itself cannot be run: its commands never will be. */
+/** Discards the transaction because EXEC itself was rejected, and returns the EXECABORT reply. */
 export function abortedBy(client: Client, problem: unknown): Failure {
   client.transaction = null;
   client.watched.clear();
@@ -31,7 +31,7 @@ function takeTransaction(client: Client, name: string): Transaction {
   return transaction;
 }
 
-/** Null for a command that is no step on keys. */
+/** Plans a queued command as a transaction step. Returns null if it cannot be planned as an operation on keys. */
 function stepOf(
   host: Host,
   client: Client,
@@ -54,7 +54,7 @@ function stepOf(
   }
 }
 
-/** Each command counts as if it had come by itself. Those that are not on keys are counted where they are run. */
+/** Adds each command of a transaction to the statistics. Calls of commands without keys were already counted when they ran. */
 function countEach(
   { counts, uses }: Host,
   commands: readonly (readonly Text[])[],
@@ -85,15 +85,15 @@ function usesKeys(command: Command): boolean {
   return command.key !== null || command.plain.keys !== undefined || writesKeys(command);
 }
 
-/** These have nothing to do with keys, so they run behind the commands on keys around them, which stay one step. */
+/** These commands use no keys. They run after the surrounding key commands, so that they do not split the transaction. */
 const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "UNWATCH", ...PUBLISHING]);
 
 const isPostponed = ([name = ""]: readonly Text[]): boolean => POSTPONED.has(optionOf(name));
 
 /**
- * In the order in which they came, as far as anybody could tell: what is between two others on keys waits for them.
+ * Runs the queued commands so that they appear to run in order. A `POSTPONED` command waits for the key commands around it.
  *
- * @param runKeys runs the commands on keys; what it throws ends the transaction, unless an earlier part has run
+ * @param runKeys runs the key commands. If it throws, the whole transaction fails, unless an earlier part has already run.
  */
 async function runAll(
   host: Host,
@@ -117,7 +117,7 @@ async function runAll(
       return new Failure("ERR the message was not published, because a write of its transaction failed");
     return runner.run(client, words);
   };
-  /** Runs the commands before that place that have no reply yet: first those on keys, together. */
+  /** Runs the commands before index `end` that have no reply yet. The key commands among them run first, together. */
   const runBefore = async (end: number): Promise<void> => {
     const part = steps.splice(0);
     const ofKeys = await runKeys(part).catch((error: unknown) => {
@@ -142,7 +142,8 @@ async function runAll(
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
-      // The first command that divides those on keys comes here before any of them has run.
+      // This command splits the transaction. The first such command gets here before any key command has run, in time to reject
+      // it.
       if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
@@ -152,13 +153,13 @@ async function runAll(
   return replies;
 }
 
-/** Others have changed what was watched. */
+/** Thrown when a watched key has changed, which aborts the transaction. */
 class Overtaken extends Error {}
 
 const crossSlot = (): Failure =>
   new Failure("CROSSSLOT a transaction can watch one key, and then concerns that key alone");
 
-/** Runs them if the keys that were watched are as they were. */
+/** Runs the transaction only if no watched key has changed. */
 async function runWatched(
   host: Host,
   client: Client,
@@ -172,7 +173,7 @@ async function runWatched(
     if (watched.some(({ database }) => database !== client.database)) return runOnOneKey(steps);
     const { uses, run } = inSequence(steps.map(({ plan }) => plan));
     const plan: Plan<Reply[]> = {
-      // No write is certain to happen.
+      // Overwrites become conditional writes, because the transaction may abort.
       uses: [
         ...watched.map(({ key }): Use => ({ key, kind: "read" })),
         ...uses.map((use): Use => (use.kind === "overwrite" ? { key: use.key, kind: "write" } : use)),
@@ -229,7 +230,7 @@ export function createTransactions(runner: Runner): PlainCommands {
         if (transaction !== null) throw new Failure("ERR WATCH inside MULTI is not allowed");
         for (const key of keys.map(keyOf)) {
           const place = `${database} ${key}`;
-          // What was there when it was watched first is what counts.
+          // If a key is watched twice, the version from the first WATCH applies.
           if (!watched.has(place))
             watched.set(place, { database, key, version: await versionOf(host, client, database, key) });
         }
@@ -273,7 +274,8 @@ export function createTransactions(runner: Runner): PlainCommands {
         const run = client.watched.size === 0 ? runAll : runWatched;
         return run(host, client, commands, runner).catch((error: unknown) => {
           const failure = failureOf(error);
-          // As in Redis. The errors of a cluster keep their prefixes, by which clients decide whether to retry.
+          // An OOM error aborts the transaction, as in Redis. Cluster errors keep their prefix, which clients use to decide
+          // whether to retry.
           throw failure.message.startsWith("OOM ") ? abortedBy(client, failure) : failure;
         });
       },

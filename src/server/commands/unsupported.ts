@@ -1,4 +1,4 @@
-/** Commands of Redis that this server does not have, and what their users should know. */
+/** Error replies for Redis commands that this server does not support, with hints about alternatives. */
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 
@@ -19,13 +19,13 @@ const HINTS: readonly (readonly [names: RegExp, hint: string])[] = [
   [/^SHUTDOWN$/, "end the node with SIGTERM, and it hands over its values first"],
 ];
 
-/** In brackets, behind the error; empty if there is nothing to say. */
+/** Returns a hint in parentheses to append to the error, or an empty string if there is none. */
 function hintOf(name: Text): string {
   const hint = HINTS.find(([names]) => names.test(optionOf(name)))?.[1];
   return hint === undefined ? "" : `(${hint})`;
 }
 
-/** @param isKnown the server has such a command, for clients */
+/** @param isKnown whether the server supports the command outside scripts */
 export function unknownInScript(name: Text, isKnown: boolean): Failure {
   if (isKnown) return new Failure("ERR This Redis command is not allowed from script");
   return new Failure(`ERR Unknown Redis command called from script ${hintOf(name)}`.trimEnd());

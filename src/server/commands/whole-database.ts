@@ -1,4 +1,4 @@
-/** Commands about all keys of a database, wherever in the cluster they are. */
+/** Commands on all keys of a database across the cluster, such as SCAN, KEYS and FLUSHDB. */
 import { eachOf } from "../../operations/many.ts";
 import { createGlob } from "../glob.ts";
 import { typeOf } from "../collection.ts";
@@ -16,18 +16,18 @@ import { SIZES } from "../../base/sizes.ts";
 import { flusherOf } from "../../node/flush.ts";
 
 const CONCURRENCY = 64;
-/** So many places a listing may begin at. */
+/** The size of the key hash space. A key listing can start at any hash. */
 const HASHES = 4_294_967_296;
-/** A cursor that another server gave may be as long as that, and begins somewhere. */
+/** Any 64-bit cursor is accepted, even one from another server, and is mapped to some starting position. */
 const CURSORS = 18_446_744_073_709_551_616n;
 const PAGE_KEYS_MAX = 10_000;
-/** Of a command that goes through all keys. */
+/** The page size for commands that iterate over all keys. */
 const STEP_KEYS = 2000;
 const RANDOM_AMONG = 16;
-/** A page that is searched has so many at least, or most would be empty. */
+/** The smallest page size for SCAN with MATCH. With smaller pages, most replies would be empty. */
 const SEARCHED_KEYS_MIN = 1000;
 
-/** The keys as the cache has them, page by page. */
+/** Yields the database's keys page by page, in the cache's own key encoding. */
 async function* pagesOf(
   { cache }: Host,
   database: number,
@@ -87,7 +87,7 @@ async function keysLike(host: Host, database: number, pattern: Text): Promise<Re
 }
 
 async function randomKey(host: Host, database: number): Promise<Reply> {
-  // One of several, or a key behind a wide gap between hashes would come much more often than others.
+  // Pick among several keys. Otherwise a key that follows a wide gap in the hash space would be chosen much too often.
   const found = new Set<string>();
   for (const start of [Math.floor(host.random() * HASHES), 0]) {
     for await (const keys of pagesOf(host, database, start, RANDOM_AMONG - found.size)) {
@@ -100,18 +100,21 @@ async function randomKey(host: Host, database: number): Promise<Reply> {
   return key === undefined ? null : clientKeyOf(key);
 }
 
-/** The first database has no generations. Its keys are deleted one by one if they are few, or a node knows no other way. */
+/**
+ * Empties a database. Database 0 has no namespace generation to advance, so its keys are deleted one by one if they are few or no
+ * bulk flush is available.
+ */
 async function flush(host: Host, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
-  // A small store keeps the values of an ended generation, so that alone would free no disk space.
+  // A small store keeps the values of old generations, so on a full disk they must be deleted explicitly to free space.
   const { stats, records } = host.cache.getStateSnapshot();
   if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
     await deleteEach(host, database, named).catch(() => {});
   try {
     if (named !== null) return await named.clear();
   } catch (error) {
-    // A new generation takes room, and deletions do not.
+    // Starting a new generation needs free capacity, but deleting does not, so fall back to deleting each key.
     if (!(error instanceof StoreFullError)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;
@@ -124,7 +127,7 @@ async function deleteEach(host: Host, database: number, keyed: Pick<Host["cache"
   try {
     for await (const keys of pagesOf(host, database)) {
       const remove = (key: string): Promise<Reply> => keyed.delete(key).then(() => OK);
-      // One late answer should not end a long flush.
+      // Retry each deletion once, so that a single timeout does not abort a long flush.
       const insist = (key: string): Promise<Reply> => remove(key).catch(() => remove(key));
       await changeEach(keys, CONCURRENCY, hasDeleted ? insist : remove);
       hasDeleted ||= keys.length > 0;

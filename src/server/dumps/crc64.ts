@@ -1,4 +1,7 @@
-/** The checksum at the end of what DUMP gives: CRC-64 as W. Jones chose it, lowest bit first. In two halves, since numbers are exact up to 53 bits. */
+/**
+ * The checksum of a DUMP payload: reflected CRC-64 with the Jones polynomial. It uses two 32-bit halves, because a double holds
+ * only 53 bits.
+ */
 const POLYNOMIAL = { high: 0x95ac9329, low: 0xac4bc9b5 };
 
 const TABLE = Array.from({ length: 256 }, (_, byte) => {
@@ -12,7 +15,7 @@ const TABLE = Array.from({ length: 256 }, (_, byte) => {
   return [high, low] as const;
 });
 
-/** Eight bytes, the lowest first. */
+/** Returns the checksum as eight little-endian bytes. */
 export function crc64(bytes: Uint8Array): Buffer {
   let [high, low] = [0, 0];
   for (const byte of bytes) {

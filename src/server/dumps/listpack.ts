@@ -5,7 +5,7 @@ const HEADER_BYTES = 6;
 const END = 0xff;
 const LONG_TEXT = 0xf0;
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 0xf1: 2, 0xf2: 3, 0xf3: 4, 0xf4: 8 };
-/** Each entry is followed by its own length, in one more byte from each of these lengths on. */
+/** Each entry is followed by its own length. That length field grows by one byte at each of these entry sizes. */
 const BACK_LENGTH_STEPS = [0, 128, 16_383, 2_097_151, 268_435_455];
 
 function integerAt(bytes: Buffer, at: number, size: number): string {
@@ -18,7 +18,7 @@ function entryAt(bytes: Buffer, at: number): readonly [text: Text, size: number]
     [textOf(bytes.subarray(at + head, at + head + length)), head + length] as const;
   if (first < 0x80) return [String(first), 1];
   if (first < 0xc0) return text(1, first & 0x3f);
-  // 13 bits with a sign.
+  // A signed 13-bit integer.
   if (first < 0xe0) return [String((bytes.readUInt16BE(at) << 19) >> 19), 2];
   if (first < LONG_TEXT) return text(2, bytes.readUInt16BE(at) & 0xfff);
   if (first === LONG_TEXT) return text(5, bytes.readUInt32LE(at + 1));

@@ -1,6 +1,6 @@
 /**
- * Unpacks what Redis has packed with LZF: pieces that stand for themselves, and pieces that repeat what came before. Null for what
- * is not whole.
+ * Decompresses LZF data, which Redis uses for long strings. It consists of literal runs and back-references. Returns null if the
+ * data is malformed.
  */
 export function unpackLzf(packed: Uint8Array, length: number): Buffer | null {
   const result = Buffer.alloc(length);
@@ -20,7 +20,7 @@ export function unpackLzf(packed: Uint8Array, length: number): Buffer | null {
     const count = (control >> 5) + (isLong ? (packed[at++] ?? 0) : 0) + 2;
     let from = end - ((control & 31) << 8) - (packed[at++] ?? 0) - 1;
     if (at > packed.length || from < 0 || end + count > length) return null;
-    // One by one: a piece may repeat itself.
+    // Copy byte by byte, because a back-reference may overlap the bytes that it produces.
     for (const stop = end + count; end < stop; end++) result[end] = result[from++] as number;
   }
   return end === length ? result : null;

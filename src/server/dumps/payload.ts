@@ -1,4 +1,4 @@
-/** A value as DUMP gives it and RESTORE takes it: as in a snapshot file of Redis, with the version of that format and a checksum. */
+/** The payload format of DUMP and RESTORE: a value encoded as in a Redis RDB file, followed by the RDB version and a checksum. */
 import {
   type Collection,
   type CollectionType,
@@ -16,12 +16,12 @@ import { readIntset, readListpack } from "./listpack.ts";
 import { unpackLzf } from "./lzf.ts";
 
 const TYPES = { string: 0, set: 2, hash: 4, intset: 11, hashListpack: 16, setListpack: 20 } as const;
-/** That of Redis 5: newer ones read it, too. */
+/** The RDB version of Redis 5, which newer versions can also read. */
 const VERSION = 9;
 const VERSION_BYTES = 2;
 const CHECKSUM_BYTES = 8;
 
-/** What stands in place of a length: a whole number of so many bytes, or a packed text. */
+/** Markers that replace a string's length: these for an integer of 1, 2 or 4 bytes, and `PACKED` for LZF data. */
 const INTEGER_BYTES: Readonly<Record<number, 1 | 2 | 4>> = { 0xc0: 1, 0xc1: 2, 0xc2: 4 };
 const LIMITS = { 1: 0x80, 2: 0x8000, 4: 0x80000000 };
 const PACKED = 0xc3;
@@ -36,7 +36,7 @@ function lengthBytes(length: number): Buffer {
   return bytes;
 }
 
-/** Short numbers are kept as such. */
+/** Encodes a string. One that spells a 32-bit integer is encoded as that integer, as in Redis. */
 function contentOf(text: Text): readonly Buffer[] {
   const number = typeof text === "string" && NUMBER.test(text) ? Number(text) : Number.NaN;
   for (const [mark, size] of Object.entries(INTEGER_BYTES)) {
@@ -62,7 +62,7 @@ export function payloadOf(value: Text | Collection): Text {
   return textOf(Buffer.concat([content, crc64(content)]));
 }
 
-/** Reads numbers and texts, one behind the other. */
+/** Reads RDB lengths and strings sequentially from a buffer. */
 class Reader {
   private readonly bytes: Buffer;
   private at = 0;
@@ -75,7 +75,6 @@ class Reader {
     return this.at === this.bytes.length;
   }
 
-  /** @throws RangeError */
   take(count: number): Buffer {
     if (this.at + count > this.bytes.length) throw new RangeError("the payload ends too early");
     this.at += count;
@@ -107,7 +106,7 @@ class Reader {
   }
 }
 
-/** @param texts members, or names and values in turn */
+/** @param texts the members of a set, or the alternating field names and values of a hash */
 function collectionOf(type: CollectionType, texts: readonly Text[]): Collection {
   const step = type === "hash" ? 2 : 1;
   const fields: Field[] = [];
@@ -128,7 +127,8 @@ const READERS: Readonly<Record<number, (reader: Reader) => Text | Collection>> =
 };
 
 export type Restored =
-  { readonly value: Text | Collection } | { readonly problem: "checksum" | "type" | "format" };
+  | { readonly value: Text | Collection }
+  | { readonly problem: "checksum" | "type" | "format" };
 
 export function restoredFrom(payload: Text): Restored {
   const bytes = bufferOf(bytesOf(payload));

@@ -1,4 +1,4 @@
-/** Commands as people type them, without lengths: words with spaces between them, or in quotes. */
+/** Parses inline commands, as typed into telnet: words separated by spaces, optionally quoted. */
 import { type Text, textOf } from "../text.ts";
 import { ProtocolError } from "./protocol-error.ts";
 
@@ -6,7 +6,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b
 
 /** @throws ProtocolError when a quote is not closed */
 export function splitInline(line: Buffer): Text[] {
-  // Each byte as one character.
+  // Latin-1 maps each byte to one character.
   const text = line.toString("latin1");
   const words: Text[] = [];
   let at = 0;
@@ -50,7 +50,7 @@ function readQuoted(text: string, start: number, quote: string): [inside: string
   throw unbalanced();
 }
 
-/** Not those beyond ASCII: their bytes are parts of letters. */
+/** Matches only ASCII whitespace, because higher bytes may be part of a UTF-8 character. */
 function isSpace(character: string | undefined): boolean {
   return character !== undefined && /[ \t-\r\0]/.test(character);
 }

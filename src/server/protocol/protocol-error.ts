@@ -1,2 +1,2 @@
-/** The client does not speak the protocol. It is told so, and its connection is closed. */
+/** The client sent invalid RESP. It receives an error reply, and its connection is closed. */
 export class ProtocolError extends Error {}

@@ -1,4 +1,4 @@
-/** Collects replies until somebody takes them, so that those of one moment go out together. */
+/** Encodes replies as RESP and buffers them, so that several replies can be sent in one socket write. */
 import { bufferOf, bytesOf, type Text } from "../text.ts";
 import {
   Decimal,
@@ -16,25 +16,25 @@ import {
 
 export type ProtocolVersion = 2 | 3;
 
-/** Longer texts are not copied together with others. */
+/** A longer string is kept as a separate buffer instead of being copied into the joined output. */
 const JOINED_LENGTH_MAX = 16_384;
-/** More output than this is flushed even in the middle of a reply, which may be longer than a string can be. */
+/** Output beyond this size is flushed even in the middle of a reply, which could exceed the maximum string length. */
 const FLUSH_BYTES = 65_536;
 
 export class ReplyWriter {
   protocol: ProtocolVersion = 2;
   private readonly parts: Buffer[] = [];
   private partBytes = 0;
-  /** The last part, each byte as one character. */
+  /** The output that follows `parts`, as a Latin-1 string with one character per byte. */
   private text = "";
   private readonly flush: (() => void) | undefined;
 
-  /** @param flush called to take the output as soon as much of it has collected */
+  /** @param flush called to take the output whenever `FLUSH_BYTES` have accumulated */
   constructor(flush?: () => void) {
     this.flush = flush;
   }
 
-  /** How many bytes wait. */
+  /** The number of buffered bytes. */
   get size(): number {
     return this.partBytes + this.text.length;
   }
@@ -112,7 +112,7 @@ export class ReplyWriter {
     this.text = "\r\n";
   }
 
-  /** On one line, whatever its text is. */
+  /** Writes an error reply. Line breaks are replaced, because a RESP error must be a single line. */
   private writeFailure({ message }: Failure): void {
     this.text += `-${byBytes(message.replaceAll(/[\r\n]+/g, " "))}\r\n`;
   }
@@ -131,7 +131,7 @@ export class ReplyWriter {
   }
 }
 
-/** Each byte as one character. */
+/** Encodes the text as UTF-8, and returns a string with one character per byte. */
 function byBytes(text: string): string {
   return Buffer.from(text).toString("latin1");
 }

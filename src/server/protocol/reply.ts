@@ -1,9 +1,9 @@
-/** What clients are answered. */
+/** The types of replies to clients. */
 import type { Text } from "../text.ts";
 
 /**
- * Texts go as bulk strings, whole numbers as integers, null as whatever the client's protocol has for nothing. Older clients get 1 and 0
- * for true and false. A `Failure` within a list is one of several results; thrown, it is the only one.
+ * Texts are sent as bulk strings, numbers as integers, and null as the protocol's null. RESP2 clients receive booleans as 1 and
+ * 0. A `Failure` inside a list is one result among several, while a thrown `Failure` is the whole reply.
  */
 export type Reply =
   | Text
@@ -21,12 +21,12 @@ export type Reply =
   | Several
   | readonly Reply[];
 
-/** A word such as OK. */
+/** A RESP simple string, such as OK. */
 export interface Status {
   readonly status: string;
 }
 
-/** A number with a fraction, or one of any length; older clients get it as text. */
+/** A RESP3 double, or a big number if `isWhole` is set. RESP2 clients receive it as a string. */
 export class Decimal {
   readonly text: string;
   readonly isWhole: boolean;
@@ -37,7 +37,7 @@ export class Decimal {
   }
 }
 
-/** A text whose form has a name of three letters; older clients get the text alone. */
+/** A RESP3 verbatim string, with a three-letter format such as "txt". RESP2 clients receive only the text. */
 export class Verbatim {
   readonly form: string;
   readonly text: Text;
@@ -49,14 +49,14 @@ export class Verbatim {
 }
 
 export const OK: Status = { status: "OK" };
-/** Nothing, where older clients expect a list. */
+/** The null reply of a command that otherwise returns an array. RESP2 encodes it differently from a null string. */
 export const NO_LIST: Status = { status: "" };
 export const QUEUED: Status = { status: "QUEUED" };
 
-/** What went wrong; the first word is for programs. */
+/** An error reply. The first word of its message is an error code, such as WRONGTYPE. */
 export class Failure extends Error {}
 
-/** A map; older clients get its names and values in one list. */
+/** A RESP3 map. RESP2 clients receive a flat array of names and values. */
 export class Pairs {
   readonly entries: readonly (readonly [Reply, Reply])[];
 
@@ -65,10 +65,10 @@ export class Pairs {
   }
 }
 
-/** Pairs whose names may repeat: a list of lists, and for older clients one flat list. */
+/** Pairs whose names may repeat. RESP3 clients receive an array of pairs, and RESP2 clients a flat array. */
 export class PairList extends Pairs {}
 
-/** A set; older clients get a list. */
+/** A RESP3 set. RESP2 clients receive an array. */
 export class Members {
   readonly members: readonly Reply[];
 
@@ -77,7 +77,7 @@ export class Members {
   }
 }
 
-/** Sent unasked, or instead of an answer. */
+/** A RESP3 push message, which is either unsolicited or takes the place of a reply, as for SUBSCRIBE. */
 export class Push {
   readonly parts: readonly Reply[];
 
@@ -86,7 +86,7 @@ export class Push {
   }
 }
 
-/** Some commands have more than one answer, or none. */
+/** Zero or more separate replies to one command, as SUBSCRIBE sends for several channels. */
 export class Several {
   readonly replies: readonly Reply[];
 

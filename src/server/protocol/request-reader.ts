@@ -1,6 +1,6 @@
 /**
- * Commands from the bytes of a connection, which come in pieces of any size. What is complete is taken at once, so nothing is
- * looked at twice, and no more is held than one argument that is still on its way.
+ * Parses commands from a connection's bytes, which arrive in chunks of any size. Complete arguments are consumed immediately, so
+ * nothing is parsed twice, and at most one incomplete argument is buffered.
  */
 import { isAscii } from "node:buffer";
 import { WORD_OVERHEAD_BYTES } from "../input-sizes.ts";
@@ -11,7 +11,7 @@ import { ProtocolError } from "./protocol-error.ts";
 export interface Request {
   /** The name of the command and its arguments. */
   readonly words: readonly Text[];
-  /** What of it was too long was dropped when it came: how many bytes it had. 0 if all is there. */
+  /** The total size of the arguments that were discarded for being too long, or 0 if the request is complete. */
   readonly droppedBytes: number;
 }
 
@@ -21,16 +21,16 @@ export interface RequestLimits {
   readonly commandBytesMax: number;
 }
 
-/** Before it has shown a password, a client is taken for a stranger. */
+/** The stricter request limits for a client that has not authenticated yet. */
 const STRANGER = { wordsMax: 10, wordBytesMax: 16_384 };
 const WORDS_MAX = 1_048_576;
-/** No client may announce more. */
+/** A declared argument length above this is a protocol error. */
 const ANNOUNCED_BYTES_MAX = 536_870_912;
 const LINE_BYTES_MAX = 65_536;
-/** For so few bytes a loop is faster than a call into Node.js. */
+/** Up to this many bytes, a JavaScript loop is faster than a native Buffer method. */
 const SHORT_BYTES = 12;
 
-/** The approximate size of the objects around a piece. A client may send one byte at a time. */
+/** The approximate memory overhead of each buffered chunk. It matters because a client may send one byte at a time. */
 const PIECE_OVERHEAD_BYTES = 256;
 
 const STAR = 42;
@@ -41,14 +41,14 @@ const MINUS = 45;
 const ZERO = 48;
 
 export class RequestReader {
-  /** Whether the client may send much. */
+  /** Whether the client has authenticated or needs no password, which lifts the stricter request limits. */
   isTrusted = false;
   private readonly limits: RequestLimits;
   private readonly take: (request: Request) => void;
-  /** What is left of the bytes before, in pieces. */
+  /** The received chunks that have not been parsed yet. */
   private rest: Buffer[] = [];
   private restBytes = 0;
-  /** Nothing can be done with fewer bytes. */
+  /** The number of buffered bytes needed before parsing can continue. */
   private needed = 1;
   private words: Text[] = [];
   private wordsLeft = 0;
@@ -64,7 +64,7 @@ export class RequestReader {
     this.take = take;
   }
 
-  /** Of a command that is not whole, in bytes: what was not read yet, and its words. */
+  /** For a partly received command: the bytes not yet parsed, and the bytes of its arguments so far. */
   get buffers(): { readonly unread: number; readonly words: number } {
     return { unread: this.restBytes, words: this.heldBytes };
   }
@@ -77,7 +77,7 @@ export class RequestReader {
     return wordBytes + this.restBytes + PIECE_OVERHEAD_BYTES * rest.length;
   }
 
-  /** @throws ProtocolError: whatever comes after it means nothing */
+  /** @throws ProtocolError for invalid input, after which the rest of the stream cannot be parsed */
   read(bytes: Uint8Array): void {
     let data = bufferOf(bytes);
     if (this.restBytes > 0) {
@@ -90,12 +90,12 @@ export class RequestReader {
     const hadRest = this.restBytes > 0;
     this.restBytes = data.length - end;
     if (this.restBytes > 0) {
-      // A short rest is copied, because a view would keep all of the data alive.
+      // Copy a short remainder, because a view would keep the whole buffer alive.
       this.rest = [this.restBytes < end ? Buffer.from(data.subarray(end)) : data.subarray(end)];
     } else if (hadRest) this.rest = [];
   }
 
-  /** @returns up to where it was read */
+  /** @returns the offset of the first byte that was not consumed */
   private readAll(data: Buffer): number {
     const isPlain = isAscii(data);
     let at = 0;
@@ -125,7 +125,7 @@ export class RequestReader {
     }
   }
 
-  /** Commands tend to repeat, and comparing a few bytes is cheaper than making a string and hashing it. */
+  /** Decodes an ASCII word. A repeated command name reuses the last string, which is cheaper than creating and hashing a new one. */
   private plainWord(data: Buffer, start: number, end: number): string {
     if (this.words.length > 0 || end - start > SHORT_BYTES) return data.toString("latin1", start, end);
     const { lastName } = this;
@@ -190,14 +190,14 @@ export class RequestReader {
   }
 }
 
-/** -1 if the line is not whole. */
+/** Returns the offset of the next line feed, or -1 if the line is incomplete. */
 function lineEndIn(data: Buffer, start: number): number {
   const near = Math.min(data.length, start + SHORT_BYTES);
   for (let at = start; at < near; at++) if (data[at] === LF) return at;
   return data.indexOf(LF, near);
 }
 
-/** NaN for what is no whole number. */
+/** Parses a decimal integer, or returns NaN if the line is not one. */
 function numberIn(data: Buffer, start: number, lineEnd: number): number {
   const end = data[lineEnd - 1] === CR ? lineEnd - 1 : lineEnd;
   const isNegative = data[start] === MINUS;

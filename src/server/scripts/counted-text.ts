@@ -1,8 +1,11 @@
-/** The interpreter has no hook within a search. But the search reads its pattern at each step, and that can be counted. */
+/**
+ * Meters Lua pattern matching. The interpreter's step hook does not fire during a match, so we count the reads of the pattern
+ * instead.
+ */
 import fengari, { type LuaState } from "fengari";
 import lstring from "fengari/src/lstring.js";
 
-/** Replaces the text on top of the stack by an equal one that reports whenever it is read. */
+/** Replaces the string on top of the Lua stack with an equal one that calls `onRead` on every access. */
 export function countReads(state: LuaState, onRead: () => void): void {
   const text = fengari.lua["lua_tostring"](state, -1) as Uint8Array;
   state.stack[state.top - 1]?.setsvalue(lstring["luaS_bless"](state, counted(text, onRead)) as object);
@@ -11,7 +14,7 @@ export function countReads(state: LuaState, onRead: () => void): void {
 function counted(text: Uint8Array, onRead: () => void): Uint8Array {
   return new Proxy(text, {
     get(_text, name) {
-      // By that a search leaves out the `^` in front.
+      // The matcher calls `subarray` to skip a leading `^`, so the result must be counted too.
       if (name === "subarray") return (start: number) => counted(text.subarray(start), onRead);
       onRead();
       return Reflect.get(text, name) as unknown;

@@ -1,8 +1,7 @@
-/** What is used here of the Lua interpreter, which comes without types. Texts are bytes. */
+/** Types for the parts of the fengari Lua interpreter that we use, since it ships without any. Lua strings are byte arrays. */
 declare module "fengari" {
-  /** One interpreter. */
   export interface LuaState {
-    /** The function that runs, and where its registers begin. */
+    /** The call frame of the running function, with the stack offset at which its registers begin. */
     readonly ci: { readonly funcOff: number };
     readonly top: number;
     readonly stack: readonly (LuaValue | undefined)[];

@@ -1,6 +1,6 @@
 /**
- * Runs Lua scripts. Each has an interpreter of its own, in which it is compiled once; only what it changes in globals and libraries is there
- * in its next run. A run that takes too many steps, or makes too many bytes, is ended.
+ * Runs Lua scripts. Each script is compiled once, in its own interpreter. Only its changes to globals and libraries persist
+ * between runs. A run is aborted if it takes too many steps or allocates too many bytes.
  */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
@@ -19,7 +19,7 @@ import { sha1 } from "../digests.ts";
 
 const { lua, lauxlib, lualib } = fengari;
 
-/** Runs one command for a script. What it throws the script can catch. */
+/** Runs one command on behalf of a script. The script can catch a `Failure` that it throws. */
 export type RunCommand = (words: readonly Text[]) => Reply;
 
 export interface Script {
@@ -28,17 +28,17 @@ export interface Script {
 }
 
 const STEPS_MAX = 200_000;
-/** After so many steps a script is looked at. */
+/** The number of Lua instructions between two checks of a script's limits. */
 const STEPS = 10;
 const BYTES_MAX = 16_777_216;
-/** What a search is charged with each time that it looks at its pattern. */
+/** The bytes charged against the script's limit each time the pattern matcher reads its pattern. */
 const READ_BYTES = 4;
-/** Shorter texts are not counted: there are never enough of them. */
+/** Shorter strings are not counted against the byte limit, because the step limit already bounds their total size. */
 const COUNTED_LENGTH_MIN = 256;
 
 /**
- * @param random shared by the scripts of a server
- * @throws Failure for what is no Lua
+ * @param random the generator that all scripts of a server share
+ * @throws Failure if the source is not valid Lua
  */
 export function compileScript(source: Text, random = createScriptRandom()): Script {
   const state = lauxlib["luaL_newstate"]() as LuaState;
@@ -58,7 +58,7 @@ export function compileScript(source: Text, random = createScriptRandom()): Scri
   let seen = new WeakSet<object>();
 
   function stop(problem: string): never {
-    // Whoever catches it is stopped again at the next step.
+    // Check at every instruction from now on, so that a script that catches the error is stopped again immediately.
     lua["lua_sethook"](state, look, lua["LUA_MASKCOUNT"], 1);
     return lauxlib["luaL_error"](state, bytes(problem)) as never;
   }
@@ -95,7 +95,6 @@ export function compileScript(source: Text, random = createScriptRandom()): Scri
     return text ?? "unknown";
   }
 
-  /** A function for scripts. */
   function push(work: () => number): void {
     lua["lua_pushcfunction"](state, work);
   }

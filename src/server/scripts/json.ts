@@ -1,4 +1,4 @@
-/** The library `cjson`, by which scripts read and write JSON. Errors are reported in its words. */
+/** The `cjson` library, which scripts use to encode and decode JSON. Error messages match those of the original. */
 import { isUtf8 } from "node:buffer";
 import fengari, { type LuaState } from "fengari";
 import { bytes } from "./lua-values.ts";
@@ -6,11 +6,11 @@ import { bytes } from "./lua-values.ts";
 const { lua, lauxlib } = fengari;
 
 const DEPTH_MAX = 1000;
-/** A list may have so many places, or twice as many as values, and is too sparse otherwise. */
+/** An array is rejected as too sparse if its highest index exceeds both this number and twice its element count. */
 const PLACES_MIN = 10;
-/** What a value costs beside its text: a few tables that hold each other can stand for very many. */
+/** The bytes charged per value in addition to its text, because a few tables that share references can expand to very many values. */
 const VALUE_BYTES = 50;
-/** What `null` is in Lua, where nil would leave a gap. */
+/** `cjson.null`, which represents JSON null because nil would leave a hole in a table. */
 const NULL = Object.freeze({});
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -28,19 +28,19 @@ function fail(state: LuaState, problem: string): never {
   return lauxlib["luaL_error"](state, bytes(problem)) as never;
 }
 
-/** Counts what is made. */
+/** Counts allocated bytes against the script's limit. */
 type Charge = (bytes: number) => void;
 
 function typeNameOf(state: LuaState, type: number): string {
   return Buffer.from(lua["lua_typename"](state, type) as Uint8Array).toString();
 }
 
-/** Both functions take one value. */
+/** Raises a Lua error unless the function was called with exactly one argument. */
 function requireOne(state: LuaState, name: string): void {
   if (lua["lua_gettop"](state) !== 1) fail(state, `bad argument #1 to '${name}' (expected 1 argument)`);
 }
 
-/** Each byte as one character. */
+/** Encodes a Lua string as a JSON string, with one character per byte. */
 function quoted(state: LuaState, at: number): string {
   const text = Buffer.from(lua["lua_tostring"](state, at) as Uint8Array).toString("latin1");
   const escaped = text.replaceAll(/[^ !#-.0-[\]-~\x80-\xff]/g, (character) => {
@@ -50,7 +50,7 @@ function quoted(state: LuaState, at: number): string {
   return `"${escaped}"`;
 }
 
-/** The last place of a table that is a list; 0 for any other, and for an empty one. */
+/** Returns the highest index of a table that is an array, or 0 for an empty table or one with other keys. */
 function placesIn(state: LuaState, at: number): number {
   let last = 0;
   let count = 0;
@@ -109,7 +109,7 @@ function encodedTable(state: LuaState, at: number, depth: number, charge: Charge
     if (type !== lua["LUA_TSTRING"] && type !== lua["LUA_TNUMBER"]) {
       fail(state, `Cannot serialise ${typeNameOf(state, type)}: table key must be a number or string`);
     }
-    // The key itself must stay what it is, or the next one is not found.
+    // Convert a copy of the key to a string. Converting the key in place would break `lua_next`.
     lua["lua_pushvalue"](state, -2);
     const name = quoted(state, -1);
     lua["lua_pop"](state, 1);
@@ -147,7 +147,6 @@ function pushJson(
   }
 }
 
-/** Pushes the library. */
 export function pushJsonLibrary(state: LuaState, charge: Charge): void {
   lua["lua_createtable"](state, 0, 3);
   lua["lua_pushcfunction"](state, () => {

@@ -1,6 +1,6 @@
 /**
- * The scripts that clients have sent, which they then call by name. A client may load a script at one node and call it at another,
- * so a node asks the others for those that it does not know.
+ * The script cache for EVALSHA. A client may load a script on one node and call it on another, so a node fetches unknown scripts
+ * from its peers.
  */
 import { sha1 } from "../digests.ts";
 import { askOthers, decodeText, encodeText, type Nodes } from "../other-nodes.ts";
@@ -10,26 +10,26 @@ import { compileScript, type Script } from "./interpreter.ts";
 import { createScriptRandom } from "./random.ts";
 
 export interface KeptScripts {
-  /** The script of this text. @throws Failure */
+  /** Compiles and caches the script, unless it is cached already. @throws Failure if it does not compile */
   keep(source: Text): Script;
-  /** The one of this name. @throws Failure if nobody knows it */
+  /** Finds a script by its SHA-1 digest. @throws Failure (NOSCRIPT) if no node has it */
   called(name: string): Script | Promise<Script>;
-  /** Whether `called` needs no other node. */
+  /** Whether the script is cached on this node, so that `called` returns synchronously. */
   isHere(name: string): boolean;
   has(name: string): Promise<boolean>;
-  /** Forgets all of them, at all nodes. */
+  /** Empties the script cache on all nodes. */
   clear(): Promise<void>;
   size(): number;
   stop(): void;
 }
 
-/** Those used longest ago are forgotten, and clients send them again. */
+/** Beyond this many scripts, the least recently used one is evicted. Clients resend it after a NOSCRIPT error. */
 const SCRIPTS_MAX = 500;
 const TOPIC = "script";
 const CLEAR = "clear-scripts";
 
 export function createKeptScripts(nodes: Nodes, scriptsMax = SCRIPTS_MAX): KeptScripts {
-  /** By their names; the one used last comes last. */
+  /** The scripts by SHA-1 digest, from least to most recently used. */
   const scripts = new Map<string, { readonly source: Text; readonly script: Script }>();
   const random = createScriptRandom();
 

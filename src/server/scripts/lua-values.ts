@@ -1,4 +1,4 @@
-/** What commands and clients say, as values of Lua, and the other way round. */
+/** Converts between the server's arguments and replies and Lua values. */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { Decimal, Failure, Members, PairList, Pairs, type Reply, Verbatim } from "../protocol/reply.ts";
@@ -7,16 +7,16 @@ import { bytesOf, type Text, textOf, wordOf } from "../text.ts";
 const { lua } = fengari;
 
 const DEPTH_MAX = 16;
-/** So many of the stack's are used to read one table. */
+/** The number of Lua stack slots needed to read one table. */
 const PLACES = 5;
-/** What 64 bits do not hold, a processor turns into the least that they do. */
+/** A number outside the 64-bit range becomes the smallest 64-bit integer, as a C cast does on x86. */
 const INT64_END = 9_223_372_036_854_775_808;
 
 export function bytes(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text));
 }
 
-/** The arguments of a call; null if they are not what a command has. */
+/** Returns the arguments of a `redis.call`, or null if any of them is neither a string nor a number. */
 export function wordsIn(state: LuaState): readonly Text[] | null {
   const count = lua["lua_gettop"](state) as number;
   const words: Text[] = [];
@@ -29,7 +29,7 @@ export function wordsIn(state: LuaState): readonly Text[] | null {
   return words;
 }
 
-/** @param protocol in which scripts get replies: older ones get false for nothing */
+/** @param protocol the RESP version that the script has selected. In RESP2, a null reply becomes `false`. */
 export function pushReply(state: LuaState, reply: Reply, protocol: ProtocolVersion = 2): void {
   if (reply === null && protocol === 3) lua["lua_pushnil"](state);
   else if (reply === null) lua["lua_pushboolean"](state, 0);
@@ -56,7 +56,7 @@ export function pushReply(state: LuaState, reply: Reply, protocol: ProtocolVersi
   else pushList(state, Array.isArray(reply) ? reply : [], protocol);
 }
 
-/** A map or a set of RESP3: `{ map = { a = "1" } }`. */
+/** Pushes a RESP3 map or set in the form that scripts expect, such as `{ map = { a = "1" } }`. */
 function pushTable(state: LuaState, kind: "map" | "set", entries: Pairs["entries"]): void {
   lua["lua_createtable"](state, 0, 1);
   lua["lua_createtable"](state, 0, entries.length);
@@ -91,9 +91,9 @@ export function pushList(state: LuaState, replies: readonly Reply[], protocol: P
 }
 
 /**
- * What a value of the script is for clients. A list ends before the first nil.
+ * Converts the Lua value at a stack index to a reply. An array ends before its first nil.
  *
- * @param protocol of which the script has said that it speaks it: in older ones, false is nothing
+ * @param protocol the RESP version that the script has selected. In RESP2, `false` becomes a null reply.
  */
 export function replyAt(state: LuaState, at: number, protocol: ProtocolVersion, depth = 0): Reply {
   switch (lua["lua_type"](state, at)) {
@@ -140,7 +140,7 @@ function replyOfTable(state: LuaState, at: number, protocol: ProtocolVersion, de
   }
 }
 
-/** Reads the field of that name, and leaves nothing on the stack. */
+/** Reads a table field if it has the given Lua type, and otherwise returns null. The stack is left unchanged. */
 function field<Result>(
   state: LuaState,
   at: number,
@@ -155,7 +155,7 @@ function field<Result>(
   return result;
 }
 
-/** What scripts say by the name of its kind: `{ map = { a = 1 } }`. Null for a list. */
+/** Converts a table that names a RESP3 type, such as `{ map = { a = 1 } }`. Returns null for a plain array. */
 function namedReplyOf(state: LuaState, at: number, protocol: ProtocolVersion, depth: number): Reply {
   const textHere = (): Text => textOf(lua["lua_tostring"](state, -1) as Uint8Array);
   const entriesHere = (): readonly (readonly [Reply, Reply])[] => {

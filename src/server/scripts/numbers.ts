@@ -1,6 +1,6 @@
 /**
- * Functions on numbers that differ from those of the interpreter. Scripts call them in loops: written in Lua, they would use up
- * the steps of the script.
+ * Replacements for the number functions whose behavior in fengari differs from Lua 5.1. They are written in JavaScript because
+ * scripts call them in loops, where a Lua version would use up the step limit.
  */
 import fengari, { type LuaState } from "fengari";
 import { bytes } from "./lua-values.ts";
@@ -10,7 +10,7 @@ const { lua, lauxlib } = fengari;
 const WHOLE = /^[\t-\r ]*([+-]?)([\da-z]+)[\t-\r ]*$/i;
 const BASE_MAX = 36;
 
-/** Sets `tonumber`, `math.max` and `math.min`. */
+/** Installs our versions of `tonumber`, `math.max` and `math.min`. */
 export function setNumberFunctions(state: LuaState): void {
   lua["lua_register"](state, bytes("tonumber"), toNumber);
   lua["lua_getglobal"](state, bytes("math"));
@@ -27,7 +27,7 @@ function toNumber(state: LuaState): number {
   return 1;
 }
 
-/** With a base, the interpreter keeps the last 32 bits. False for what is no number. */
+/** `tonumber` with a base, for which fengari would keep only the low 32 bits. Returns false if the text is not a number. */
 function wholeIn(state: LuaState, base: number): number | false {
   const text = Buffer.from(lauxlib["luaL_checkstring"](state, 1) as Uint8Array).toString("latin1");
   lauxlib["luaL_argcheck"](state, base >= 2 && base <= BASE_MAX, 2, bytes("base out of range"));
@@ -37,7 +37,7 @@ function wholeIn(state: LuaState, base: number): number | false {
   return Number.parseInt(digits, base) * (sign === "-" ? -1 : 1);
 }
 
-/** Arguments of a script are texts, which the interpreter would compare by their letters. */
+/** Creates `math.max` or `math.min`. It converts strings such as ARGV to numbers, which fengari would compare alphabetically. */
 function choosing(isBetter: (value: number, best: number) => boolean): (state: LuaState) => number {
   return (state) => {
     let best = lauxlib["luaL_checknumber"](state, 1) as number;

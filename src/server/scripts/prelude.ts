@@ -1,12 +1,12 @@
 /**
- * What scripts find beside the language: the functions that Redis gives them, and libraries that cannot be used to take all memory or
- * time in one call. `charge(bytes)` counts what they make, and `write_number` is `writeNumber`.
+ * Lua code that runs before each script is compiled. It defines the `redis` API, and wraps library functions so that a single
+ * call cannot exhaust memory or time. `charge(bytes)` counts allocations, and `write_number` is `writeNumber` from `printf.ts`.
  */
 import { REDIS_VERSION } from "../redis-version.ts";
 
-/** One byte for each part of the version. */
+/** `redis.REDIS_VERSION_NUM`, which has one byte for each part of the version. */
 const VERSION_NUMBER = REDIS_VERSION.split(".").reduce((number, part) => number * 256 + Number(part), 0);
-/** What a place in a table counts as. */
+/** The bytes charged for each table element. */
 const ELEMENT_BYTES = 16;
 
 export const PRELUDE = `

@@ -1,10 +1,10 @@
-/** Numbers as `printf` of C writes them: scripts expect that of `string.format`. */
+/** Formats numbers like C's `printf`, as scripts expect from `string.format`. */
 
 export interface NumberFormat {
   /** Any of `-`, `+`, `#`, `0` and the space. */
   readonly flags: string;
   readonly width: number;
-  /** Null where none is given. */
+  /** Null if the format specifies no precision. */
   readonly precision: number | null;
   /** One of `d`, `i`, `u`, `o`, `x`, `X`, `e`, `E`, `f`, `g` and `G`. */
   readonly kind: string;
@@ -13,7 +13,7 @@ export interface NumberFormat {
 const FRACTION_BITS = 52n;
 const EXPONENT_BITS = 11n;
 const EXPONENT_BIAS = 1075;
-/** Half of what 64 bits can count. */
+/** 2^63, the limit of a signed 64-bit integer. */
 const HALF = 0x8000_0000_0000_0000;
 
 export function writeNumber(value: number, { flags, width, precision, kind }: NumberFormat): string {
@@ -36,7 +36,7 @@ export function writeNumber(value: number, { flags, width, precision, kind }: Nu
 
 function writeWhole(value: number, kind: string, precision: number | null, isMarked: boolean): string {
   const isSigned = kind === "d" || kind === "i";
-  // What has no place in 64 bits becomes the lowest number that has.
+  // A number outside the 64-bit range becomes the smallest 64-bit integer.
   const isInside = Math.abs(value) < (isSigned ? HALF : 2 * HALF);
   const whole = isInside ? BigInt(Math.trunc(value)) : -BigInt(HALF);
   if (isSigned) return digitsOf(whole < 0n ? -whole : whole, 10, precision);
@@ -87,19 +87,19 @@ function withPoint(digits: string, at: number, hasPoint: boolean): string {
   return at === digits.length && !hasPoint ? digits : `${digits.slice(0, at)}.${digits.slice(at)}`;
 }
 
-/** One digit, so many places after it, and the power of ten of the first. */
+/** Returns the value in scientific notation: its first `places + 1` significant digits, and the decimal exponent. */
 function scientific(value: number, places: number): { readonly digits: string; readonly power: number } {
   if (value === 0) return { digits: "0".repeat(places + 1), power: 0 };
   let power = Math.floor(Math.log10(value));
   for (;;) {
     const digits = scaled(value, places - power).toString();
     if (digits.length === places + 1) return { digits, power };
-    // The logarithm is not exact, and 9.99 may have become 10.
+    // Correct the exponent: the logarithm is inexact, and rounding may turn 9.99 into 10.
     power += digits.length > places + 1 ? 1 : -1;
   }
 }
 
-/** The value times a power of ten, exactly; of two numbers that are as near, the even one. */
+/** Computes `value * 10^places` exactly, and rounds it to an integer, with ties to even. */
 function scaled(value: number, places: number): bigint {
   const bits = new DataView(new ArrayBuffer(8));
   bits.setFloat64(0, value);

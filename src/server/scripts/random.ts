@@ -1,19 +1,19 @@
 /**
- * The random numbers of scripts: those of Redis 7. A server that starts always begins with the same ones, and each script goes on
- * where the last one ended.
+ * The random number generator of scripts, which is the same as in Redis 7. Every server starts with the same state, and each
+ * script continues the sequence where the previous one stopped.
  */
 
 const MULTIPLIER = 0x5_deec_e66dn;
 const INCREMENT = 0xbn;
 const STATE_BITS = 48;
 const FIRST_STATE = 0x1234_abcd_330en;
-/** What follows a seed in the state. */
+/** The fixed low 16 bits of the state after seeding, as in `srand48`. */
 const TAIL = 0x330en;
 const TAIL_BITS = 16n;
 const HIGHEST = 0x7fff_ffff;
 
 export interface ScriptRandom {
-  /** From 0 up to 1, without it. */
+  /** Returns a number in [0, 1). */
   next(): number;
   seed(value: number): void;
 }

@@ -1,12 +1,12 @@
-/** The first line of a script, if it says in which language it is and what it may do: `#!lua flags=no-writes`. */
+/** Parses a script's optional shebang line, which names its language and flags, as in `#!lua flags=no-writes`. */
 import { Failure } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
 
-/** What a script says of itself: that it only reads, or that it may write. Null if it says nothing. */
+/** Whether the script declares itself read-only or may write. Null if it has no shebang line. */
 export type Access = "reads" | "writes" | null;
 
 const LINE_FEED = 10;
-/** What else they allow is always allowed here. */
+/** The accepted flags. Only `no-writes` has an effect, because the others permit things that are always allowed here. */
 const FLAGS: ReadonlySet<string> = new Set([
   "no-writes",
   "allow-oom",
@@ -15,7 +15,10 @@ const FLAGS: ReadonlySet<string> = new Set([
   "allow-cross-slot-keys",
 ]);
 
-/** @returns the script with an empty line in its place. @throws Failure */
+/**
+ * @returns the declared access, and the script with its shebang line left blank
+ * @throws Failure if the shebang is invalid
+ */
 export function readShebang(source: Text): { readonly body: Text; readonly access: Access } {
   const bytes = bytesOf(source);
   if (bytes.toString("latin1", 0, 2) !== "#!") return { body: source, access: null };

@@ -1,4 +1,4 @@
-/** Keys as a client reads and changes them: what it reads may have to be tracked, and what it changes it has to give up itself. */
+/** Wraps a database for a client with CLIENT TRACKING: its reads are registered, and its own writes invalidate its cached copies. */
 import type { Cache } from "../../node/cache.ts";
 import { IndeterminateError } from "../../base/errors.ts";
 import { namedKeyOf } from "../../base/key-names.ts";
@@ -14,15 +14,15 @@ export interface ClientKeys extends Pick<
   "peek" | "get" | "read" | "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"
 > {
   /**
-   * The client was notified of the key within a change, as by a script: which of its versions is not known. So it gives up at once
-   * what it may keep of that.
+   * Invalidates the client's cached copy of the key. Call it if the client read the key inside a write, as a script can, because
+   * the version that it saw is unknown.
    */
   readonly giveUp?: (key: string) => void;
-  /** Where `read` is tracked: for what the client does not get to see. */
+  /** An untracked `read`, for values that the client does not see. Present only if `read` is tracked. */
   readonly readUntracked?: KeyedOperations["read"];
 }
 
-/** Replicas report a change soon. */
+/** How many of a client's own write operations are remembered. Replicas report changes quickly, so older ones are not needed. */
 const OWN_MAX = 1000;
 const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.set.started",
@@ -32,7 +32,7 @@ const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.compare_and_set.started",
 ]);
 
-/** The client is not notified again when replicas report what this operation has written. */
+/** Remembers the client's own operation, so that the client is not notified again when replicas report the write. */
 export function noteOwnOperation({ own }: Tracker, operation: string): void {
   own.set(operation, false);
   if (own.size > OWN_MAX) own.delete(own.keys().next().value as string);
@@ -42,7 +42,7 @@ function isTracked({ prefixes, mode, isException }: Tracker): boolean {
   return prefixes === null && (mode === "all" || (mode === "optin") === isException);
 }
 
-/** @param keyed the keys of the database that the client has chosen */
+/** @param keyed the operations on the client's selected database */
 export function trackedKeysOf(
   cache: Pick<Cache, "subscribe">,
   tracking: Tracking,
@@ -63,7 +63,7 @@ export function trackedKeysOf(
     }
   }
 
-  /** Writes the key, and notifies the client behind the reply, so that it does not read an older value of its own after that. */
+  /** Runs a write, and sends the client an invalidation after the reply, so that it does not keep using its old cached value. */
   async function write<A>(key: string, work: () => Promise<A>, hasChanged: () => boolean): Promise<A> {
     const { own } = tracker;
     let started = 0;
@@ -75,7 +75,7 @@ export function trackedKeysOf(
       if (++started === 1) noteOwnOperation(tracker, (first = event.operation));
     });
     const working = work();
-    // In a namespace the operation starts later, and the write of somebody else may be taken for it.
+    // In a namespace the operation starts asynchronously, so another client's write to the key may be mistaken for it.
     const isIdentified = started > 0;
     if (isIdentified) endNoting();
     try {

@@ -1,7 +1,9 @@
 /**
- * Which keys clients have read, and have to be notified of when these change: each once, until it is read again.
+ * The tracking table: which keys each client has read. A client is notified once when a key changes, and then not until it
+ * rereads it.
  *
- * A key counts from before its read begins. What changes while it is read is compared with what was read, once that is known.
+ * A key is tracked from before its read starts. Changes that arrive during the read are compared with its result when it
+ * completes.
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import type { KeyChange } from "../../operations/follow-changes.ts";
@@ -9,55 +11,57 @@ import type { Entry } from "../../operations/keyed-operations.ts";
 import { TUNABLES } from "../tunables.ts";
 
 export interface ReadKeysParts<Reader> {
-  /** Has a reader give up what it knows of a key. */
+  /** Tells a reader to discard its cached copy of a key. */
   readonly notify: (reader: Reader, key: string) => void;
-  /** Whether a reader knows of the change, or does not want to. */
+  /** Whether the reader already knows of the change, or has opted out of being notified. */
   readonly ignores: (reader: Reader, change: KeyChange) => boolean;
 }
 
 export interface ReadKeys<Reader> {
-  /** The reader is about to read the key. Returns what to call with what it got; null when that is not known. */
+  /**
+   * Registers a read that is about to start. Call the returned function with the entry that was read, or with null if the read
+   * failed.
+   */
   begin(reader: Reader, database: number, key: string): (read: Entry | null) => void;
-  /** The key has changed. Notifies the clients that have read something else there. */
+  /** Reports a change of the key, and notifies the readers whose copies it makes stale. */
   change(database: number, key: string, change: KeyChange): void;
-  /** True if the reader would have been notified of the next change. */
+  /** Stops tracking the key for the reader. Returns whether it was being tracked. */
   drop(reader: Reader, database: number, key: string): boolean;
-  /** The same for all that the reader has read. */
+  /** Stops tracking all keys for the reader. Returns whether there were any. */
   dropAll(reader: Reader): boolean;
   /** The most recently tracked keys of the reader. */
   lastRead(reader: Reader, countMax: number): readonly string[];
-  /** Beyond so many keys, readers are notified of those that were read first; 0 for no limit. */
+  /** Sets the maximum number of tracked keys, or 0 for no limit. Beyond it, the oldest keys are invalidated. */
   limit(keysMax: number): void;
   readonly size: number;
-  /** The sum of the keys of each reader. */
+  /** The number of tracked pairs of a reader and a key. */
   readonly items: number;
-  /** For so many values it waits until their time is over. */
+  /** The number of tracked reads that are scheduled for invalidation when their values expire. */
   readonly ending: number;
 }
 
 interface Seen<Reader> {
   readonly reader: Reader;
   readonly name: string;
-  /** What the first read got; undefined while there is none. */
+  /** The result of the first completed read, or undefined if there is none yet. */
   first: Entry | undefined;
-  /** So many reads are under way. */
+  /** The number of reads in progress. */
   reading: number;
-  /** What has changed meanwhile; null for everything. */
+  /** The changes reported while reads were in progress. Null means that everything may have changed. */
   changes: (KeyChange | null)[];
-  /** The tick in which the time of what it got is over; 0 if nobody waits for that. */
+  /** The tick in which the value that was read expires, or 0 if no expiry is scheduled. */
   endTick: number;
 }
 
 const TICK_MS = 100;
 
-/** @param notify makes a reader give up what it knows of a key */
 export function createReadKeys<Reader>(
   clock: Clock,
   { notify, ignores }: ReadKeysParts<Reader>,
 ): ReadKeys<Reader> {
   const readers = new Map<string, Map<Reader, Seen<Reader>>>();
   const names = new Map<Reader, Set<string>>();
-  /** What ends in a tick, by the number of the tick. */
+  /** The tracked reads whose values expire in each tick, by tick number. */
   const ends = new Map<number, Set<Seen<Reader>>>();
   let keysMax = TUNABLES["tracking-table-max-keys"];
   let lastTick = 0;
@@ -72,11 +76,11 @@ export function createReadKeys<Reader>(
     const seen = readers.get(name)?.get(reader);
     if (seen === undefined) return;
     seen.first = undefined;
-    // Its time may be days.
+    // Remove the scheduled expiry now, because it may be days away.
     const others = ends.get(seen.endTick);
     others?.delete(seen);
     if (others?.size === 0) ends.delete(seen.endTick);
-    // Whoever reads it at the moment still has to hear.
+    // Keep the entry while a read is in progress, because that read must still learn of changes.
     if (seen.reading > 0) return;
     const left = readers.get(name);
     left?.delete(reader);
@@ -135,7 +139,7 @@ export function createReadKeys<Reader>(
         seen.reading--;
         const { changes, first } = seen;
         if (seen.reading === 0) seen.changes = [];
-        // It is gone.
+        // The entry was removed during the read.
         if (readers.get(name)?.get(reader) !== seen) return;
         if (read === null) {
           if (first === undefined) forget(reader, name);
@@ -190,7 +194,10 @@ export function createReadKeys<Reader>(
   };
 }
 
-/** Versions begin with a number that only grows. Replicas report a change one after the other, some long after it was read. */
+/**
+ * Whether a change makes the entry stale. Replicas may report an old change late, so this compares the versions' increasing
+ * counters.
+ */
 function isNews({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
   if (!hasValue && value === undefined) return false;
   if (known === null) return true;

@@ -1,9 +1,9 @@
 /**
- * Notifies clients which of the values that they keep have changed, wherever in the cluster, as CLIENT TRACKING asks for.
+ * CLIENT TRACKING: notifies clients when values that they have cached change anywhere in the cluster.
  *
- * What is promised: a client that gives up what it is notified of keeps no value for ever that was replaced, whatever happens to nodes and
- * the network between them. When this node may have missed a change, clients are told that everything may have changed; when
- * that is, `near/following.ts` says. A client whose own node is gone notices by its connection.
+ * The guarantee is that a client that obeys its invalidations never keeps a replaced value forever, despite node and network
+ * failures. If this node may have missed a change, it tells its clients to discard everything (`near/following.ts` decides when).
+ * A client whose own node fails notices that through its connection.
  */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache } from "../../node/cache.ts";
@@ -15,17 +15,17 @@ import { bytesOf, clientKeyOf, type Text } from "../text.ts";
 import { createReadKeys, type ReadKeys } from "./read-keys.ts";
 
 export interface Tracking {
-  /** Resolves when changes at all nodes are heard of. */
+  /** Turns tracking on for the client. Resolves once this node receives the changes of all nodes. */
   begin(client: Client, tracker: Tracker): Promise<void>;
   end(client: Client): void;
   readonly keys: ReadKeys<Client>;
-  /** Behind its replies the client is told to give up the key. */
+  /** Sends the client an invalidation for the key, after its pending replies. */
   giveUp(client: Client, key: string): void;
-  /** The client has changed the key, or, if that is not certain, may have. */
+  /** Records that the client has changed the key, or may have changed it if `isCertain` is false. */
   noteOwn(client: Client, database: number, key: string, isCertain: boolean): void;
-  /** Its command is over. In broadcast mode, it is now notified of all keys that the command changed. */
+  /** Called when the client's command ends. In broadcast mode, this sends the invalidations for all keys that it changed. */
   endCommand(client: Client): void;
-  /** The client has emptied a database. Clients at all nodes are told that everything has changed. */
+  /** Called when the client has flushed a database. Tracking clients on all nodes are told to discard everything. */
   noteFlush(client: Client): void;
   readonly clients: number;
   stop(): void;
@@ -33,17 +33,17 @@ export interface Tracking {
 
 const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
-/** Many keys go into one invalidation. */
+/** Changes are collected for this long, so that one invalidation message can carry many keys. */
 const TOGETHER_MS = 5;
 /** The most keys that are invalidated by name before a notice that everything has changed. */
 const RECENT_KEYS_MAX = 1024;
 
-/** Texts that begin with the same bytes begin with the same characters of this. */
+/** Encodes a text with one character per byte, so that `startsWith` compares byte prefixes. */
 export function beginningOf(text: Text): string {
   return bytesOf(text).toString("latin1");
 }
 
-/** The expiry or eviction of a value names the operation that wrote it, but is news to its writer. */
+/** Whether the change is the client's own write. An expiry or eviction carries the id of the write too, but must still be reported. */
 function isOwn({ tracker }: Client, { operation, hasValue }: KeyChange): boolean {
   const hadValue = tracker?.own.get(operation);
   if (hadValue === undefined) return false;
@@ -61,14 +61,14 @@ export function createTracking(
     ignores: isOwn,
   });
   const trackers = new Set<Client>();
-  /** Those of them who want to hear of all keys. */
+  /** The tracking clients in broadcast mode (BCAST). */
   const listeners = new Set<Client>();
-  /** What the running command of each listener has changed. */
+  /** The keys that the running command of each broadcast client has changed. */
   const written = new Map<Client, Text[]>();
   let following: Promise<() => void> | null = null;
-  /** What they have not heard yet. */
+  /** The changes not yet sent to the broadcast clients. */
   let changed: KeyChange[] = [];
-  /** The clients that are about to be notified that everything may have changed, and whether it is certain. */
+  /** The clients that will soon be told to discard everything, each with whether to do so even if it has no tracked keys. */
   const flushed = new Map<Client, boolean>();
 
   function invalidate(client: Client, keys: readonly Text[] | null): void {
@@ -88,12 +88,12 @@ export function createTracking(
     if (isCertain || hadRead || listeners.has(client)) invalidate(client, null);
   }
 
-  /** @param isCertain otherwise only clients that may keep something are notified */
+  /** @param isCertain if false, only clients that may have cached something are notified */
   function invalidateEverybody(isCertain: boolean): void {
     const isWaiting = flushed.size > 0;
     for (const client of trackers) flushed.set(client, isCertain || flushed.get(client) === true);
     if (isWaiting || flushed.size === 0) return;
-    // Emptying all databases changes everything many times.
+    // Delay the notice so that repeated ones are merged: FLUSHALL causes one for each database.
     void clock.sleep(ms(TOGETHER_MS)).then(() => {
       if ([...listeners].every((client) => flushed.has(client))) changed = [];
       for (const [client, wasCertain] of flushed) {
@@ -161,7 +161,7 @@ export function createTracking(
       trackers.add(client);
       following ??= cache.followChanges(onChange);
       await following;
-      // It may have gone meanwhile.
+      // The client may have disconnected while we waited.
       if (!trackers.has(client)) return;
       client.tracker = tracker;
       if (tracker.prefixes !== null) listeners.add(client);
@@ -191,11 +191,11 @@ export function createTracking(
       }
     },
     noteFlush(client) {
-      // It must not read what it keeps from before.
+      // Notify this client immediately, so that its next read cannot use a value cached before the flush.
       invalidateAll(client, false);
       invalidateEverybody(true);
       for (const { id } of cache.members().members) {
-        // Whoever does not hear of it hears of the keys.
+        // Errors are ignored, because a node that misses this request still learns of the deleted keys.
         if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});
       }
     },
