@@ -1,4 +1,4 @@
-/** Who may have a link to this node. */
+/** Decides whether an incoming peer connection may become a link. */
 import { nameOfEndpoint } from "./endpoints.ts";
 import { haveOtherIdentities, type Identity, type Refusal } from "./identity.ts";
 import type { KnownPeer } from "./known-peer.ts";
@@ -6,8 +6,8 @@ import type { KnownPeer } from "./known-peer.ts";
 type Decide = (refusal: Refusal | null) => void;
 
 /**
- * Decides on a node that calls and knows the secret, perhaps after a while.
- * @param begun when its connection began, in the order of things
+ * Accepts or rejects an authenticated caller. The decision may be delayed while an existing link is probed.
+ * @param begun the sequence number of the caller's connection, comparable with `Link.madeAt`
  */
 export function admit(
   self: Omit<Identity, "wallMs">,
@@ -20,11 +20,11 @@ export function admit(
   const link = known?.link ?? null;
   if (refusal !== null || known === undefined || link === null) decide(refusal);
   else if (link.life === caller.life) {
-    // Whoever calls has no link: then this one is dead, unless both have called at once.
+    // A peer only calls when it has no link, so our existing link is dead, unless both nodes called each other at the same time.
     const isDead = link.madeAt < begun;
     decide(isDead || caller.name < self.name ? null : { code: "linked", why: "has a link to this node" });
   } else {
-    // Another incarnation, though the link to the one before is open: its machine may have crashed. Or there are two of them.
+    // A new incarnation calls while the old link is open. Either the old machine crashed, or two nodes share a name.
     const where = nameOfEndpoint(known.endpoint);
     link.probe((isAlive) => {
       const why = `knows another node of the name "${caller.name}", at ${where}: give each a name of its own`;

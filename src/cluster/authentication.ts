@@ -9,9 +9,8 @@ export function secretsOf(secret: Secret): readonly [string] | readonly [string,
 }
 
 /**
- * Shows that its maker knows the secret, to whoever knows it too, and does not reveal it: HMAC-SHA-256 (RFC 2104) of the role and of
- * everything that both sides have said. Each side has put a number into that which was never used before, so a proof that was
- * overheard is worth nothing, neither again nor in the other direction.
+ * Proves knowledge of the secret without revealing it: an HMAC-SHA-256 (RFC 2104) of the role and the handshake transcript. Both
+ * sides put a fresh nonce in the transcript, so a captured proof cannot be replayed or reflected back.
  */
 export function prove(secret: string, role: "caller" | "called", said: readonly string[]): string {
   return createHmac("sha256", secret)

@@ -1,47 +1,49 @@
 /**
- * Who begins a cluster, so that there are never two: see `docs/decisions/0026-founding.md`.
+ * Decides which node founds a cluster, so that two are never founded. See `docs/decisions/0026-founding.md`.
  *
- * A node that belongs to none looks for others. It takes part in founding only while it knows of nobody who might belong to one:
- * each address that it was given, or has heard of, leads to a node that is looking too, or to nobody at all. The first by name of
- * those who see each other offers to begin with all of them. Each who sees the same accepts, and accepts nothing else until the
- * offer is taken back, or whoever made it is gone. When all have accepted, it begins, and notifies the others.
+ * A node takes part in founding only if no node that it knows of might already belong to a cluster: every address that it was
+ * given or has learned must lead to a node that is also seeking, or to no node at all. Among the nodes that see each other, the
+ * one with the lowest name offers to found a cluster with all of them. Each node that sees the same set accepts, and accepts no
+ * other offer until this one is withdrawn or its proposer is gone. Once all have accepted, the proposer founds the cluster and
+ * notifies the others.
  */
 import { includes } from "../base/configuration.ts";
 import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
-/** For so long nothing must have changed. Whoever knows this node, and runs, has called it by then: see `RETRY_MS_MAX`. */
+/** How long the set of founders must be stable before an offer. Any running node that knows this one calls within `RETRY_MS_MAX`. */
 export const SETTLE_MS = 500;
-/** An offer that was not accepted by then is taken back. */
+/** An offer that has not been accepted within this time is withdrawn. */
 const OFFER_MS = 1000;
 
-/** What the node sees of others. */
+/** What a node that is looking for a cluster knows about other nodes. */
 export interface Surroundings {
-  /** Every other node that is linked, with its last notice; null for one that has not said anything yet. */
+  /** Each linked peer with its latest notice, which is null until the peer has sent one. */
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
-  /** Whom it may not begin without, and why: addresses at which somebody may be, nodes that are not known to be gone. */
+  /** The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to be gone. */
   readonly open: readonly string[];
-  /** Whether that incarnation of a node is over. */
+  /** Whether the given incarnation of a node is known to have ended. */
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 
 export interface Founding {
-  /** What to announce to others. */
+  /** This node's own offer and the offer that it has accepted, both of which it announces to its peers. */
   readonly offer: Offer | null;
   readonly accepted: Acceptance | null;
   /**
-   * Takes the next step. Call it when something has changed, and every now and then.
-   * @returns the founders, once it is this node's turn to begin
+   * Advances the founding protocol. Call it after each change, and periodically.
+   * @returns the founders if this node must found the cluster now, and otherwise null
    */
   step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null;
   /**
-   * The founders of the cluster that a running node announces. A proposer that crashes before its announcement finds the cluster on
-   * its disk, but not the founders. The others would then take themselves for members with lost disks, and wait for each other.
-   * So they recognize the first configuration of the offer that they have accepted.
+   * Returns the founders of the cluster that a running node announces. A proposer that crashes before announcing recovers the
+   * cluster from its disk, but not the list of founders. The other founders would then consider themselves members with lost
+   * disks, and wait for each other forever. To prevent that, they recognize the first configuration of the offer that they
+   * accepted.
    */
   foundersOf(notice: Pick<Notice, "configuration" | "founders">): readonly NodeIncarnation[];
 }
 
-/** @param expected how many must be there */
+/** @param expected the number of nodes needed to found a cluster */
 export function createFounding(self: NodeIncarnation, expected: number): Founding {
   return new Founder(self, expected);
 }
@@ -110,7 +112,7 @@ class Founder implements Founding {
     return isSame ? accepted : [];
   }
 
-  /** All who look for a cluster, this node too, by name; null while somebody may belong to one. */
+  /** Returns all seeking nodes including this one, sorted by name, or null while some node may belong to an existing cluster. */
   private founders({ linked, open }: Surroundings): readonly NodeIncarnation[] | null {
     if (open.length > 0) return null;
     const found: NodeIncarnation[] = [this.self];
@@ -132,7 +134,10 @@ class Founder implements Founding {
     );
   }
 
-  /** Silence is no release: whoever made the offer may have begun. */
+  /**
+   * Drops our acceptance once the offer is withdrawn or its proposer has ended. Silence is not enough: it may have founded the
+   * cluster.
+   */
   private release({ linked, isOver }: Surroundings): void {
     const { accepted } = this;
     if (accepted === null) return;

@@ -5,52 +5,55 @@ import { nameOfEndpoint } from "./endpoints.ts";
 import type { Refusal } from "./identity.ts";
 import { type Connection, type Endpoint, SocketError, type Sockets } from "./sockets.ts";
 
-/** The wait after a call that came to nothing; twice as long after each one more. */
+/** The initial delay before redialing after a failed call. It doubles with each further failure. */
 const RETRY_MS = 50;
-/** No longer: who starts again may count on being called within that time by everybody who knows it. */
+/** The longest redial delay. A restarted node relies on every node that knows it calling within this time. */
 export const RETRY_MS_MAX = 300;
-/** Whoever turned the node away will hardly have changed its mind. */
+/** The redial delay after a rejection, which is longer because the peer is unlikely to decide differently soon. */
 const TURNED_AWAY_MS = 1000;
-/** After so long without an answer, a machine counts as silent. */
+/** The connect timeout, after which the address counts as silent. */
 const CONNECT_MS = 2000;
-/** An address that was only heard of, and at which nobody was ever met, is given up after so many calls. */
+/** An address that was only learned from peers, and where no node was ever found, is given up after this many calls. */
 const HEARSAY_CALLS = 20;
 
-/** What came of the last call that has come to an end. */
+/** The result of the latest completed attempt to connect to an address, or "open" before the first one completes. */
 export type CallOutcome =
   | { readonly status: "open" }
   | { readonly status: "node"; readonly node: string }
   | { readonly status: "self" }
-  /** Nobody listens there. */
+  /** The connection was refused, so no node is listening at the address. */
   | { readonly status: "refused" }
   | { readonly status: "silent"; readonly why: string }
   | ({ readonly status: "turned-away" } & Refusal);
 
-/** What all calls of a node have in common. */
+/** The dependencies and callbacks that all of a node's outgoing calls share. */
 export interface CallHost {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: () => number;
   readonly isLinked: (node: string) => boolean;
-  /** Finds out who is there. @param end may be called more than once; the last word counts */
+  /**
+   * Runs the handshake on a new connection.
+   * @param end receives the outcome. It may be called more than once, and the last outcome wins.
+   */
   readonly talk: (connection: Connection, endpoint: Endpoint, end: (outcome: CallOutcome) => void) => void;
-  /** Nobody listens at an address at which the node was met before. */
+  /** Called when connections are refused at the address where the node was last seen. */
   readonly onGone: (node: string, endpoint: Endpoint) => void;
-  /** Something is known that was not, or is otherwise. */
+  /** Called when the outcome for an address has changed. */
   readonly onChange: () => void;
-  /** Nobody was ever met there, and it was only heard of. */
+  /** Called to give up an address that was only learned from peers, and where no node was ever found. */
   readonly onVain: (endpoint: Endpoint) => void;
 }
 
-/** One address, called again and again. */
+/** Dials one address repeatedly, with backoff, until the node there is linked. */
 export class Call {
   readonly endpoint: Endpoint;
   outcome: CallOutcome = { status: "open" };
-  /** As which of the options it was found; null once it is not found so any more. */
+  /** The entry of the `members` option that resolves to this address, or null if none does. */
   given: string | null;
-  /** A name stood for it, and does not any more. */
+  /** True if a configured DNS name once resolved to this address, but no longer does. */
   isWithdrawn = false;
-  /** The node that was last met there. */
+  /** The name of the node that was last found at this address. */
   owner: string | null = null;
   private failures = 0;
   private isCalling = false;
@@ -97,7 +100,8 @@ export class Call {
   private isNobodyThere(error: unknown): boolean {
     if (!(error instanceof SocketError)) return false;
     if (error.code === "refused") return true;
-    // `localhost` may stand for ::1 on a machine without IPv6. Where a node was met, the same error says that ports have run out.
+    // `localhost` may resolve to ::1 on a machine without IPv6. If a node was seen there, the error means that ports have run
+    // out.
     return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 

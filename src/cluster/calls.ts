@@ -1,6 +1,6 @@
 /**
- * Whom a node calls: the addresses that it was given, looked up again and again where they are names, and those of nodes that
- * it has heard of. Each is called until a node is linked that answers there, and again when the link is gone.
+ * Manages the addresses that a node dials: the configured ones, whose DNS names are resolved periodically, and those learned from
+ * peers. Each address is dialed until the node there is linked, and again whenever that link is lost.
  */
 import { inBackground } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
@@ -9,15 +9,15 @@ import { Call, type CallHost, type CallOutcome } from "./call.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import type { Endpoint } from "./sockets.ts";
 
-/** How often names are looked up: while somebody is missing, and otherwise. */
+/** The interval between DNS lookups: short while some node is missing, and long otherwise. */
 const LOOKUP_MS = { missing: 1000, complete: 10_000 };
 
 export interface Called {
   readonly address: string;
   readonly outcome: CallOutcome;
-  /** As it was given in the options; null for one that was heard of. */
+  /** The entry of the `members` option that led to this address, or null if the address was learned from a peer. */
   readonly given: string | null;
-  /** It was given by a name that does not stand for it any more. */
+  /** True if a configured DNS name once resolved to this address, but no longer does. */
   readonly isWithdrawn: boolean;
 }
 
@@ -27,20 +27,20 @@ export function hasSuccessor(node: string, call: Called | undefined): boolean {
 }
 
 export interface CallsOptions extends Omit<CallHost, "onVain"> {
-  /** As in the options: names of hosts, or addresses. */
+  /** The host names or addresses from the `members` option. */
   readonly given: readonly Endpoint[];
 }
 
 export interface Calls {
-  /** What is known of every address. */
+  /** Returns the current status of every address. */
   report(): readonly Called[];
-  /** A node may be reached there. */
+  /** Starts dialing an address at which a node may be reachable. */
   learn(endpoint: Endpoint): void;
-  /** The node was met there. Where else it was met before is not called any more, unless it was given: pods move. */
+  /** Records a node's current address. Its former addresses are no longer dialed unless they are configured, because pods move. */
   noteMet(node: string, endpoint: Endpoint): void;
-  /** The link to the node is gone: calls it at once. */
+  /** Redials the node immediately, after its link was lost. */
   recall(node: string): void;
-  /** Does not call it any more, unless it was given. */
+  /** Stops dialing the node's addresses, except for configured ones. */
   forget(node: string): void;
   stop(): void;
 }
@@ -54,9 +54,9 @@ export function createCalls(options: CallsOptions): Calls {
     clock,
     onVain: (endpoint) => void calls.delete(nameOfEndpoint(endpoint)),
   };
-  /** Names that could not be looked up, and why. */
+  /** The DNS names whose lookup failed, with the error messages. */
   const unknown = new Map<string, string>();
-  /** Not all names have been looked up once. */
+  /** True until every configured name has been looked up once. */
   let isOpen = given.length > 0;
   let isStopped = false;
 
@@ -84,7 +84,7 @@ export function createCalls(options: CallsOptions): Calls {
         if (known.given !== from || addresses.has(address)) continue;
         known.given = null;
         known.isWithdrawn = true;
-        // The name does not stand for it any more, and nobody was ever met there.
+        // The name no longer resolves to this address, and no node was ever found there.
         if (known.owner === null) drop(address, known);
       }
       for (const endpoint of found) call(endpoint, from);
@@ -134,7 +134,7 @@ export function createCalls(options: CallsOptions): Calls {
         if (known.owner === node && known.given === null && address !== met) drop(address, known);
       const there = calls.get(met);
       if (there !== undefined && there.owner !== null && there.owner !== node) {
-        // The address has changed hands. It would not be called as long as its former replica is linked elsewhere.
+        // Another node now has this address. Reset the owner, or it would not be dialed while the old owner is linked elsewhere.
         there.owner = null;
         void there.begin();
       }
@@ -146,7 +146,7 @@ export function createCalls(options: CallsOptions): Calls {
     forget(node) {
       for (const [address, known] of calls) {
         if (known.owner !== node) continue;
-        // One that was given is dropped when its name does not stand for it any more.
+        // A configured address is kept until its name no longer resolves to it.
         known.owner = null;
         if (known.given === null) drop(address, known);
       }

@@ -1,4 +1,4 @@
-/** A node that has found a write-ahead log asks its peers about it, before it changes the log or sends anything from it. */
+/** A node that finds a write-ahead log at startup checks it with its peers, before it changes the log or sends anything from it. */
 import type { Configuration } from "../base/configuration.ts";
 import type { IncarnationState } from "../storage/wal/log-format.ts";
 import { logReportsFor } from "./cluster-identity.ts";
@@ -7,7 +7,7 @@ import { type Discovery, noticeWhileSeeking, PATIENCE_MS, type SeekingOptions } 
 import { judgeLog, type OwnLog, respondentsOf } from "./log-verdict.ts";
 import { ProblemError } from "./problems.ts";
 
-/** A peer that has not responded by then does not hold up the start. */
+/** A peer that does not respond within this time does not delay the start any further. */
 const RESPONSE_MS = 1000;
 
 interface CheckedLog extends Pick<OwnLog, "isBestEffort"> {
@@ -17,8 +17,8 @@ interface CheckedLog extends Pick<OwnLog, "isBestEffort"> {
 }
 
 /**
- * Call the result until it returns the cluster to run in.
- * @throws ProblemError from that function if the log belongs to another cluster, or the reason of the signal
+ * Creates a function to poll until it returns the cluster to run in. That function throws a `ProblemError` if the log belongs to
+ * another cluster, and the signal's reason if the start is aborted.
  */
 export function createLogCheck(options: SeekingOptions, found: CheckedLog): () => Discovery | null {
   const { clock, self, terms, zone, neighbours, onProblem } = options;
@@ -31,7 +31,7 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
   const log = { self, clusterId, configuration, position, replication: terms.replication, isBestEffort };
   const requireWelcome = createWelcome(clock, neighbours.mesh);
   const startedMs = clock.now().monoMs;
-  /** Since when the node could go on, but waits for the remaining peers. */
+  /** When the node could first have proceeded. It then waits briefly for the remaining peers. */
   let decidedMs: number | null = null;
 
   function announce(): void {

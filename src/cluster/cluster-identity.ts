@@ -10,7 +10,7 @@ import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { Neighbour, Neighbours } from "./neighbours.ts";
 import type { LogPosition, LogReport, NodeIncarnation, Notice } from "./notice.ts";
 
-/** While records are written, the log's position advances this often. */
+/** While records are being written, the log position advances at this interval. */
 const ADVANCE_MS = 400;
 
 /** The founder's start time is part of the identity, because a caller may pass a seeded `random`. */
@@ -34,7 +34,10 @@ export function logReportsFor(
   });
 }
 
-/** Adds what the members announce of their logs. A rollback to an earlier release removes the identity from a log. */
+/**
+ * Updates the remembered log positions from the members' notices. A member that was rolled back to a release without cluster
+ * identities is removed.
+ */
 function updatedPeers(
   known: ClusterStamp["peers"],
   members: readonly string[],
@@ -56,7 +59,7 @@ interface IdentityOptions {
 }
 
 export interface IdentityKeeper {
-  /** What the write-ahead log must hold. Undefined while the cluster has no identity. */
+  /** The stamp to store in the write-ahead log, or undefined while the cluster has no identity. */
   readonly stamp: () => ClusterStamp | undefined;
   /** Call it in each maintenance step, and announce the result. */
   step(node: CacheNode, log: RecordLog | null): Pick<Notice, "logPosition" | "logReports">;

@@ -16,56 +16,59 @@ import { nameOfPolicy } from "./policy-name.ts";
 import type { Problem } from "./problems.ts";
 import type { Endpoint, Sockets } from "./sockets.ts";
 
-/** What the cluster decides. */
+/** The cache options that `joinCluster` sets itself, so callers cannot pass them. */
 const DECIDED = ["transport", "start", "incarnation", "durability"] as const;
 
-/** The options of the cache, and how its node finds the others. */
+/** The options of the cache, plus the options with which its node finds its peers. */
 export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DECIDED)[number]> {
-  /** The port at which this node listens for others, or `address:port`; port 0 takes any that is free. */
+  /** The port, or `address:port`, on which this node listens for peers. Port 0 picks any free port. */
   readonly listen: number | string;
   /**
-   * Where others may be: an address, several, or a name that stands for several, which is looked up again and again. This
-   * node may be among them. Without it the node begins a cluster alone.
+   * Where to find the other nodes: one or more addresses, or a DNS name that resolves to several and is looked up periodically.
+   * The list may include this node. If omitted, the node founds a cluster by itself.
    */
   readonly members?: string | readonly string[] | undefined;
-  /** Only nodes that know it belong to the cluster. Without one a node listens on loopback only. */
+  /** The shared secret that nodes must know to join the cluster. Without a secret, a node listens only on loopback. */
   readonly secret?: string | undefined;
   /** The old secret, while `secret` is being rotated. The node connects to peers that know either one. */
   readonly previousSecret?: string | undefined;
   /**
-   * TLS between nodes, with a certificate that each shows to the others. A function is called for each new connection: return another
-   * object from it to renew the certificate.
+   * Enables mutual TLS between nodes. If this is a function, it is called for each new connection, and can return a different
+   * object to renew the certificate.
    */
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /**
-   * How many nodes begin the cluster together when it is first started. By default as many as `members` lists, up to three;
-   * three where it is one address or name; one without `members`.
+   * How many nodes must be present to found the cluster. Defaults to the number of entries in `members`, up to three. The default
+   * is three if `members` is a single address or name, and one if it is omitted.
    */
   readonly expect?: number | undefined;
-  /** This node's own name, the same after a restart. By default that of the machine, with the port. */
+  /** This node's unique name, which must stay the same across restarts. Defaults to the host name and the port. */
   readonly name?: string | undefined;
-  /** The room or data centre that it fails with: copies of a key are kept apart. */
+  /** The node's failure domain, such as a rack or a data center. The replicas of a key are spread across zones. */
   readonly zone?: string | undefined;
-  /** Tells clusters apart that know the same secret; `cache` by default. */
+  /** The cluster's name, which separates clusters that share a secret. Defaults to `cache`. */
   readonly cluster?: string | undefined;
-  /** Where others reach this node, if that is not the address from which it calls them: `host` or `host:port`. */
+  /** The `host` or `host:port` at which peers reach this node, if it differs from the source address of its connections. */
   readonly advertise?: string | undefined;
   /**
-   * A SOCKS5 proxy through which this node calls the others, as `host:port`. It also looks up their names. Name each
-   * node's `advertise` as the proxy knows it.
+   * A SOCKS5 proxy, as `host:port`, through which this node connects to its peers and resolves their names. Set each node's
+   * `advertise` to an address that the proxy can reach.
    */
   readonly proxy?: string | undefined;
-  /** A folder for this node alone, in which it keeps a journal. Without it, it keeps everything in memory. */
+  /** A folder for this node's write-ahead log, not shared with other nodes. If omitted, all data is kept only in memory. */
   readonly folder?: string | undefined;
-  /** After so long without a sign of a member it is removed, if there are more members than copies; 5 minutes by default. */
+  /** A member that has been unreachable for this long is removed, if there are more members than replicas. Defaults to 5 minutes. */
   readonly removeAfterMs?: number | undefined;
-  /** Notified of what keeps this node apart from others. By default that becomes a warning of the process. */
+  /** Receives the problems that keep this node from working with its peers. By default, they are emitted as process warnings. */
   readonly onProblem?: ((problem: Problem) => void) | undefined;
-  /** Receives the address at which this node listens for others, before it has joined them. */
+  /** Receives the address on which this node listens for peers, before it has joined them. */
   readonly onListening?: ((endpoint: Endpoint) => void) | undefined;
-  /** Ends the start: the node leaves again what it has joined, and `joinCluster` rejects with the reason. Later it does nothing. */
+  /**
+   * Aborts the start: the node leaves any cluster that it has joined, and `joinCluster` rejects with the reason. It has no effect
+   * later.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** Connections; those of the machine by default. */
+  /** The network implementation. Defaults to the operating system's sockets. */
   readonly sockets?: Sockets | undefined;
 }
 
@@ -97,11 +100,12 @@ export const PENDING_PEERS_MAX = 64;
 const COUNT_MAX = 1000;
 const TIME_MS_MAX = 2_147_483_647;
 
-/** Wall clocks that are further apart than what the cache was configured to expect, and this, are reported. */
+/** A peer's wall clock is reported as wrong if it differs by more than the configured `clockSkewMs` plus this margin. */
 const CLOCKS_APART_MS = 1000;
 
 /**
- * @param ownDisk made for the option `folder`
+ * Validates the options and fills in their defaults.
+ * @param ownDisk the disk that was created for the `folder` option
  * @throws InvalidArgumentError
  */
 export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null): MemberOptions {
@@ -150,7 +154,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   if (!policy.hasFixedOwners) {
     throw invalid("policy", policy.name, "a policy that supports membership changes, such as paxos");
   }
-  // Before anybody is called: others would begin a cluster with a node that cannot run.
+  // Validate the cache options before connecting. Otherwise peers could found a cluster with a node that cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
   const { parameters } = resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
   const givenPolicy = nameOfPolicy(policy.name, cache.policyOptions, policy.parameters);
@@ -198,7 +202,7 @@ function peerSocketsOf(
     given ??
     createNodeSockets({
       tls,
-      // Nodes call each other by address, also those that they have found by a name.
+      // Nodes connect by IP address even after a DNS lookup, so certificates may be issued for the configured names instead.
       peerNames: members.map(({ host }) => host),
       proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}),
       onHandshakeFailure: (message) => report({ code: "no-greeting", address: null, message }),
@@ -208,7 +212,8 @@ function peerSocketsOf(
     connect: (endpoint) => sockets.connect(endpoint),
     listen(endpoint, accept) {
       const listening = sockets.listen(endpoint, accept, () => PENDING_PEERS_MAX);
-      // The caller handles a failure. It gets the original promise, because it must be ready before the first connection.
+      // The caller handles a failure. Return the original promise, so that the caller resumes before the first connection
+      // arrives.
       if (onListening !== undefined)
         listening.then((listener) => onListening(listener.endpoint)).catch(() => {});
       return listening;
@@ -240,7 +245,7 @@ function readExpected(expect: unknown, members: unknown, { length }: readonly En
   return length === 1 ? DEFAULT_REPLICATION : Math.min(DEFAULT_REPLICATION, length);
 }
 
-/** Whoever reaches a node without a secret could read and change everything. */
+/** Without a secret, only loopback addresses are allowed, because anyone who reached the node could read and change all data. */
 function requireSecret(secret: string | undefined, listen: Endpoint, members: readonly Endpoint[]): void {
   if (secret !== undefined) return;
   const way = "to use other addresses, set the option secret to the same value on all nodes";

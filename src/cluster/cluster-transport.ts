@@ -1,12 +1,15 @@
 import type { Transport } from "../wire/transport/transport.ts";
 
-/** What a node sends and receives over the links of its cluster. Frames that come before anybody listens are lost. */
+/** The cache's transport over the links of a cluster. Frames that arrive before a receiver is registered are dropped. */
 export interface ClusterTransport extends Transport {
-  /** A frame has arrived. */
+  /** Delivers a received frame to the cache node. */
   readonly receive: (from: string, frame: Uint8Array) => void;
-  /** Whether the peer's incarnation is over. Then the node is notified, and again whenever it sends something to the peer. */
+  /**
+   * Records whether the peer's incarnation has ended. If so, the node gets a connection reset now, and after each send to that
+   * peer.
+   */
   readonly noteGone: (peer: string, isGone: boolean) => void;
-  /** These are the other nodes from now on. */
+  /** Replaces the list of peers. */
   readonly know: (peers: readonly string[]) => void;
 }
 
@@ -24,7 +27,7 @@ export function createClusterTransport(
   const resetCallbacks: ((peer: string) => void)[] = [];
   const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
-  /** Null until the first look, which is always told: a journal may remember nodes that have left since. */
+  /** Null until the first `know`, which always notifies the node, because its write-ahead log may list peers that have since left. */
   let peers: readonly string[] | null = null;
 
   function notifyReset(peer: string): void {
@@ -33,7 +36,7 @@ export function createClusterTransport(
 
   return {
     self,
-    // Those of the start: whoever wants to know of others asks `onPeers`.
+    // These are only the peers at startup. Later changes are reported through `onPeers`.
     peers: first,
     send(to, frame) {
       if (gone.has(to) && !links.isLinked(to)) queueMicrotask(() => notifyReset(to));

@@ -1,4 +1,4 @@
-/** Whether this node belongs to those whom it meets. Who does not learns what to change. */
+/** Checks that this node's options are compatible with those of its peers, and tells the operator what to change if not. */
 import type { Clock } from "@phyxius/clock";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { Mesh } from "./mesh.ts";
@@ -7,12 +7,12 @@ import type { Terms } from "./notice.ts";
 import { isSamePolicy } from "./policy-name.ts";
 import { ProblemError } from "./problems.ts";
 
-/** Whoever is turned away by everybody for so long has been given something wrong. */
+/** A node that every peer has rejected for this long is misconfigured, and gives up. */
 const TURNED_AWAY_MS = 3000;
 
 /**
- * In words, to be read after the name of whoever has the second ones.
- * @param usual the parameters that the policy has when none are given
+ * Describes how `other` differs from `own`, as a phrase to follow the other node's name. Returns null if they match.
+ * @param usual the policy's default parameters
  */
 export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters): string | null {
   if (!isSamePolicy(own.policy, other.policy, usual))
@@ -22,8 +22,8 @@ export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters):
 }
 
 /**
- * The nodes of a cluster that have other options than this one, and how each differs. What full nodes do may differ for a while, so
- * that a cluster with journals can change it node by node.
+ * Returns the running peers whose options differ from this node's, each with the difference. The eviction mode is ignored, so
+ * that a cluster with write-ahead logs can change it in a rolling restart.
  */
 export function strangersAmong(
   linked: ReadonlyMap<string, Neighbour>,
@@ -44,7 +44,7 @@ export function otherOptions(name: string, difference: string): ProblemError {
   return new ProblemError({ code: "other-options", address: null, message });
 }
 
-/** What it returns throws a `ProblemError` when nobody lets this node in. Call it every now and then. */
+/** Creates a check to call periodically. It throws a `ProblemError` once this node has been rejected for a while, and has no links. */
 export function createWelcome(clock: Clock, mesh: Mesh): () => void {
   let turnedAwaySinceMs: number | null = null;
   return () => {

@@ -1,4 +1,4 @@
-/** What nodes say to each other in JSON: rarely, so that it may be longer, and easier to add to. */
+/** A control message between nodes. These are rare, so they use JSON, which is larger than a binary format but easier to extend. */
 import { checksumOf } from "../wire/checksum.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { FRAME } from "./frames.ts";
@@ -11,7 +11,10 @@ export function sayText(stream: FrameStream, text: string): void {
 
 const CHECKSUM_BYTES = 4;
 
-/** With a checksum: TCP's own is weak, and a wrong name in a list of members would do harm. Greetings have their proofs. */
+/**
+ * Sends a notice with a checksum, because TCP's is weak and a corrupted member list would do harm. Handshakes have an HMAC
+ * instead.
+ */
 export function sayNotice(stream: FrameStream, notice: Said): void {
   const text = new TextEncoder().encode(JSON.stringify(notice));
   const body = new Uint8Array(CHECKSUM_BYTES + text.length);
@@ -20,7 +23,7 @@ export function sayNotice(stream: FrameStream, notice: Said): void {
   stream.send(FRAME.notice, body);
 }
 
-/** Null for one that was damaged. */
+/** Returns null if the notice is corrupted. */
 export function readNotice(body: Uint8Array): Said | null {
   if (body.length < CHECKSUM_BYTES) return null;
   const text = body.subarray(CHECKSUM_BYTES);
@@ -32,7 +35,7 @@ function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, byteLength);
 }
 
-/** Null for what is no object in JSON. */
+/** Returns null unless the body is a JSON object. */
 export function readText(body: Uint8Array): { readonly text: string; readonly said: Said } | null {
   const text = new TextDecoder().decode(body);
   const said = parsed(text);
@@ -41,7 +44,7 @@ export function readText(body: Uint8Array): { readonly text: string; readonly sa
     : null;
 }
 
-/** Null for what is no JSON. */
+/** Returns null for invalid JSON. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -21,7 +21,7 @@ import {
 import type { Steps } from "./steps.ts";
 import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
 
-/** How long a node keeps to itself that it waits; and how often it says so afterwards. */
+/** How long a waiting node stays quiet before it first reports that it is waiting, and how often it repeats the report. */
 export const PATIENCE_MS = { first: 4000, again: 30_000 };
 
 export interface SeekingOptions {
@@ -30,24 +30,24 @@ export interface SeekingOptions {
   readonly self: NodeIncarnation;
   readonly zone: string | null;
   readonly terms: Terms;
-  /** Those that the policy has when none are given. */
+  /** The policy's default parameters. */
   readonly usualParameters: PolicyParameters;
-  /** How many must be there to begin. */
+  /** The number of nodes needed to found a cluster. */
   readonly expected: number;
-  /** A node that is down may come back with what it knew. */
+  /** Whether nodes have write-ahead logs, in which case a node that is down may return with its cluster's state. */
   readonly hasJournal: boolean;
   readonly neighbours: Neighbours;
   readonly recovery: RecoveryState;
   readonly onProblem: (problem: Problem) => void;
-  /** Ends the search. */
+  /** Aborts the search. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The cluster that was found, or begun. */
+/** The cluster that a starting node has found or founded. */
 export interface Discovery {
   readonly configuration: Configuration;
   readonly founders: readonly NodeIncarnation[];
-  /** Whether it is this node that begins it, and notifies the other founders. */
+  /** Whether this node is the one that founds the cluster, and notifies the other founders. */
   readonly isFirst: boolean;
   /** Null while a cluster that an earlier release founded has no identity. */
   readonly clusterId: string | null;
@@ -56,8 +56,8 @@ export interface Discovery {
 }
 
 /**
- * Looks for a cluster until there is one.
- * @throws ProblemError when this node will not be let in, or the reason of the signal
+ * Polls `seek` until it returns a cluster.
+ * @throws ProblemError if the cluster rejects this node, or the signal's reason if the start is aborted
  */
 export function seekCluster(seek: () => Discovery | null, steps: Steps): Promise<Discovery> {
   return new Promise((resolve, reject) => {
@@ -85,7 +85,7 @@ export function whyNotAlone({ address, outcome, isWithdrawn }: Called, mesh: Mes
     case "node":
       return mesh.isLinked(outcome.node) ? null : `${address} is being called`;
     case "silent":
-      // Whoever takes an address out of the DNS says that no node is there.
+      // An address that was removed from DNS is taken to have no node.
       return isWithdrawn ? null : outcome.why;
     case "turned-away":
       return outcome.why;
@@ -105,7 +105,7 @@ function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): st
   return conflictOf(recoveries) ?? obstacles.find((obstacle) => obstacle !== null) ?? null;
 }
 
-/** For a node without a write-ahead log to continue. The result takes the next step each time that it is called. */
+/** Creates the search for a node that has no write-ahead log to continue. Poll the returned function until it returns a cluster. */
 export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, hasJournal, neighbours, onProblem } = options;
   const { mesh } = neighbours;
@@ -124,7 +124,7 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
     );
     const open = calls.flatMap((called) => {
       const { address, outcome, given } = called;
-      // With a journal, a node that is down still knows to which cluster it belongs.
+      // A node that is down may return with a write-ahead log that ties it to an existing cluster.
       const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
       return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
     });

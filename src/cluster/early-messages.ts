@@ -1,17 +1,17 @@
 /**
- * What is sent to nodes that have no link yet, and may have one in a moment, as after a start. It waits for the next two ticks at
- * most: whoever needs an answer sends the same message again.
+ * Buffers messages to peers that are not linked yet but may be soon, as at startup. A message is kept for at most two ticks,
+ * because a sender that needs a response retransmits anyway.
  */
 
-/** For each node and tick. Further messages are lost. */
+/** The limit per peer and tick. Further messages are dropped. */
 const MESSAGES_MAX = 100;
-/** Longer messages are lost, too. */
+/** Messages longer than this are dropped. */
 const BYTES_MAX = 65_536;
 
 type Messages = Map<string, Set<Uint8Array>>;
 
 export class EarlyMessages {
-  /** By node, what was sent before the last tick, and since then. */
+  /** The messages for each peer that were added before the last tick, and since the last tick. */
   private older: Messages = new Map();
   private newer: Messages = new Map();
 
@@ -21,7 +21,7 @@ export class EarlyMessages {
     if (messages.size < MESSAGES_MAX && message.length <= BYTES_MAX) messages.add(message);
   }
 
-  /** Each message once, however often it was sent. */
+  /** Removes and returns the peer's messages, without duplicates. */
   take(to: string): ReadonlySet<Uint8Array> {
     const messages = new Set([...(this.older.get(to) ?? []), ...(this.newer.get(to) ?? [])]);
     this.older.delete(to);

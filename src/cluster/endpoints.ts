@@ -4,14 +4,14 @@ import type { Endpoint } from "./sockets.ts";
 
 const PORT_MAX = 65_535;
 
-/** As in `10.0.0.7:7400` or `[::1]:7400`. */
+/** Formats an endpoint as `10.0.0.7:7400` or `[::1]:7400`. */
 export function nameOfEndpoint({ host, port }: Endpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**
- * Reads `host:port`, `host`, `[::1]:port`, or a port alone.
- * @param option what it was given as, for the message
+ * Parses `host:port`, `host`, `[::1]:port`, or just a port.
+ * @param option the option's name, for error messages
  * @throws InvalidArgumentError
  */
 export function readEndpoint(
@@ -33,7 +33,6 @@ export function readEndpoint(
   return { host, port };
 }
 
-/** Whether only programs of the same machine can call there. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(?:\.\d+){1,3}$/.test(host);
 }

@@ -1,4 +1,4 @@
-/** Recognizes nodes of other clusters by their configurations, where an earlier release has left no identity to compare. */
+/** Recognizes nodes of other clusters by their configurations, for clusters from earlier releases that have no identity to compare. */
 import {
   beginsAfter,
   type Configuration,
@@ -14,11 +14,11 @@ import type { Problem } from "./problems.ts";
 export function canCoexist(current: Configuration, other: Configuration): boolean {
   if (other.epoch < current.epoch) return true;
   if (other.epoch === current.epoch) return haveSameMembers(other.members, current.members);
-  // A change may have completed without these nodes hearing of it, and further changes no longer need them.
+  // A membership change may have completed without these nodes learning of it, and later changes do not need them.
   return current.previous !== null || beginsAfter(current, other);
 }
 
-/** The members of a configuration that run in it, with their data. */
+/** Returns the linked members that are running in this configuration and have caught up. */
 export function votersIn(
   { epoch, members }: Configuration,
   linked: ReadonlyMap<string, Neighbour>,

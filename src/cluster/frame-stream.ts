@@ -1,11 +1,11 @@
 import type { Connection, SocketError } from "./sockets.ts";
 import { FrameBatch, FrameParser } from "./frames.ts";
 
-/** Frames over one connection. What is sent in one turn goes out in one write. */
+/** Sends and receives frames over one connection. Frames that are sent in the same tick are combined into one write. */
 export class FrameStream {
-  /** Takes what arrives; may be replaced, also while it is called. */
+  /** Receives each incoming frame. The handler may be replaced at any time, even from within itself. */
   onFrame: (kind: number, body: Uint8Array) => void = () => {};
-  /** Called once, unless this side has closed it. Null: ended in order. */
+  /** Called once when the connection closes, unless this side closed it. `problem` is null after a graceful close. */
   onClose: (problem: SocketError | null) => void = () => {};
   isClosed = false;
   readonly connection: Connection;
@@ -13,7 +13,7 @@ export class FrameStream {
   private readonly batch = new FrameBatch();
   private hasSent = false;
 
-  /** @param onTooLong the stream is closed then */
+  /** @param onTooLong called after the stream was closed because of an oversized frame */
   constructor(connection: Connection, bodyBytesMax: number, onTooLong: () => void) {
     this.connection = connection;
     this.parser = new FrameParser(bodyBytesMax);
@@ -35,17 +35,16 @@ export class FrameStream {
     });
   }
 
-  /** Of the frames that may come from now on. */
+  /** Sets the size limit for subsequent incoming frames. */
   allow(bodyBytesMax: number): void {
     this.parser.bodyBytesMax = bodyBytesMax;
   }
 
-  /** See `FrameParser`. */
   get arriving(): FrameParser["arriving"] {
     return this.parser.arriving;
   }
 
-  /** What the other side has not taken yet, as far as this machine knows. */
+  /** The outgoing bytes that are still buffered in this process. */
   get waitingBytes(): number {
     return this.batch.bytes + this.connection.waitingBytes;
   }
@@ -57,7 +56,7 @@ export class FrameStream {
     this.hasSent = true;
   }
 
-  /** Whether a frame was sent since this was asked last. */
+  /** Whether a frame was sent since the previous call of this method. */
   hasSentAgain(): boolean {
     const { hasSent } = this;
     this.hasSent = false;
@@ -68,7 +67,7 @@ export class FrameStream {
     if (!this.isClosed) this.batch.writeTo((piece) => void this.connection.write(piece));
   }
 
-  /** Sends what waits, and ends it. */
+  /** Flushes the pending frames, and closes the connection gracefully. */
   end(): void {
     if (this.isClosed) return;
     this.flush();

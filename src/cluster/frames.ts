@@ -1,29 +1,27 @@
-/**
- * Frames on a stream of bytes: four bytes of length, the lowest first, one byte that says what it is, and what it carries.
- */
+/** The kinds of frame. A frame consists of the body's length (four bytes, little-endian), one byte for the kind, and the body. */
 
 export const FRAME = {
-  /** Of the cache: a message as `wire/codec.ts` writes it. */
+  /** A cache protocol message, encoded by `wire/codec.ts`. */
   message: 0,
-  /** Of the cluster: what a node says of itself, as JSON. */
+  /** A node's announcement of its state, as JSON. See `notice.ts`. */
   notice: 1,
-  /** Is anybody there? */
+  /** A liveness probe, to which the peer responds with a pong. */
   ping: 2,
   pong: 3,
-  /** Before anything else: see `handshake.ts`. */
+  /** A handshake message, sent before any other frame. See `handshake.ts`. */
   greeting: 4,
-  /** How long the next frame is: see `long-frames.ts`. */
+  /** Announces the length of the next frame. See `long-frames.ts`. */
   announcement: 5,
 } as const;
 
 const HEAD_BYTES = 5;
 
-/** Up to this size a frame is copied next to others, so that one write carries them all. */
+/** Frames up to this size are copied into one buffer, so that a single write sends them all. */
 const COPIED_BYTES_MAX = 32_768;
 
 /** Frames that wait to be written together. */
 export class FrameBatch {
-  /** With their heads. */
+  /** The total size of the frames, including their headers. */
   bytes = 0;
   private readonly kinds: number[] = [];
   private readonly bodies: Uint8Array[] = [];
@@ -34,11 +32,11 @@ export class FrameBatch {
     this.bytes += HEAD_BYTES + body.length;
   }
 
-  /** Hands everything to `write`, in order and in as few pieces as it pays, and is empty then. */
+  /** Passes all frames to `write` in order, combining small ones, and empties the batch. */
   writeTo(write: (piece: Uint8Array) => void): void {
     const { kinds, bodies } = this;
     for (let first = 0; first < bodies.length;) {
-      // As many as fit into one piece; a large one ends it, and is written as it is.
+      // Combine consecutive small frames into one buffer. A large body ends the buffer, and is written without copying.
       let size = 0;
       let end = first;
       let large: Uint8Array | null = null;
@@ -66,9 +64,9 @@ export class FrameBatch {
   }
 }
 
-/** Cuts what arrives into frames. */
+/** Splits an incoming byte stream into frames. */
 export class FrameParser {
-  /** Longer frames are refused before they are read. */
+  /** A frame with a longer body is rejected as soon as its header arrives. */
   bodyBytesMax: number;
   private parts: Uint8Array[] = [];
   private partBytes = 0;
@@ -78,14 +76,14 @@ export class FrameParser {
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  /** Of the frame that has begun to arrive: the length of its body, 0 while that is not known, and how many bytes are here. */
+  /** The progress of the incomplete frame: its body length (0 until the header is complete), and the bytes received so far. */
   get arriving(): { readonly bodyBytes: number; readonly hereBytes: number } {
     return { bodyBytes: this.neededBytes - HEAD_BYTES, hereBytes: this.partBytes };
   }
 
   /**
-   * Calls `take` with each frame that is complete, until it says false.
-   * @returns false when a frame is too long: nothing that follows can be understood
+   * Calls `take` for each complete frame, and stops early if it returns false.
+   * @returns false if a frame is too long, after which the stream cannot be parsed
    */
   push(bytes: Uint8Array, take: (kind: number, body: Uint8Array) => boolean): boolean {
     this.parts.push(bytes);

@@ -8,8 +8,8 @@ const RECORDS_PER_SECOND = 5000;
 const PERIODS_MAX = 10;
 
 /**
- * Resolves when a node that leaves has waited long enough, with that time. No rate holds for every machine and network, so it waits for
- * another period while its peers are still copying. Anti-entropy always fetches a few records, which do not count.
+ * Resolves with the time waited when a leaving node should give up on its handoff. No fixed rate suits every machine and network,
+ * so it waits another period as long as peers are still copying. The few records that anti-entropy always fetches do not count.
  */
 export async function handoverTimeout(clock: Clock, node: CacheNode): Promise<number> {
   const periodMs = LEAVE_MS + 1000 * Math.floor(node.state.deref().records.size / RECORDS_PER_SECOND);
@@ -21,31 +21,30 @@ export async function handoverTimeout(clock: Clock, node: CacheNode): Promise<nu
   }
 }
 
-/** What nodes that leave hold, and others take over. */
+/** Copies the data of peers that are leaving the cluster to this node. */
 export interface HandingOver {
-  /** Takes over what others hold who leave, as long as they are there. */
+  /** Starts copying from each leaving peer, and cancels the copying from peers that have stopped. */
   takeAll(): void;
-  /** Whoever leaves, and has nothing that is not here as well. */
+  /** The leaving peers whose data this node has copied completely. */
   taken(): readonly NodeIncarnation[];
-  /** Whether the other node has all that this one held when it said that it leaves. */
+  /** Whether the named peer has copied all data that this node held when it announced that it is leaving. */
   isTakenBy(name: string): boolean;
 }
 
-/** A node that leaves. */
 interface Leaver {
   readonly life: number;
   isTaken: boolean;
   readonly giveUp: () => void;
 }
 
-/** @param onTaken there is something to announce to others */
+/** @param onTaken called when a peer's data has been copied completely, so that this can be announced */
 export function createHandingOver(
   self: NodeIncarnation,
   node: CacheNode,
   neighbours: Neighbours,
   onTaken: () => void,
 ): HandingOver {
-  /** By name. */
+  /** The leaving peers, by name. */
   const leavers = new Map<string, Leaver>();
 
   function take(name: string, life: number): void {

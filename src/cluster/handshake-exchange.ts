@@ -5,16 +5,16 @@ import { FRAME } from "./frames.ts";
 import type { Identity, RefusalCode } from "./identity.ts";
 import { readText, type Said, sayText } from "./control-messages.ts";
 
-/** The whole exchange; a peer that accepts and never answers costs no more. */
+/** The timeout for the whole handshake, which bounds the cost of a peer that accepts a connection and never responds. */
 const GREETING_MS = 3000;
 
-/** Says and hears one thing after the other, within a time. */
+/** Sends and receives the messages of one handshake in turn, under a timeout. */
 export class Exchange {
   private readonly stream: FrameStream;
   private readonly clock: Clock;
   private readonly onFailed: (code: RefusalCode, why: string) => void;
   private readonly limit: TimerHandle;
-  /** When this side has said something last. */
+  /** The wall-clock time at which this side last sent a message. */
   private saidMs = 0;
 
   constructor(stream: FrameStream, clock: Clock, onFailed: (code: RefusalCode, why: string) => void) {
@@ -37,7 +37,10 @@ export class Exchange {
     sayText(this.stream, text);
   }
 
-  /** @param take is given what was said before, too */
+  /**
+   * Waits for the next message, and appends it to the transcript.
+   * @param take receives the message, and the transcript before it
+   */
   hear(said: string[], take: (what: Said, before: readonly string[]) => void): void {
     this.stream.onFrame = (kind, body) => {
       this.stream.onFrame = () => {};
@@ -58,19 +61,22 @@ export class Exchange {
     this.onFailed(code, why);
   }
 
-  /** The peer has read its clock after this side has spoken, and before it was heard. */
+  /**
+   * The smallest clock offset that explains the peer's timestamp, which it took between our last send and now. Positive if it is
+   * ahead.
+   */
   aheadOf({ wallMs }: Identity): number {
     const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.saidMs];
     return least > 0 ? least : Math.min(0, most);
   }
 
-  /** Time does not matter any more. */
+  /** Ends the handshake by cancelling its timeout and its close handler. */
   over(): void {
     this.limit.cancel();
     this.stream.onClose = () => {};
   }
 
-  /** Whoever does not take the last word is cut off. */
+  /** Closes the connection gracefully, and destroys it if the peer does not read the final message in time. */
   endSoon(): void {
     const { stream, clock } = this;
     stream.end();

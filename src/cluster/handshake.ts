@@ -1,17 +1,17 @@
 /**
- * How two nodes find out whom they talk to, before anything else is said. Four frames:
+ * The handshake in which two nodes authenticate each other before any other traffic. It has four frames:
  *
  *     caller                                 called
  *     { protocol, number }            ->
  *                                     <-     { protocol, number, name, life }
- *     who it is, with a proof         ->
- *                                     <-     who it is, with a proof; or why not
+ *     identity and proof              ->
+ *                                     <-     identity and proof, or a rejection
  *
- * The numbers are drawn anew for each connection, and each proof covers all that was said before, who says it, and in which
- * role (`authentication.ts`). A stranger learns the name of a node and nothing else.
+ * Each `number` is a fresh nonce. Each proof covers the transcript so far, the sender's identity and its role
+ * (`authentication.ts`). An unauthenticated caller learns only the node's name and incarnation.
  *
- * During a rotation of the secret, a caller sends a proof for each of its two secrets, and the called node responds with the secret
- * that both know. Earlier releases read only the first proof.
+ * During a rotation of the secret, a caller sends a proof for each of its two secrets, and the called node responds with the
+ * secret that both know. Earlier releases read only the first proof.
  */
 import type { Clock } from "@phyxius/clock";
 import { Exchange } from "./handshake-exchange.ts";
@@ -20,32 +20,32 @@ import { type Identity, identityOf, isRefusal, type Refusal } from "./identity.t
 import { isProof, prove, type Secret, secretsOf } from "./authentication.ts";
 import { sayText } from "./control-messages.ts";
 
-/** Of this exchange and of the frames after it. */
+/** The version of the handshake and of the framing that follows it. */
 const PROTOCOL = 1;
 
-/** Longer greetings are no greetings. */
+/** The size limit for a handshake frame. */
 export const GREETING_BYTES_MAX = 4096;
 
 export interface GreetingOptions {
   readonly clock: Clock;
   readonly secret: Secret;
-  /** A text that was never used before. */
+  /** Returns a fresh nonce. */
   readonly drawNumber: () => string;
   readonly self: () => Identity;
 }
 
 export interface CallerEnd {
   /**
-   * The other side has shown that it belongs to the cluster, and listens.
-   * @param aheadMs its wall clock, by as much at least; 0 if that may be right
+   * Called when the peer has proved that it belongs to the cluster, and has accepted this node.
+   * @param aheadMs the least amount by which the peer's wall clock is ahead (negative if behind), or 0 if the clocks may agree
    */
   readonly onMet: (peer: Identity, aheadMs: number) => void;
   readonly onRefused: (refusal: Refusal) => void;
-  /** Says whether it makes sense to go on with whoever says to be that. */
+  /** Decides whether to continue the handshake with a peer that claims this name and incarnation. */
   readonly isWanted: (name: string, incarnation: number) => boolean;
 }
 
-/** Begins to talk to whoever was called. */
+/** Runs the caller's side of the handshake. */
 export function greet(stream: FrameStream, options: GreetingOptions, end: CallerEnd): void {
   const { clock, secret, drawNumber, self } = options;
   const said: string[] = [];
@@ -89,16 +89,16 @@ export function greet(stream: FrameStream, options: GreetingOptions, end: Caller
 
 export interface CalledEnd {
   /**
-   * Whether the peer, which knows the secret, may come in. The answer may take a while.
-   * @param decide null lets it in
+   * Decides whether to accept an authenticated peer, possibly asynchronously.
+   * @param decide call it with null to accept the peer
    */
   readonly admit: (peer: Identity, decide: (refusal: Refusal | null) => void) => void;
   readonly onMet: (peer: Identity, aheadMs: number) => void;
-  /** Nobody that belongs here. */
+  /** Called when the handshake fails or the caller is rejected. */
   readonly onRefused: (refusal: Refusal) => void;
 }
 
-/** Answers whoever calls. */
+/** Runs the called node's side of the handshake. */
 export function answerGreeting(stream: FrameStream, options: GreetingOptions, end: CalledEnd): void {
   const { clock, secret, drawNumber, self } = options;
   const said: string[] = [];

@@ -1,4 +1,4 @@
-/** Who a node says to be, and why another one does not want it. */
+/** The identity that a node presents in the handshake, and the reasons for which a peer may reject it. */
 import { parsed } from "./control-messages.ts";
 
 export interface Identity {
@@ -8,25 +8,31 @@ export interface Identity {
   /** False while the node looks for its cluster or checks its write-ahead log. */
   readonly isRunning?: boolean;
   readonly name: string;
-  /** Which start of the node: each has another number. */
+  /** The node's incarnation number, which differs for each start. */
   readonly life: number;
-  /** Where others reach it, as far as it knows: the port, at least. */
+  /** The address at which peers can reach the node. A null host means the source address of its connection. */
   readonly address: { readonly host: string | null; readonly port: number };
-  /** The oldest and the latest version of messages that it speaks. */
+  /** The oldest and newest wire format versions that the node supports. */
   readonly wire: readonly [number, number];
-  /** Its wall clock, when it says so. */
+  /** The node's wall-clock time when it sent this identity. */
   readonly wallMs: number;
 }
 
-/** The last two are nobody's mistake. */
+/** Why a handshake failed. `no-answer` and `linked` are not configuration errors, and are not reported. */
 export type RefusalCode =
-  "wrong-secret" | "other-cluster" | "incompatible" | "name-taken" | "no-greeting" | "no-answer" | "linked";
+  | "wrong-secret"
+  | "other-cluster"
+  | "incompatible"
+  | "name-taken"
+  | "no-greeting"
+  | "no-answer"
+  | "linked";
 
 export interface Refusal {
   readonly code: RefusalCode;
-  /** To be read after the address of whoever was called. */
+  /** An explanation, phrased to follow the address of the called node in a message. */
   readonly why: string;
-  /** Set if the two nodes have different cluster identities: the state of the node that refuses. */
+  /** The state of the rejecting node. Set only if the two nodes have different cluster identities. */
   readonly rival?: "running" | "starting" | undefined;
 }
 
@@ -39,7 +45,7 @@ export function isRefusal(value: unknown): value is Refusal {
   return typeof code === "string" && typeof why === "string";
 }
 
-/** Null for what is none. Whoever says it knows the secret, but may be of another release. */
+/** Parses an identity, or returns null if it is malformed. Even an authenticated peer may run a release with another format. */
 export function identityOf(text: unknown): Identity | null {
   const node = typeof text === "string" ? (parsed(text) as Partial<Identity> | null) : null;
   if (node === null) return null;

@@ -9,7 +9,7 @@ import { ProblemError } from "./problems.ts";
 import { NO_RECOVERY, type RecoveryStart, RecoveryState } from "./recovery.ts";
 import { SocketError, type SocketErrorCode } from "./sockets.ts";
 
-/** This node cannot belong to the cluster as it was started. The message says what to change. */
+/** This node cannot join the cluster with its current options or data. The message says what to change. */
 export class ClusterError extends CacheError {
   readonly problem: ProblemCode | SocketErrorCode;
 
@@ -20,10 +20,10 @@ export class ClusterError extends CacheError {
 }
 
 /**
- * Starts a node of a cluster, and resolves when it has caught up and may be asked. The first nodes begin the cluster together;
- * whoever comes later, or again, joins it.
+ * Starts a cluster node, and resolves when it has caught up and is ready to serve requests. The first nodes found the cluster
+ * together. A node that starts later, or restarts, joins it.
  *
- * It waits for others as long as it takes, and says so (`onProblem`).
+ * The node waits for its peers indefinitely, and reports the wait through `onProblem`.
  *
  * @throws InvalidArgumentError, ClusterError, DiskError, or the reason of the option `signal`
  */
@@ -31,7 +31,10 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
   return joinClusterOn(COMPUTER, options, async () => {});
 }
 
-/** @param prepare runs when a node with a folder has joined. A cluster that is recovered from this node is not ready until it has resolved */
+/**
+ * @param prepare runs after a node with a folder has joined. A cluster being recovered from this node is not ready until it
+ * resolves.
+ */
 export async function joinClusterOn(
   computer: Computer,
   options: ClusterOptions,

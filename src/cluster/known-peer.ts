@@ -2,16 +2,16 @@ import type { Identity } from "./identity.ts";
 import type { Link } from "./link.ts";
 import type { Endpoint } from "./sockets.ts";
 
-/** What is known of a node that was met, or is there. */
+/** What this node knows about a peer to which it is linked, or was linked earlier. */
 export interface Peer {
   readonly name: string;
-  /** The one that was met last. */
+  /** The peer's most recently seen incarnation. */
   readonly life: number;
   readonly endpoint: Endpoint;
   readonly isLinked: boolean;
-  /** That incarnation is over, and no other was met. */
+  /** True if that incarnation is known to have ended, and no newer one has been seen. */
   readonly isGone: boolean;
-  /** By the monotonic clock, when there was a link last; now while there is one. */
+  /** The monotonic time at which the peer was last linked, which is the current time while it is linked. */
   readonly seenMs: number;
 }
 

@@ -3,20 +3,20 @@ import type { FrameStream } from "./frame-stream.ts";
 import { FRAME } from "./frames.ts";
 import { LongFrames, PART_BYTES, sendMessage } from "./long-frames.ts";
 
-/** How often links are looked after. */
+/** The interval at which links are checked for liveness. */
 export const TICK_MS = ms(500);
-/** After so many ticks in which nothing came, the other side is asked whether it is there. */
+/** After this many ticks without incoming traffic, the peer is pinged. */
 const ASK_TICKS = 2;
-/** And after so many the connection counts as dead. So long messages need 16 KiB a second. */
+/** After this many ticks without incoming traffic, the link is closed. A long message must therefore arrive at 16 KiB/s or more. */
 const DEAD_TICKS = 8;
-/** A peer that has been sent nothing for so many ticks has asked by then, and its question waits behind its messages. */
+/** After this many ticks without outgoing traffic, the peer is pinged, because its own ping may be stuck behind its messages. */
 const MUTE_TICKS = 4;
-/** A node that has not answered by then is no more. */
+/** A peer that does not respond to a probe within this many ticks is considered dead. */
 const PROBE_TICKS = 3;
-/** A peer may have as many frames of the greatest length waiting for it. */
+/** The send buffer for a peer may hold this many frames of the maximum size. */
 const WAITING_FRAMES_MAX = 4;
 
-/** In a millisecond so much arrives at least, or the connection counts as dead. */
+/** The lowest transfer rate at which a connection still counts as alive. */
 const BYTES_PER_MS_MIN = PART_BYTES / (DEAD_TICKS * TICK_MS);
 
 const NO_BYTES = new Uint8Array(0);
@@ -27,18 +27,18 @@ export interface LinkHandlers {
   readonly onClose: () => void;
 }
 
-/** The connection to one node that belongs to the cluster. */
+/** The authenticated connection to one peer, with heartbeats to detect its failure. */
 export class Link {
   readonly peer: string;
   readonly life: number;
   readonly stream: FrameStream;
-  /** In the order of things. */
+  /** A sequence number that orders the creation of this link relative to other links and incoming connections. */
   readonly madeAt: number;
   private readonly clock: Clock;
   private readonly waitingBytesMax: number;
-  /** Of long messages that were sent: when, by the monotonic clock, and which ping came after each. */
+  /** For each long message that was sent: the monotonic time of sending, and the number of the ping that followed it. */
   private readonly sent = new WeakMap<Uint8Array, { readonly atMs: number; readonly ping: number }>();
-  /** What was sent while a long message arrived, and which ping is the first after it. */
+  /** For each message sent while a long message was arriving: the number of the first ping after it. */
   private readonly asked = new WeakMap<Uint8Array, number>();
   private pings = 0;
   private pongs = 0;
@@ -80,7 +80,7 @@ export class Link {
     this.stream.onClose = () => this.end();
   }
 
-  /** Lost if too much waits already: a slow peer costs no more memory than that. */
+  /** Sends the message, or drops it if the send buffer is full, which bounds the memory that a slow peer can cost. */
   send(message: Uint8Array): void {
     if (this.stream.waitingBytes > this.waitingBytesMax) return;
     if (this.isBeingTaken(message) || this.isBeingAnswered(message)) return;
@@ -91,8 +91,8 @@ export class Link {
   }
 
   /**
-   * Nothing is lost on a connection. Whoever sends a long message again before the peer has read it keeps the peer from reading
-   * anything else. The peer answers a ping when it has read what came before. Should an answer be damaged, time decides.
+   * Whether this long message is still in transit. TCP loses nothing, so a retransmission would only delay other traffic. The
+   * pong for the ping that followed the message shows that the peer has read it. A timeout covers a corrupted pong.
    */
   private isBeingTaken(message: Uint8Array): boolean {
     const sent = message.length > PART_BYTES ? this.sent.get(message) : undefined;
@@ -101,8 +101,9 @@ export class Link {
   }
 
   /**
-   * A long message that arrives may be the answer, or be in front of it. Whoever asks again meanwhile is sent the same answer again,
-   * and all that follows has to wait for it. When a later ping is answered, the answer was not among what waited.
+   * Whether a retransmitted request should be dropped because its response may be the long message that is arriving, or queued
+   * behind it. Resending would cause a duplicate response that delays all other traffic. Once a later ping gets its pong, the
+   * response was not queued.
    */
   private isBeingAnswered(message: Uint8Array): boolean {
     if (!this.longFrames.isArriving) return false;
@@ -115,7 +116,7 @@ export class Link {
     return true;
   }
 
-  /** Finds out whether anybody is there. */
+  /** Pings the peer, and reports whether it responded in time. */
   probe(end: (isAlive: boolean) => void): void {
     this.probes.push({ ticks: 0, end });
     this.ping();
@@ -130,7 +131,7 @@ export class Link {
     this.muteTicks = this.stream.hasSentAgain() ? 0 : this.muteTicks + 1;
     if (this.longFrames.hasNewPart()) {
       this.quietTicks = 0;
-      // The peer must hear something meanwhile, too.
+      // Keep sending while the long message arrives, so that the peer does not consider this node dead.
       this.ping();
       return;
     }

@@ -1,4 +1,4 @@
-/** Decides from what its peers say whether a starting node may use the write-ahead log that it found. */
+/** Decides from the peers' notices whether a starting node may use the write-ahead log that it found. */
 import { type Configuration, includes, type Member, nodesOf } from "../base/configuration.ts";
 import type { Discard } from "../base/observe/statistics.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
@@ -40,7 +40,7 @@ interface RunningPeer extends Peer {
 
 type Linked = ReadonlyMap<string, Neighbour>;
 
-/** The linked peers that have said all that they know of this node's log. */
+/** The linked peers that have reported what they know about this node's log, or that run a release without such reports. */
 export function respondentsOf(self: NodeIncarnation, linked: Linked): readonly Peer[] {
   return [...linked].flatMap(([name, { notice }]) =>
     notice !== null && (notice.logReports === undefined || reportOn(self, notice) !== undefined)
@@ -64,7 +64,8 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   if (defect !== null) return judgeDefect(defect, log, running, linked);
 
   const abandonment = abandonmentOf(log.clusterId, recoveriesAmong(null, linked));
-  // Once a survivor has left the cluster, only members with their logs can continue it. The empty nodes are meant for the new one.
+  // Once a survivor has left for a recovery, only members with logs can continue the old cluster. Empty nodes are meant for the
+  // new one.
   const allies = peers.filter((peer) => isAlly(peer, log) && (abandonment === null || hasLog(peer)));
   if (allies.some(({ notice }) => notice.configuration !== null)) return { kind: "open" };
   if (rivals > 1 + allies.filter(({ notice }) => notice.opening !== undefined).length)
@@ -83,7 +84,7 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   };
 }
 
-/** A defective log may still be the best copy that is left, so it stays until the node can catch up from others. */
+/** A defective log may still be the best remaining copy, so it is kept until the node can catch up from its peers. */
 function judgeDefect(
   defect: LogDefect,
   log: OwnLog,
@@ -117,13 +118,13 @@ function sharesIdentity({ notice }: Peer, { clusterId }: OwnLog): boolean {
 /** Whether the peer may belong to the log's cluster. */
 function isAlly(peer: Peer, log: OwnLog): boolean {
   const configuration = peer.notice.configuration ?? peer.notice.opening;
-  // A former member must not lead empty nodes into a cluster of which nothing may be left.
+  // An empty peer counts only if this node is still a member. A former member must not revive a cluster that may no longer exist.
   if (configuration === undefined) return nodesOf(log.configuration).includes(log.self.name);
   if (sharesIdentity(peer, log)) return true;
   return nodesOf(configuration).includes(log.self.name) || canCoexist(configuration, log.configuration);
 }
 
-/** Whether a majority of the peer's cluster is in a configuration that leaves no place for this log. */
+/** Whether a majority of the peer's cluster runs in a configuration that is incompatible with this log. */
 function isOutvotedBy(peer: RunningPeer, log: OwnLog, linked: Linked): boolean {
   const { configuration } = peer;
   if (sharesIdentity(peer, log) || configuration.previous !== null) return false;

@@ -1,13 +1,13 @@
 /**
- * How a node knows that its peer is there while a long message arrives. Heartbeats wait behind such a message, and its bytes
- * do not count by themselves: if the length of a frame was damaged on the way, all that follows seems to be part of it, and
- * nothing can be understood any more. So the sender says the length twice, first in a frame of its own. Where both agree, each
- * part of the message counts as much as a frame. Earlier releases ignore a frame that they do not know.
+ * Lets a node see that its peer is alive while a long message is arriving and heartbeats are queued behind it. Incoming bytes
+ * alone are no evidence: if a frame's length was corrupted, all later bytes seem to belong to that frame. The sender therefore
+ * announces the length in a separate frame first. If both lengths agree, each part of the message counts as a heartbeat. Earlier
+ * releases ignore the announcement.
  */
 import type { FrameStream } from "./frame-stream.ts";
 import { FRAME, lengthAt } from "./frames.ts";
 
-/** Messages with more bytes are long, and so many bytes of them are a part. */
+/** A message larger than this counts as long, and its progress is measured in parts of this size. */
 export const PART_BYTES = 65_536;
 
 export function sendMessage(stream: FrameStream, message: Uint8Array): void {
@@ -19,19 +19,19 @@ export function sendMessage(stream: FrameStream, message: Uint8Array): void {
   stream.send(FRAME.message, message);
 }
 
-/** Follows what arrives on one connection. */
+/** Tracks the progress of long incoming messages on one connection. */
 export class LongFrames {
   private readonly stream: FrameStream;
-  /** The length of the next frame, as it was said before; 0 if it was not. */
+  /** The announced length of the next frame, or 0 if none was announced. */
   private announcedBytes = 0;
-  /** How much of the next frame has counted already. */
+  /** How many bytes of the incoming frame have already been counted as progress. */
   private countedBytes = 0;
 
   constructor(stream: FrameStream) {
     this.stream = stream;
   }
 
-  /** To be notified of each frame. */
+  /** Must be called for every received frame. */
   noteFrame(kind: number, body: Uint8Array): void {
     this.announcedBytes = kind === FRAME.announcement && body.length === 4 ? lengthAt(body, 0) : 0;
     this.countedBytes = 0;
@@ -42,7 +42,7 @@ export class LongFrames {
     return this.announcedBytes > 0 && this.stream.arriving.bodyBytes === this.announcedBytes;
   }
 
-  /** Whether another part of a long message is here since this was true last. */
+  /** Whether another full part of a long message has arrived since this method last returned true. */
   hasNewPart(): boolean {
     const { bodyBytes, hereBytes } = this.stream.arriving;
     if (bodyBytes !== this.announcedBytes || hereBytes - this.countedBytes < PART_BYTES) return false;

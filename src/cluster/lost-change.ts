@@ -1,18 +1,19 @@
 /**
- * Notices a change of members that can never be completed. The new replicas of a key take over what a majority of the old ones
- * confirmed; when more of these have lost their memory since the change began than a key can spare, nobody can say any more what that
- * was, and no key is served. Only a new beginning helps: whoever runs, or has a journal, tells the others of the change.
+ * Detects a membership change that can never complete. A key's new replicas copy what a majority of its old replicas confirmed.
+ * If too many old replicas have lost their memory since the change began, that state is unknown, and no key can be served. The
+ * only remedy is to restart the whole cluster empty, because any running node or write-ahead log would spread the unfinished
+ * change again.
  */
 import { neededOf } from "../replication/quorum/catch-up.ts";
 import type { MemberChangesOptions } from "./member-changes.ts";
 
-/** Nodes that catch up count as empty until they have. */
+/** How long the condition must last before it is reported, because nodes that are still catching up also count as empty. */
 const PATIENCE_MS = 15_000;
 
-/** Call what it returns every now and then. */
+/** Creates a check that must be called periodically. */
 export function createLostChange(options: MemberChangesOptions): () => void {
   const { clock, self, terms, cache, neighbours, onProblem } = options;
-  // So many empty replicas of a key can catch up with its other replicas.
+  // Up to this many empty replicas of a key can still catch up from its other replicas.
   const spare = terms.replication - neededOf(terms.replication);
   let sinceMs: number | null = null;
 

@@ -13,7 +13,7 @@ import type { MemberChangesOptions } from "./member-changes.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { Notice } from "./notice.ts";
 
-/** The situation must last this long, so that every running node that knows one of these nodes has called it. */
+/** How long the situation must last before the node acts, so that every running node that knows one of these nodes has called it. */
 const PATIENCE_MS = 3000;
 
 interface LostMembersOptions extends MemberChangesOptions {
@@ -33,7 +33,7 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   const { clock, self, terms, node, neighbours } = options;
   let state: "normal" | "stranded" | "last-survivor" = "normal";
   let sinceMs = 0;
-  /** Whom each member last reported as lost while it had its data. A new node may never have met those members itself. */
+  /** The members that each member last reported as lost while it still had its data. A new node may never have met them itself. */
   let reports = new Map<string, readonly string[]>();
   const hasLasted = (): boolean => clock.now().monoMs - sinceMs >= PATIENCE_MS;
 
@@ -54,7 +54,7 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     const members = nodesOf(configuration);
     const notices = [...linked.values()].map(({ notice }) => notice);
     const present = members.filter((name) => !absent.includes(name)).sort();
-    // A majority recovers by itself, even without data: see `arrival.ts`.
+    // If a majority is present, it recovers by itself, even without data. See `arrival.ts`.
     if (present.length >= majorityOf(terms.replication)) return "normal";
     const survivors = present.filter((name) =>
       name === self.name ? node.state.deref().catchUp.isDone : linked.get(name)?.notice?.hasCaughtUp,
@@ -99,7 +99,10 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   };
 }
 
-/** What this node has seen become of an absent member's data. A member that had a write-ahead log may always return with it. */
+/**
+ * What this node knows about an absent member. Always "unknown" for a member with a write-ahead log, which may return with its
+ * data.
+ */
 function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from-dns" | "unknown" {
   const peer = neighbours.mesh.peers().find((known) => known.name === name);
   if (peer === undefined || neighbours.lastOf(name)?.isInMemory !== true) return "unknown";
@@ -117,12 +120,13 @@ function hasLostAddress(name: string, { mesh }: Neighbours): boolean {
   );
 }
 
-/** Makes the nodes that are present the members, without a vote. The others learn of it as of any newer configuration. */
+/** Makes the nodes that are present the new members, without a vote. The peers adopt this like any newer configuration. */
 function replaceMembers(options: LostMembersOptions, lost: readonly string[]): void {
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
-  // The survivor may have missed writes. A node that skips two flushes drops all its records and the writes in flight.
+  // The survivor may have missed writes. Skipping two flushes' worth of epochs makes it drop its records and the writes in
+  // flight.
   const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;

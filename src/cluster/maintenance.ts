@@ -1,6 +1,6 @@
 /**
- * What a running node does for its cluster: it sees to it that it is a member, takes over what others hold who leave, and removes
- * those who are gone for good.
+ * The periodic cluster work of a running node: it makes itself a member, copies the data of leaving peers, and removes members
+ * that are permanently gone.
  */
 import { ms } from "@phyxius/clock";
 import { type Configuration, includes, nodesOf } from "../base/configuration.ts";
@@ -29,14 +29,14 @@ import {
   trackReplaced,
 } from "./replacement.ts";
 
-/** How often somebody who waits looks whether it is time. */
+/** The polling interval while a node waits to become ready or to finish leaving. */
 export const LOOK_MS = ms(10);
-/** A notice reports so many ended incarnations of nodes that are no members, the latest first. */
+/** A notice lists at most this many ended incarnations of non-members, most recent first. */
 const ENDED_MAX = 16;
 
 export interface MaintenanceOptions extends MemberChangesOptions {
   readonly zone: string | null;
-  /** Those that the policy has when none are given. */
+  /** The policy's default parameters. */
   readonly usualParameters: PolicyParameters;
   readonly founders: readonly NodeIncarnation[];
   readonly node: CacheNode;
@@ -44,27 +44,27 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly log: RecordLog | null;
   readonly identity: IdentityKeeper;
   readonly transport: ClusterTransport;
-  /** A member that was not seen for so long is removed, if enough others are left. */
+  /** A member that has been unreachable for this long is removed, if enough other members remain. */
   readonly removeAfterMs: number;
-  /** Whether the policy goes on with what is left, when most members are gone. */
+  /** Whether the policy keeps serving when a majority of the members is gone. */
   readonly isBestEffort: boolean;
-  /** By then nothing of what a node had begun can be under way any more. */
+  /** After this time, no operation that a node had started can still be in flight. */
   readonly graceMs: number;
 }
 
 export interface Maintenance {
-  /** Call it when something has changed, and every now and then. */
+  /** Runs one maintenance step. Call it after each change, and periodically. */
   step(): void;
   /**
-   * Why this node may not be asked yet; null when it may.
-   * @throws ProblemError when most members have other options, StoppedError when the node has ended its own incarnation
+   * Returns why this node is not ready to serve requests, or null if it is ready.
+   * @throws ProblemError if a majority of the members has different options, or StoppedError if the node has stopped itself
    */
   whyNotReady(): string | null;
   /** Whether nothing is left of the cluster that this node is trying to join. */
   mustStartOver(): boolean;
   /**
-   * Resolves when the others have what this node has, and nothing is confirmed by it any more.
-   * @returns false if there are other members, and none of them is there to take it
+   * Resolves when the peers have copied this node's data, and it no longer takes part in quorums.
+   * @returns false if there are other members, but none is reachable to take the data
    */
   leave(): Promise<boolean>;
   stop(): void;
@@ -73,7 +73,7 @@ export interface Maintenance {
 export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const { clock, self, zone, terms, founders, cache, node, neighbours, transport, removeAfterMs } = options;
   const { mesh } = neighbours;
-  /** Since when this node knows each member as one, and sees enough of them. Silence before that does not count. */
+  /** For each member, since when this node has known it as a member while reaching enough others. Earlier silence does not count. */
   let memberSinceMs = new Map<string, number>();
   const strangerMs = sizeOf(node.hooks, "strangerMs");
   const changes = createMemberChanges(options);
@@ -84,11 +84,11 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const hasTransactions =
     node.policy.transactions !== undefined && node.near === null && !node.ttl.isRestated;
   let memberCount = cache.members().members.length;
-  /** Null while this node is a member. */
+  /** The progress of this node's attempt to join, or null while it is a member. */
   let joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
   const findReplaced = trackReplaced(cache.members(), terms.replication);
   let replaced: readonly string[] = [];
-  /** While this node stands by: when it last saw all members. */
+  /** While this node is on standby: the last time at which all members were reachable. */
   let allSeenMs = -Infinity;
   let stage: "running" | "leaving" = "running";
   let isLeaving = false;
@@ -96,20 +96,20 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   node.hooks.holds?.("nodes that are gone for good", () => countGone());
   node.hooks.holds?.("departures that are not over", () => (isLeaving && !isStopped ? 1 : 0));
 
-  /** Of whom this node still knows something, though they are no members, and are not there. */
+  /** Counts the absent non-members about which this node still holds state. The simulator uses this to detect leaks. */
   function countGone(): number {
     const { nodes, incarnations } = cache.getStateSnapshot();
     const peers = mesh.peers();
     const known = new Set([...nodes.keys(), ...incarnations.keys(), ...peers.map(({ name }) => name)]);
     const parts = nodesOf(cache.members());
-    // Of these nobody knows whether they are gone.
+    // Peers that are merely silent may still be alive, so their state is not a leak yet.
     const silent = new Set(
       peers.filter((peer) => !peer.isGone && !isForgettable(peer)).map(({ name }) => name),
     );
     return [...known].filter((name) => !isSeen(name) && !parts.includes(name) && !silent.has(name)).length;
   }
 
-  /** Whoever is silent may be there, and have something under way. */
+  /** Whether an absent peer's state may be dropped. A peer that is merely silent may still have operations in flight. */
   function isForgettable({ isGone, seenMs }: Peer): boolean {
     return clock.now().monoMs - seenMs >= (isGone ? strangerMs : options.graceMs);
   }
@@ -122,14 +122,15 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     return name === self.name || neighbours.isLinked(name);
   }
 
-  /** Removes one member that is gone for good, if this node is the first by name of those who are there. */
+  /** Removes one member that is permanently gone. Only the first reachable member in name order does this. */
   function removeGone({ members, previous }: Configuration): void {
     const { replication } = terms;
     const names = members.map(({ id }) => id);
     const absent = names.filter((name) => !isSeen(name));
-    // More of them may own a key together, and then nobody can take it over.
+    // With this many members absent, some key may have lost its majority, and could not be handed over.
     if (absent.length > replication - majorityOf(replication)) {
-      // It may be this node that is cut off. Links do not come back all at once, and the last one is no worse than the others.
+      // This node may be the isolated one. Restart the timers, so that the last link to come back is not treated as a dead
+      // member.
       memberSinceMs.clear();
       return;
     }
@@ -157,7 +158,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
         : replaceLostOrGrow(names, neighbours.linked());
     if (replaced.includes(self.name)) {
       if (next.kind === "grow") allSeenMs = monoMs;
-      // A member that only restarts keeps its place.
+      // Wait for `removeAfterMs` before replacing anyone, so that a member that is only restarting keeps its place.
       if (next.kind === "grow" || monoMs - allSeenMs < removeAfterMs) next = standBy();
     }
     joining = { sinceMs, next };
@@ -187,10 +188,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     });
   }
 
-  /** The node knows who is there, and of whom it is certain that they are not. */
+  /** Tells the cache node which peers exist, and which of them have certainly stopped. */
   function notifyNode({ members, previous }: Configuration): void {
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
-    // This node may never have reached them at their address, and then cannot find it out.
+    // Accept the peers' reports of ended nodes, because this node cannot detect that for a node that it never reached.
     for (const { notice } of neighbours.linked().values()) notice?.ended?.forEach(mesh.noteEnded);
     // A node that is starting takes its configuration from notices, and could pass it on to a fenced node.
     for (const [name, { notice }] of neighbours.linked())
@@ -263,7 +264,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     return abandonmentOf(neighbours.clusterId(), recoveriesAmong(null, neighbours.linked()));
   }
 
-  /** Explains to the operator of a node without data that too few members have theirs; null if enough do. */
+  /** Explains to the operator why this node cannot catch up, if too few members have their data. Otherwise returns null. */
   function whyBlocked(): string | null {
     const linked = neighbours.linked();
     const names = cache.members().members.map(({ id }) => id);
@@ -279,7 +280,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     );
   }
 
-  /** Until it has stopped. */
+  /** Whether this node is a member, and has not been stopped. */
   function isMember(): boolean {
     return !isStopped && includes(cache.members().members, self.name);
   }
@@ -288,7 +289,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     return !isStopped && !isMember() && includes(cache.members().previous, self.name);
   }
 
-  /** The others are as few as there are copies of each key. So its place stays, for itself or for somebody new. */
+  /**
+   * Hands off the data but stays a member, because there are no more members than replicas. Its place remains for its return or a
+   * replacement.
+   */
   async function handOver(): Promise<boolean> {
     node.retire();
     stage = "leaving";
@@ -307,7 +311,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       if (problem !== null) throw new StoppedError(`this node has ended its life, since ${problem}`);
       const { epoch, members, previous } = cache.members();
       const linked = neighbours.linked();
-      // With a journal it has not asked anybody before it began.
+      // A node with a write-ahead log may have started without comparing its options with those of its peers.
       const strangers = strangersAmong(linked, terms, options.usualParameters);
       const [stranger] = strangers;
       if (stranger !== undefined && strangers.size >= majorityOf(members.length))
@@ -321,7 +325,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
         strangers.has(id) ? [] : (linked.get(id)?.notice?.configuration ?? []),
       );
       if (reported.some((other) => other.epoch > epoch)) return "it learns who belongs to the cluster by now";
-      // With a journal it may vote at once, and may have missed what became of the cluster.
+      // A node with a write-ahead log can vote immediately but may have missed changes, so it must first reach a majority.
       const needed = options.isBestEffort ? 1 : majorityOf(members.length);
       if (reported.length + 1 >= needed) return null;
       const alike = strangers.size === 0 ? "" : " with the same options";
@@ -332,12 +336,12 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     },
     async leave() {
       isLeaving = true;
-      // It may be about to become one.
+      // A pending membership change may be about to make this node a member.
       if (!isMember()) await changes.settled();
       const canBeSpared = (): boolean => isMember() && cache.members().members.length > terms.replication;
       await changes.insist({ drain: [self.name] }, canBeSpared);
       const isTaken = !isMember() || (await handOver());
-      // Whoever has begun the change, and however long it takes: the others need this node until it is complete.
+      // Wait for the change to complete, whichever node began it, because the others need this node's data until then.
       while (isBeingDrained()) await clock.sleep(LOOK_MS);
       return isTaken;
     },

@@ -1,4 +1,4 @@
-/** Whom a node meets, by calling or by being called. Who belongs to the cluster, and has no link yet, gets one. */
+/** Runs the handshakes of outgoing and incoming connections. A peer that belongs to the cluster, and has no link yet, gets one. */
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, NO_HOOKS, sizeOf } from "../base/hooks.ts";
 import { admit } from "./admission.ts";
@@ -12,7 +12,7 @@ import type { KnownPeer } from "./known-peer.ts";
 import type { Problem } from "./problems.ts";
 import type { Connection, Endpoint } from "./sockets.ts";
 
-/** Three of them in a row never come twice. */
+/** The range of one random draw (48 bits). A nonce consists of three draws, so it never repeats in practice. */
 const NUMBERS = 0x1_0000_0000_0000;
 
 export interface MeetingsOptions {
@@ -21,7 +21,7 @@ export interface MeetingsOptions {
   readonly secret: Secret;
   readonly self: Omit<Identity, "wallMs">;
   readonly knownAs: (name: string) => KnownPeer | undefined;
-  /** The next number in the order of things. */
+  /** Returns the next sequence number, which orders the creation of connections and links. */
   readonly nextPlace: () => number;
   /** @param aheadMs see `CallerEnd.onMet` */
   readonly onMet: (peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint) => void;
@@ -30,9 +30,9 @@ export interface MeetingsOptions {
 }
 
 export interface Meetings {
-  /** Finds out who was called. @param end see `CallHost.talk` */
+  /** Runs the handshake on an outgoing connection. @param end see `CallHost.talk` */
   readonly talk: (connection: Connection, endpoint: Endpoint, end: (outcome: CallOutcome) => void) => void;
-  /** Takes the connection of somebody who calls. */
+  /** Runs the handshake on an incoming connection. */
   readonly accept: (connection: Connection) => void;
   stop(): void;
 }
@@ -95,7 +95,7 @@ export function createMeetings(options: MeetingsOptions): Meetings {
           return false;
         },
         onMet(peer, aheadMs) {
-          // Both have called at once, and the other call was faster. Both sides keep that of the first by name.
+          // If both nodes called each other at once, both keep the connection that the node with the lower name opened.
           const other = knownAs(peer.name)?.link ?? null;
           if (other !== null && other.life === peer.life && peer.name < self.name) stream.close();
           else onMet(peer, aheadMs, stream, endpoint);

@@ -7,9 +7,9 @@ import type { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Terms } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 
-/** A change of members has so long, and is asked for again then. */
+/** The deadline for one attempt at a membership change, after which it is retried. */
 const CHANGE_MS = 10_000;
-/** After a change that failed, up to so long, by chance: of several who want one, somebody should get ahead. */
+/** The longest random backoff after an attempt, so that one of several competing nodes gets ahead. */
 const PAUSE_MS = 500;
 
 export interface MemberChangesOptions {
@@ -23,11 +23,14 @@ export interface MemberChangesOptions {
 }
 
 export interface MemberChanges {
-  /** Makes the change if it can be made now, and no other one of this node is under way. Ask again until it is made. */
+  /**
+   * Starts the change if it is possible now, and this node has no other change in progress. Call it repeatedly until it takes
+   * effect.
+   */
   begin(wanted: MemberChange): void;
-  /** Resolves when no change that was begun is under way. */
+  /** Resolves when the change that `begin` last started has ended. */
   settled(): Promise<void>;
-  /** Makes the change, however often it takes, until somebody has had enough. */
+  /** Retries the change until it succeeds, or `isWanted` returns false. */
   insist(wanted: MemberChange, isWanted: () => boolean): Promise<void>;
 }
 
@@ -38,9 +41,9 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
   let notBeforeMs = 0;
 
   /**
-   * Whether a change can be completed: it needs most replicas of each key, with their memories. One that was begun without them
-   * would hold up the cluster. So would a newcomer that does not know yet whether it has been a member before: as one, it would
-   * need all others to find out, and one of them may be gone for good.
+   * Whether a change can complete, which needs a majority of each key's replicas with their data. Starting one without them would
+   * block the cluster. A newcomer must also have caught up first: as a member, it would need all others to learn whether it was a
+   * member before, and one of them may be permanently gone.
    */
   function isPossible(): boolean {
     const linked = neighbours.linked();
@@ -54,14 +57,14 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
     return absent.length <= terms.replication - majorityOf(terms.replication);
   }
 
-  /** @returns whether it was made */
+  /** @returns whether the change succeeded */
   async function attempt(wanted: MemberChange): Promise<boolean> {
     if (!isPossible()) return false;
     try {
       await cache.changeMembers(wanted, { deadlineMs: CHANGE_MS });
       return true;
     } catch (error) {
-      // Somebody else was faster, or nobody waits for it any more.
+      // These errors are expected: another node's change won, or this node is stopping.
       const isUsual = error instanceof ConflictingChangeError || error instanceof StoppedError;
       if (!isUsual) onProblem({ code: "members", address: null, message: messageOf(error) });
       return false;

@@ -1,4 +1,4 @@
-/** One node of a cluster, from its first call to its last word. */
+/** The lifecycle of one cluster node: finding its cluster, starting the cache, becoming ready, and leaving. */
 import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { type Cache, cacheOf } from "../node/cache.ts";
 import { nodesOf } from "../base/configuration.ts";
@@ -35,7 +35,7 @@ import { createSteps } from "./steps.ts";
 import { createMaintenance, LOOK_MS, type Maintenance } from "./maintenance.ts";
 import { createWelcome } from "./compatibility.ts";
 
-/** How often a node looks around, besides when something happens: while it looks for a cluster, and in one. */
+/** The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also trigger steps. */
 const STEP_MS = { seeking: 50, running: 500 };
 
 const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
@@ -44,7 +44,7 @@ const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
   "outdated-log",
 ]);
 
-/** What the cache itself is made with. */
+/** The options that are passed through to the cache. */
 export type MemberCacheOptions = Omit<
   CacheOptions,
   "transport" | "clock" | "members" | "start" | "incarnation" | "replication"
@@ -53,41 +53,41 @@ export type MemberCacheOptions = Omit<
 export interface MemberOptions {
   readonly sockets: Sockets;
   readonly clock: Clock;
-  /** Unguessable, if there is a secret. */
+  /** Must be cryptographically secure if the cluster has a secret. */
   readonly random: () => number;
   readonly cluster: string;
-  /** This node's name; it may depend on the port that it got. */
+  /** Returns this node's name, which may depend on the port that it listens on. */
   readonly nameAt: (port: number) => string;
   readonly zone: string | null;
   readonly secret: Secret;
   readonly listen: Endpoint;
-  /** Where others reach this node, if it is not the address from which it calls. */
+  /** The address at which peers reach this node, if it differs from the source address of its connections. */
   readonly advertise: Endpoint | null;
-  /** Whom to call. */
+  /** The configured addresses to dial. */
   readonly members: readonly Endpoint[];
   readonly expected: number;
   readonly terms: Terms;
-  /** Those that the policy has when none are given. */
+  /** The policy's default parameters. */
   readonly usualParameters: PolicyParameters;
-  /** Whether the policy goes on with what is left, when most members are gone. */
+  /** Whether the policy keeps serving when a majority of the members is gone. */
   readonly isBestEffort: boolean;
   readonly removeAfterMs: number;
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
   readonly onProblem: (problem: Problem) => void;
-  /** Ends the start. */
+  /** Aborts the start. */
   readonly signal?: AbortSignal | undefined;
-  /** Sees what the cache says to its peers, and hears; for simulations. */
+  /** Wraps the transport, so that a simulation can observe the messages between the cache and its peers. */
   readonly watch?: ((transport: Transport) => Transport) | undefined;
 }
 
 export interface ClusterCache extends Cache {
-  /** Where this node listens for others. */
+  /** The address on which this node listens for peers. */
   readonly endpoint: Endpoint;
   /**
-   * Hands over to the others what this node holds, then stops it. Nothing that was acknowledged is lost.
-   * @param options.limitMs after so long it is stopped all the same. By default 10 s and 1 s for every 5,000 records, and up to ten
-   * times that while the others are still copying.
+   * Hands off this node's data to the other members, and then stops it. No acknowledged write is lost.
+   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Defaults to 10 s plus 1 s for every
+   * 5,000 records, extended up to tenfold while the peers are still copying.
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }
@@ -98,7 +98,7 @@ interface Running {
   readonly maintenance: Maintenance;
 }
 
-/** Resolves when the node may be asked: it belongs to a cluster and has caught up. */
+/** Resolves when the node is ready to serve requests: it belongs to a cluster and has caught up. */
 export async function startMember(
   options: MemberOptions,
   recovery = new RecoveryState(NO_RECOVERY),
@@ -136,7 +136,8 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
   });
 
   function report(problem: Problem): void {
-    // A peer that rejects this node is named when the node gives up, or reports whom it waits for.
+    // Other problems are not reported during startup. A rejection is named when the node gives up, or reports what it is waiting
+    // for.
     if (running !== null || REPORTED_WHILE_STARTING.has(problem.code)) notify(problem);
   }
 
@@ -157,7 +158,7 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
         cluster: options.cluster,
         clusterId: found?.life?.cluster?.id ?? null,
         ...self,
-        // An address without a port has that of the option `listen`, which may be 0.
+        // An advertised address without a port inherits the `listen` port, which may be 0. Use the actual port then.
         address: { host: options.advertise?.host ?? null, port: options.advertise?.port || port },
         wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
       },
@@ -239,7 +240,7 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
       members: configuration,
       replication: terms.replication,
     };
-    // A disk without a journal, in a cluster that was there before this incarnation: perhaps another one has been lost.
+    // Only a founder starts as new. Any other node with an empty disk may have lost an earlier log, so it rejoins.
     const start = founders.some((founder) => founder.name === name && founder.life === self.life)
       ? "new"
       : "rejoin";
@@ -248,7 +249,7 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
       found === null
         ? { resolved, node: createNode(given, resolved), log: null }
         : await openNode(PARTS, { ...given, ...(found.life === null && { start }) }, found, identity.stamp);
-    // It would keep every record alive that the node replaces.
+    // Release the loaded log, which would otherwise keep every replaced record in memory.
     found = null;
     if (discard !== undefined) reportDiscard(opened.node, discard);
     const members = configuration.members.map(({ id }) => id);
@@ -282,11 +283,11 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
     steps.begin(STEP_MS.seeking);
     const { cache, maintenance, node } = (running = await run(await seekCluster(createSearch(), steps)));
     steps.take(() => maintenance.step(), STEP_MS.running);
-    // A node that has ended its incarnation must not look as if it were there.
+    // Close the links when the node fails, so that its peers do not consider it alive.
     node.subscriptions.subscribe(() => void end(), { type: "cache.node.failed" });
     const isBypassed = (peer: string): boolean =>
       isBestEffort && (node.state.deref().nodes.get(peer)?.status ?? "healthy") !== "healthy";
-    // A founder that has waited for the others needs a moment more, which is not worth a warning.
+    // A node without a log starts this quiet period only now, so that the short wait after founding causes no warning.
     const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
     if (
       !(await untilReady(
@@ -317,7 +318,8 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
       },
     };
   } catch (error) {
-    // Others would wait for a member that never comes back, and for two of them in vain.
+    // Leave properly after an abort. Otherwise the peers would wait for a member that never returns, and two such members would
+    // block them.
     if (signal?.aborted === true && running !== null) await leave(running, LEAVE_MS);
     await end();
     throw error;
@@ -336,8 +338,8 @@ function emptyLog(): FoundLog {
 }
 
 /**
- * Resolves to false if the node can never become ready in this cluster.
- * @param requireWelcome throws when nobody lets this node in
+ * Resolves to true when the node is ready, or to false if it can never become ready in this cluster.
+ * @param requireWelcome throws if the peers keep rejecting this node
  */
 async function untilReady(
   maintenance: Maintenance,

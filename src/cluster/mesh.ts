@@ -1,6 +1,6 @@
 /**
- * One link between this node and each other one of its cluster, whoever calls first. Links that are gone are made again. What is
- * sent to a node that is not linked soon, or takes nothing, is lost, as with datagrams.
+ * Maintains one link between this node and each peer, whichever side calls first, and reconnects lost links. Delivery is best
+ * effort: a message is dropped if its peer is not linked soon, or is not reading.
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
@@ -18,7 +18,10 @@ import type { Problem } from "./problems.ts";
 import { readNotice, type Said, sayNotice } from "./control-messages.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
 
-/** Peers may have greater limits. What is too long for the cache is refused there, and only that. */
+/**
+ * Accept frames this many times our own limit, because peers may have higher limits. The cache then rejects only the oversized
+ * message.
+ */
 const LENIENCE = 16;
 
 export interface MeshOptions {
@@ -27,10 +30,10 @@ export interface MeshOptions {
   readonly random: () => number;
   readonly secret: Secret;
   readonly self: Omit<Identity, "wallMs">;
-  /** Whom to call. */
+  /** The configured addresses to dial. */
   readonly given: readonly Endpoint[];
   readonly frameBytesMax: number;
-  /** Wall clocks that are further apart are reported. */
+  /** A peer whose wall clock differs by more than this is reported. */
   readonly clockSkewMsMax: number;
   readonly hooks?: Hooks | undefined;
 }
@@ -38,30 +41,30 @@ export interface MeshOptions {
 export interface MeshListener {
   readonly onMessage: (from: string, message: Uint8Array) => void;
   readonly onNotice: (from: string, notice: Said) => void;
-  /** A link is there, for the first time or again: notices that were sent before may be lost. */
+  /** Called when a link is established or re-established. Notices sent over an earlier link may have been lost. */
   readonly onLinked: (node: string) => void;
   readonly onUnlinked: (node: string) => void;
-  /** The incarnation in which the node was met is over for sure. */
+  /** Called when the peer's last known incarnation has certainly ended. */
   readonly onGone: (node: string) => void;
   readonly onProblem: (problem: Problem) => void;
-  /** What came of calls has changed. */
+  /** Called when the outcome of dialing some address has changed. */
   readonly onCalls: () => void;
 }
 
 export interface Mesh {
-  /** Takes the connection of somebody who calls. */
+  /** Handles an incoming connection from a peer. */
   accept(connection: Connection): void;
   send(to: string, message: Uint8Array): void;
   notify(to: string, notice: Said): void;
-  /** Every node that was met and not forgotten, in the order of their names. */
+  /** All peers that have been linked and not forgotten since, sorted by name. */
   peers(): readonly Peer[];
   isLinked(node: string): boolean;
   calls(): readonly Called[];
-  /** A node may be reached there. */
+  /** Starts dialing an address at which a node may be reachable. */
   learn(endpoint: Endpoint): void;
-  /** Another node is sure that this incarnation is over. */
+  /** Records another node's report that this incarnation has certainly ended. */
   readonly noteEnded: (incarnation: NodeIncarnation) => void;
-  /** The node has no part in the cluster any more. */
+  /** Drops all state about a node that no longer belongs to the cluster, unless it is still linked. */
   forget(node: string): void;
   disconnect(node: string): void;
   stop(): void;
@@ -72,7 +75,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
   const clock = inBackground(options.clock);
   const peers = new Map<string, KnownPeer>();
   const early = new EarlyMessages();
-  /** Counts beginnings of connections and links: what was there before what. */
+  /** A counter that orders the creation of connections and links. */
   let order = 0;
   let isStopped = false;
 
@@ -97,7 +100,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
     talk: meetings.talk,
     onGone(node, endpoint) {
       const last = peers.get(node)?.endpoint;
-      // Where it was before says nothing about it.
+      // A refused connection at one of the peer's former addresses does not show that it is gone.
       if (last !== undefined && nameOfEndpoint(last) === nameOfEndpoint(endpoint)) noteGone(node);
     },
     onChange: () => listener.onCalls(),
@@ -116,7 +119,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
 
   function takeLink(peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint): void {
     if (isStopped) {
-      // The greeting had begun before. A link that nobody looks after would keep the node's name.
+      // The handshake began before the stop. An unattended link would make the peer think that this node's name is still in use.
       stream.close();
       return;
     }
@@ -125,7 +128,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
     const former = known.link;
     known.link = null;
     former?.close();
-    // Learnt while there is no link to it: its former incarnation is over.
+    // A new incarnation means that the old one has ended. This must be recorded now, while the peer has no link.
     if (peer.life !== known.life) noteGone(peer.name);
     known.life = peer.life;
     known.endpoint = endpoint;
@@ -137,7 +140,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
       onMessage: (message) => listener.onMessage(peer.name, message),
       onNotice(body) {
         const notice = readNotice(body);
-        // All that was said is said again to whoever is linked anew.
+        // Close the link on a corrupted notice. The peer resends its notice when it reconnects.
         if (notice === null) link.close();
         else listener.onNotice(peer.name, notice);
       },
@@ -149,7 +152,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
         listener.onUnlinked(peer.name);
       },
     });
-    // To know later whether it is gone, this node must have met it at its address.
+    // Dial the peer's address too, so that a refused connection there can later show that it is gone.
     calls.noteMet(peer.name, endpoint);
     if (Math.abs(aheadMs) > clockSkewMsMax) reportClock(peer, aheadMs, endpoint);
     listener.onLinked(peer.name);

@@ -1,4 +1,4 @@
-/** Connections of the operating system: TCP, or TLS over it. */
+/** The implementation of `Sockets` for Node.js, over TCP or TLS. */
 import { lookup } from "node:dns/promises";
 import {
   connect as connectPlain,
@@ -21,13 +21,16 @@ import { problemOf } from "./socket-problems.ts";
 import { connectThrough, limitWait } from "./through-proxy.ts";
 import type { Connection, ConnectionHandlers, Endpoint, SocketError, Sockets } from "./sockets.ts";
 
-/** A machine's part in TLS, as text in PEM. Everybody who connects must show a certificate as well, if `ca` says whose. */
+/** A node's TLS key and certificate, in PEM format. If `ca` is set, the other side must present a certificate too. */
 export interface TlsIdentity {
   readonly key: string | Uint8Array;
   readonly cert: string | Uint8Array;
-  /** Who signs the certificates of the others. Without it nobody has to show one, and those known to the system sign. */
+  /**
+   * The CA that signs the peers' certificates. If omitted, callers need no certificate, and servers are verified against the
+   * public CAs.
+   */
   readonly ca?: string | Uint8Array | undefined;
-  /** For which name the certificates of others must be; that, or the address, by which they were asked for by default. */
+  /** The name that the peers' certificates must have. Defaults to the host name or address that was dialed. */
   readonly serverName?: string | undefined;
 }
 
@@ -36,11 +39,11 @@ export interface NodeSocketsOptions {
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /** Receives a message about a failed TLS handshake, at most once a minute for each cause. */
   readonly onHandshakeFailure?: ((message: string) => void) | undefined;
-  /** The certificate of whoever is called may be for a DNS name among these in place of its address, unless `tls.serverName` is given. */
+  /** DNS names that are accepted in a called peer's certificate instead of its address. Ignored if `tls.serverName` is set. */
   readonly peerNames?: readonly string[] | undefined;
-  /** A SOCKS5 proxy through which all connections are made; it also looks up the names of hosts. */
+  /** A SOCKS5 proxy for all outgoing connections, which also resolves host names. */
   readonly proxy?: Endpoint | undefined;
-  /** For how long a connection may take until the other side has answered; 5 s by default. */
+  /** The timeout for establishing a connection. Defaults to 5 s. */
   readonly connectMs?: number | undefined;
 }
 
@@ -51,18 +54,18 @@ interface SocketSettings {
   readonly reportHandshake: HandshakeReport;
 }
 
-/** Unread data may come after the other side has ended: both ends of a connection are ended each by itself. */
+/** Each direction of a connection is closed separately, so that data can still be sent after the other side has finished sending. */
 const HALF_OPEN = { allowHalfOpen: true, noDelay: true } as const;
-/**
- * A machine that has lost its power, or its way here, ends nothing. Whoever calls and then says nothing is asked after so long
- * whether it is there, by the operating system.
- */
+/** A machine that loses power or connectivity never closes its connections, so TCP keep-alive probes those that stay idle. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 300_000 } as const;
-/** Programs that keep idle connections notice the end of one when they use it next. After so long it is ended without them. */
+/**
+ * After a graceful close, the socket is destroyed after this time, because an idle client may not notice the close until its next
+ * use.
+ */
 const LINGER_MS = 500;
-/** Longer than anybody waits for it. */
+/** The default connect timeout, which is longer than any caller waits. */
 const CONNECT_MS = 5000;
-/** A caller has so much longer to begin TLS than this side would wait for an answer. */
+/** The timeout for an incoming TLS handshake, as a multiple of the connect timeout. */
 const HANDSHAKE_FACTOR = 6;
 
 export function createNodeSockets({
@@ -101,7 +104,7 @@ export function createNodeSockets({
   };
 }
 
-/** @param carrier the connection that TLS is to use, if there is one */
+/** @param carrier an existing connection through a proxy, over which TLS should run */
 function connectTo(
   endpoint: Endpoint,
   { tls, peerNames, connectMs, reportHandshake }: SocketSettings,
@@ -123,7 +126,7 @@ function connectTo(
     const connection = new NodeConnection(socket, endpoint, tls !== undefined);
     const fail = (error: unknown): void => {
       const problem = problemOf(error, `no connection to ${nameOfEndpoint(endpoint)}`);
-      // Errors of the network have codes of their own.
+      // Network errors have specific codes, so the generic code "failed" indicates a TLS error.
       if (tls !== undefined && problem.code === "failed") reportHandshake("to", endpoint, error);
       reject(problem);
     };
@@ -141,7 +144,7 @@ function clientOptions(
   { key, cert, ca, serverName }: TlsIdentity,
   peerNames: readonly string[],
 ) {
-  // An address is no name that TLS can ask for; the certificate is still compared with it.
+  // An IP address is not allowed as a TLS server name (SNI), but the certificate is still checked against it.
   const asked = serverName ?? (isIP(host) === 0 ? host : undefined);
   const others = serverName === undefined ? peerNames.filter((name) => isIP(name) === 0) : [];
   return {
@@ -184,13 +187,13 @@ function listenOn(
     server.once("error", fail);
     server.listen(endpoint.port, endpoint.host, () => {
       server.off("error", fail);
-      // Such as one connection too many for the operating system: the others go on.
+      // Ignore accept errors, such as running out of file descriptors. The other connections keep working.
       server.on("error", () => {});
       const address = server.address();
       const port = typeof address === "object" && address !== null ? address.port : endpoint.port;
       resolve({
         endpoint: { host: endpoint.host, port },
-        // At once: what `close` of the server waits for is the end of all connections.
+        // Resolve immediately, because the callback of `server.close` would wait until all connections have ended.
         async close() {
           server.close();
         },
@@ -207,17 +210,17 @@ function createTlsServer(
 ): Server {
   let identity = currentIdentity();
   const options = { ...HALF_OPEN, ...KEEP_ALIVE, ...pem(identity), requestCert: identity.ca !== undefined };
-  // Until a connection is taken, nobody else would end it in return.
+  // Half-open sockets are allowed only after the handshake. Before that, no code would close one whose peer has hung up.
   const server = createSecureServer({ ...options, allowHalfOpen: false, handshakeTimeout }, take);
   server.prependListener("connection", (socket: Socket) => {
-    // Node.js caches the address, which it could not look up after a failed handshake has closed the socket.
+    // Read the remote address now so that Node.js caches it. It is unavailable after a failed handshake has closed the socket.
     remoteOf(socket);
     const current = currentIdentity();
     if (current !== identity) server.setSecureContext(pem((identity = current)));
   });
   return server.on("tlsClientError", (error, socket) => {
     const carrier = carrierOf(socket);
-    // A TCP health check connects and sends nothing.
+    // Do not report connections that sent nothing, such as TCP health checks.
     if (carrier.bytesRead > 0) reportHandshake("from", remoteOf(carrier), socket.authorizationError ?? error);
     socket.destroy();
   });
@@ -241,7 +244,7 @@ class NodeConnection implements Connection {
   private handlers: ConnectionHandlers | null = null;
   private problem: SocketError | null = null;
   private isDestroyed = false;
-  /** The sockets of its listener whose writes wait for the end of the turn. */
+  /** The listener's corked sockets, which are flushed at the end of the event loop turn. */
   private readonly corked: Socket[];
 
   constructor(socket: Socket, remote: Endpoint, isSecure: boolean, corked: Socket[] = []) {
@@ -282,7 +285,7 @@ class NodeConnection implements Connection {
     });
   }
 
-  /** What is written in one turn of the event loop goes out together: each call of the operating system costs more than all else. */
+  /** Writes within one event loop turn are combined, because the system calls are the main cost. */
   write(bytes: Uint8Array, isLast = false): boolean {
     const { socket } = this;
     if (!socket.writable) return true;
@@ -305,7 +308,7 @@ class NodeConnection implements Connection {
     const { socket } = this;
     if (socket.writableEnded) return;
     socket.end(() => {
-      // What the operating system has taken still arrives, unless something is left unread here.
+      // Drain the input: closing a socket with unread input sends a reset, which could discard our final output.
       socket.resume();
       const limit = setTimeout(() => socket.destroy(), LINGER_MS).unref();
       socket.once("close", () => clearTimeout(limit));
@@ -315,9 +318,9 @@ class NodeConnection implements Connection {
   destroy(): void {
     this.isDestroyed = true;
     const { socket } = this;
-    // A reset fails while the end is being sent. Node then never closes the socket, and the process cannot exit.
+    // A reset fails while the shutdown is in progress. Node.js then never closes the socket, and the process cannot exit.
     const hasSentAll = socket.writableEnded && socket.writableLength === 0;
-    // The peer should not take it for an end in order. TLS has no such way; there the end says nothing of its own.
+    // Send a reset, so that the peer does not see a graceful close. TLS sockets cannot be reset, so they are simply destroyed.
     if (this.isSecure || hasSentAll) socket.destroy();
     else socket.resetAndDestroy();
   }
@@ -327,7 +330,7 @@ function uncork(sockets: Socket[]): void {
   for (const socket of sockets.splice(0)) socket.uncork();
 }
 
-/** An address of version 4 that a listener for both versions reports as one of version 6. */
+/** Converts an IPv4-mapped IPv6 address, as a dual-stack listener reports it, to plain IPv4. */
 function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/, "");
 }

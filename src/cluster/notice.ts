@@ -1,4 +1,7 @@
-/** What a node says of itself to every other one, whenever it changes: the whole of it, so that only the last one counts. */
+/**
+ * The notice in which a node announces its state to all peers whenever it changes. Each notice is complete, so only the latest
+ * matters.
+ */
 import type { Configuration } from "../base/configuration.ts";
 import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { Said } from "./control-messages.ts";
@@ -9,30 +12,30 @@ export interface NodeIncarnation {
   readonly life: number;
 }
 
-/** A proposal to begin a cluster, by the first by name of those who would form it: see `bootstrap.ts`. */
+/** A proposal to found a cluster, made by the founder with the lowest name. See `bootstrap.ts`. */
 export interface Offer {
-  /** Counted by its maker. */
+  /** The proposer's sequence number for this offer. */
   readonly number: number;
   readonly founders: readonly NodeIncarnation[];
 }
 
 export interface Acceptance extends NodeIncarnation {
-  /** Of the offer. */
+  /** The number of the accepted offer. */
   readonly number: number;
 }
 
-/** What all nodes of a cluster must have in common. */
+/** The options that must be the same on all nodes of a cluster. */
 export interface Terms {
-  /** Under its first name, which earlier releases compare with their own. */
+  /** The policy under its original name, because earlier releases compare this string with their own. */
   readonly policy: string;
-  /** As the user named it, where that differs. Only for messages: it need not be the same. */
+  /** The policy's name as the user wrote it, if that differs. It is used only in messages, and may differ between nodes. */
   readonly givenPolicy?: string;
   readonly replication: number;
   readonly ttlMode: string;
   readonly eviction: string;
 }
 
-/** How far a write-ahead log has got. Positions are ordered by incarnation, and then by sequence. */
+/** The progress of a write-ahead log. Positions are ordered by incarnation, and then by sequence. */
 export interface LogPosition {
   readonly incarnation: number;
   readonly sequence: number;
@@ -61,40 +64,40 @@ export interface Notice {
   readonly lost?: readonly string[];
   /** The lost members whose address now belongs to another node, or has left the DNS. */
   readonly displaced?: readonly string[];
-  /** Nothing is left of the cluster that the sender tried to join, so nobody should follow it there. */
+  /** True if nothing is left of the cluster that the sender tried to join, so other nodes should not join it either. */
   readonly isStranded?: boolean;
-  /** Higher than in every notice before of the same incarnation. */
+  /** A sequence number that increases with each notice of the same incarnation. */
   readonly order: number;
-  /** `seeking` belongs to no cluster yet, `leaving` votes on nothing any more. */
+  /** A `seeking` node belongs to no cluster yet. A `leaving` node no longer votes. */
   readonly stage: "seeking" | "running" | "leaving";
   readonly offer: Offer | null;
   readonly accepted: Acceptance | null;
-  /** The room or data centre that it fails with. */
+  /** The sender's failure domain, such as a rack or a data center. */
   readonly zone: string | null;
-  /** Null while seeking. */
+  /** The sender's membership configuration, or null while it is seeking. */
   readonly configuration: Configuration | null;
-  /** Who has begun the cluster, as long as anybody remembers. */
+  /** The nodes that founded the cluster, or an empty list if the sender does not know them. */
   readonly founders: readonly NodeIncarnation[];
-  /** Whether it may vote on every key. */
+  /** Whether the sender has caught up, and may vote on every key. */
   readonly hasCaughtUp: boolean;
   readonly terms: Terms;
-  /** Where other nodes were met that are there. */
+  /** The addresses of the peers to which the sender is linked. */
   readonly addresses: readonly string[];
-  /** The members that it has a link to, and itself: see `replacement.ts`. Only with atomic transactions, and not from earlier releases. */
+  /** The sender and the members that it is linked to (see `replacement.ts`). Sent only by clusters with atomic transactions. */
   readonly reached?: readonly string[];
   /** Former members whose place another node has taken: see `replacement.ts`. */
   readonly replaced?: readonly string[];
-  /** Members whose last incarnation is over, and who are not back. */
+  /** The members whose last incarnation has ended, and that have not returned. */
   readonly gone: readonly string[];
-  /** Incarnations of others than members that have ended lately. Earlier releases do not send them. */
+  /** The recently ended incarnations of non-members. Earlier releases do not send this field. */
   readonly ended?: readonly NodeIncarnation[];
-  /** Whoever leaves, and everything that it held is here too. */
+  /** The leaving nodes whose data the sender has copied completely. */
   readonly taken: readonly NodeIncarnation[];
 }
 
 const STAGES: ReadonlySet<unknown> = new Set(["seeking", "running", "leaving"]);
 
-/** Null for what is none, as another release might send. */
+/** Returns null for a malformed notice, such as another release might send. */
 export function noticeOf(said: Said): Notice | null {
   const { order, stage, terms, addresses, gone, ended = [], taken } = said;
   const isNotice =

@@ -1,4 +1,4 @@
-/** How nodes announce their policy: `quorum(read=1,write=3)`, with the parameters that were given, as numbers. */
+/** Formats a policy as nodes announce it, such as `quorum(read=1,write=3)`. Only the given parameters appear, as numbers. */
 import type { PolicyOptions, PolicyParameter, PolicyParameters } from "../base/policy-parameters.ts";
 
 export function nameOfPolicy(
@@ -15,7 +15,7 @@ export function nameOfPolicy(
   return given.length === 0 ? name : `${name}(${given.map((option) => option.join("=")).join()})`;
 }
 
-/** A parameter that is given its usual value is as good as left out. */
+/** Compares two announced policies, treating a parameter with its default value as omitted. */
 export function isSamePolicy(one: string, other: string, usual: PolicyParameters): boolean {
   const idle = new Set(Object.entries(usual).flatMap(([name, value]) => [`${name}=${value}`, `${name}=`]));
   const essenceOf = (policy: string): string =>
@@ -23,6 +23,6 @@ export function isSamePolicy(one: string, other: string, usual: PolicyParameters
       .split(/[(,)]/)
       .filter((part) => part !== "" && !idle.has(part))
       .join();
-  // Another release might send anything.
+  // Check the type, because a peer with another release might send anything.
   return one === other || (typeof other === "string" && essenceOf(one) === essenceOf(other));
 }

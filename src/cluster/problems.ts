@@ -3,12 +3,12 @@ import type { ProblemCode } from "../base/errors.ts";
 
 export interface Problem {
   readonly code: ProblemCode;
-  /** Whom it is about; null for the cluster. */
+  /** The address of the peer that the problem concerns, or null if it concerns the whole cluster. */
   readonly address: string | null;
   readonly message: string;
 }
 
-/** What the caller of `joinCluster` has to change. */
+/** A problem that ends the start, and that the caller of `joinCluster` must fix. */
 export class ProblemError extends Error {
   readonly problem: Problem;
 
@@ -18,11 +18,11 @@ export class ProblemError extends Error {
   }
 }
 
-/** After so long a problem is reported again. */
+/** The same problem is reported again only after this time. */
 const REPEAT_MS = 60_000;
 const REMEMBERED_MAX = 100;
 
-/** The same mistake may be made again and again: once in a while is enough. */
+/** Wraps `report` so that a recurring problem is reported at most once a minute. */
 export function createProblemReport(
   clock: Clock,
   report: (problem: Problem) => void,
@@ -31,7 +31,7 @@ export function createProblemReport(
   return (problem) => {
     const { code, address, message } = problem;
     const { monoMs } = clock.now();
-    // Whoever calls again does so from another port.
+    // Ignore the port, because each new connection from a peer has a different source port.
     const about = `${code} ${address?.replace(/:\d+$/, "") ?? message}`;
     if (monoMs - (reportedMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return;
     if (reportedMs.size >= REMEMBERED_MAX) reportedMs.clear();

@@ -1,8 +1,10 @@
 /**
- * The rules for nodes that take part in a recovery from a lost majority, or meet one. See `docs/decisions/0081-cluster-identity.md`.
+ * The rules for nodes that take part in a recovery from a lost majority, or encounter one. See
+ * `docs/decisions/0081-cluster-identity.md`.
  *
- * The survivor announces its recovery in its notices. No node that hears of it joins the cluster that the survivor has left. The
- * identity of the new cluster names the recovery, and its nodes pass the announcement on, and stay unready, until the import is complete.
+ * The survivor announces its recovery in its notices. A node that receives this never joins the cluster that the survivor has
+ * left. The new cluster's identity includes the recovery's id. Its nodes pass the announcement on, and stay unready until the
+ * import is complete.
  */
 import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { Notice } from "./notice.ts";
@@ -59,19 +61,19 @@ export function rivalryOf(clusterId: string | null, own: Recovery | null): strin
 }
 
 export interface RecoveryStart {
-  /** Set on the survivor, until it has imported its values. */
+  /** The recovery that this node started as the survivor, until it has imported its values. Null on other nodes. */
   readonly own: Recovery | null;
   /** The recovery for which this node was waiting when it stopped. */
   readonly marked: Recovery | null;
-  /** Makes the recovery for which this node waits durable. */
+  /** Durably records the recovery for which this node is waiting, or clears the record. */
   readonly mark: (recovery: Recovery | null) => Promise<void>;
 }
 
 export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async () => {} };
 
-/** Knows whether the cluster of one node is still being recovered. */
+/** Tracks whether this node's cluster is still being recovered. */
 export class RecoveryState {
-  /** Set on the survivor, until it has imported its values. */
+  /** The recovery that this node started as the survivor, until it has imported its values. Null on other nodes. */
   own: Recovery | null;
   /** The incomplete recovery for which this node waits. */
   private pending: Recovery | null;
@@ -83,7 +85,10 @@ export class RecoveryState {
     this.mark = mark;
   }
 
-  /** The part of this node's notice. Only the nodes of a recovered cluster have to say that no recovery is going on. */
+  /**
+   * The `recovery` field of this node's notice. Only nodes of a recovered cluster need to announce that no recovery is in
+   * progress.
+   */
   announcement(clusterId: string | null): Pick<Notice, "recovery"> {
     const recoveryId = recoveryIdOf(clusterId);
     const recovery = this.own ?? (this.pending?.id === recoveryId ? this.pending : null);
@@ -95,7 +100,7 @@ export class RecoveryState {
    * @returns the write that must end before the node writes its log, or null if none is needed
    */
   enter(clusterId: string | null, linked: Linked, hasLog: boolean): Promise<void> | null {
-    // The survivor's snapshot is its marker, so that deleting it ends the recovery in one step.
+    // The survivor needs no marker file. Its snapshot serves as one, so deleting the snapshot ends the recovery in one step.
     if (this.own !== null) return null;
     const marked = this.pending;
     // A node with a log of this cluster and no marker has seen the end of the recovery, which a peer may have missed.
@@ -113,7 +118,7 @@ export class RecoveryState {
     const { id, survivor } = this.pending;
     const isComplete = [...linked].some(([name, { notice }]) => {
       if (notice === null || recoveryIdOf(notice.clusterId ?? null) !== id) return false;
-      // An earlier release announces nothing, so nobody can wait for a survivor that was rolled back.
+      // A survivor that was rolled back to an earlier release announces nothing, so do not wait for it.
       return notice.recovery === null || (name === survivor && notice.recovery === undefined);
     });
     if (isComplete && linked.has(survivor) && isBypassed(survivor))

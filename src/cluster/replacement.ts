@@ -1,14 +1,14 @@
 /**
- * Transactions are atomic across keys only while every member stores every key. So in such a cluster, a new node takes the place of a
- * lost member in one change. Adding it first and removing the lost member later would split transactions in between.
+ * Transactions are atomic across keys only while every member stores every key. In such a cluster, a new node therefore replaces
+ * a lost member in a single change. Adding it first and removing the lost member later would split transactions in between.
  *
- * Replacing a member that was only restarting loses no data: it is an ordinary membership change. That node then stands by
- * until another member is lost, because joining again would split transactions.
+ * Replacing a member that was only restarting loses no data, because it is an ordinary membership change. That node then stays on
+ * standby until another member is lost, because joining again would split transactions.
  */
 import { type Configuration, includes } from "../base/configuration.ts";
 import type { Neighbour } from "./neighbours.ts";
 
-/** Earlier releases do not report their links. Beside them, the new node tries to reach a silent member for this long. */
+/** Members with an earlier release do not report their links. The new node then considers a silent member lost after this time. */
 const SILENCE_MS = 5000;
 
 /** How many replaced members a node remembers. */
@@ -59,8 +59,9 @@ export function nextJoinStep(
 }
 
 /**
- * In other clusters, a new node replaces only an in-memory member that has stopped and lost its address: probably the same machine under
- * its former name. Left in place until `removeAfterMs`, two such members would block every further change.
+ * In a cluster without atomic transactions, a new node replaces only an in-memory member that has stopped and lost its address,
+ * which is probably the same machine under its former name. If left until `removeAfterMs`, two such members would block all
+ * further changes.
  */
 export function replaceLostOrGrow(
   members: readonly string[],

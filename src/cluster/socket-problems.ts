@@ -1,4 +1,4 @@
-/** What the operating system says of sockets, in words. */
+/** Translates the operating system's socket errors into error codes and readable messages. */
 import { errorCode } from "../storage/wal/error-code.ts";
 import { SocketError, type SocketErrorCode } from "./sockets.ts";
 

@@ -1,16 +1,16 @@
 /**
- * Connections between machines, as a node and its server use them: streams of bytes in order, which may end at any byte.
- * Programs have those of the operating system, the simulator has its own.
+ * The network interface of a node and its server: ordered byte streams, which may break at any byte. Production code uses the
+ * operating system's sockets, and the simulator provides its own.
  */
 
 export interface Sockets {
-  /** The addresses of a host, in any order; an address has itself. @throws SocketError */
+  /** Returns a host's addresses in any order. An IP address resolves to itself. @throws SocketError */
   resolve(host: string): Promise<readonly string[]>;
-  /** Resolves when the other side has accepted. @throws SocketError */
+  /** Resolves when the other side has accepted the connection. @throws SocketError */
   connect(endpoint: Endpoint): Promise<Connection>;
   /**
-   * Calls `accept` for each connection that comes, which must `open` or `destroy` it at once.
-   * @param endpoint port 0 takes any that is free
+   * Calls `accept` for each incoming connection. The callback must `open` or `destroy` the connection immediately.
+   * @param endpoint port 0 picks any free port
    * @param pendingMax how many connections may be open without having been admitted, including those in a TLS handshake. Beyond
    * that, the oldest of them is closed. There is no limit by default.
    * @throws SocketError
@@ -29,42 +29,42 @@ export interface Endpoint {
 
 export interface Listener {
   readonly endpoint: Endpoint;
-  /** Accepts nobody any more; connections that are open stay so. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): Promise<void>;
 }
 
 export interface Connection {
   readonly remote: Endpoint;
-  /** The address of this machine at which the other side has reached it, where that is known. */
+  /** The local address of the connection, if it is known. */
   readonly local?: Endpoint | undefined;
-  /** Written, and not yet taken by the operating system. */
+  /** The bytes that have been written, but not yet accepted by the operating system. */
   readonly waitingBytes: number;
   /** Exempts an accepted connection from the `pendingMax` of its listener. */
   admit?(): void;
-  /** Begins to read; called once. What came before is kept until then. */
+  /** Starts reading. Call it once. Data that arrives earlier is buffered until then. */
   open(handlers: ConnectionHandlers): void;
   /**
-   * Nobody may change the bytes from here on. Never throws; what cannot be sent is lost with the connection.
-   * @param isLast nothing more is written in this turn of the event loop, so it need not wait for that to end
-   * @returns false when so much waits to be sent that the caller should wait for `onDrain`
+   * Sends the bytes, which must not be modified afterwards. Never throws: data that cannot be sent is lost with the connection.
+   * @param isLast whether this is the last write in this event loop turn, so that it can be flushed immediately
+   * @returns false if the send buffer is full, and the caller should wait for `onDrain`
    */
   write(bytes: Uint8Array, isLast?: boolean): boolean;
-  /** Stops reading, so that the peer has to wait, until `resume`. */
+  /** Stops reading until `resume` is called, which applies backpressure to the peer. */
   pause(): void;
   resume(): void;
-  /** Sends what was written, then says that nothing more will come. */
+  /** Flushes the written data, and then closes the sending direction. */
   end(): void;
-  /** Ends both directions at once; what waits is lost. */
+  /** Closes both directions immediately, discarding buffered data. */
   destroy(): void;
 }
 
 export interface ConnectionHandlers {
   onBytes(bytes: Uint8Array): void;
-  /** Everything that was written has been taken. */
+  /** Called when the send buffer has emptied. */
   onDrain?(): void;
-  /** The peer will send nothing more. Without it the connection is ended in return. */
+  /** Called when the peer has finished sending. Without this handler, our side is closed too. */
   onEnd?(): void;
-  /** Called once, when nothing comes or goes any more; the last callback. Null: it was ended in order. */
+  /** The final callback, called once when the connection has closed. `problem` is null after a graceful close. */
   onClose(problem: SocketError | null): void;
 }
 

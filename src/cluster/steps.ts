@@ -1,12 +1,12 @@
 import type { Clock, TimerHandle } from "@phyxius/clock";
 import { after } from "../base/timers.ts";
 
-/** One step after the other, soon after something has changed and every now and then. */
+/** Runs a step function periodically, and also soon after each change. */
 export interface Steps {
   begin(everyMs: number): void;
-  /** These are the steps from now on; as often as before, if nothing else is said. */
+  /** Replaces the step function. The interval stays the same unless `everyMs` is given. */
   take(step: () => void, everyMs?: number): void;
-  /** Something has changed. */
+  /** Schedules a step in a microtask, because something has changed. */
   readonly soon: () => void;
   stop(): void;
 }

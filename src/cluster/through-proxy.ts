@@ -1,4 +1,4 @@
-/** Connections through a SOCKS5 proxy (RFC 1928), which also looks names up. */
+/** Connects through a SOCKS5 proxy (RFC 1928), which also resolves host names. */
 import { connect, isIPv4, type Socket } from "node:net";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { problemOf } from "./socket-problems.ts";
@@ -9,7 +9,7 @@ const NO_PASSWORD = 0;
 const CONNECT = 1;
 const KIND = { address4: 1, name: 3, address6: 4 };
 
-/** What the proxy says in place of 0. */
+/** The meanings of the SOCKS5 failure reply codes. */
 const PROBLEMS: Readonly<Record<number, readonly [SocketErrorCode, string]>> = {
   2: ["not-allowed", "the proxy does not allow it"],
   3: ["unreachable", "the network is unreachable"],
@@ -19,10 +19,10 @@ const PROBLEMS: Readonly<Record<number, readonly [SocketErrorCode, string]>> = {
 };
 
 /**
- * Resolves when the other side has accepted.
+ * Resolves when the proxy has connected to the target.
  *
- * @param limitMs for how long it may take
- * @param options of the connection to the proxy
+ * @param limitMs the timeout for the whole connection attempt
+ * @param options the socket options for the connection to the proxy
  * @throws SocketError
  */
 export async function connectThrough(
@@ -49,7 +49,7 @@ export async function connectThrough(
       ];
       throw new SocketError(problem, `${what}: ${why}`);
     }
-    // Where the proxy calls from tells a node nothing.
+    // Skip the proxy's bound address and port, which we do not need.
     const length =
       kind === KIND.address4 ? 4 : kind === KIND.address6 ? 16 : ((await take(socket, 1))[0] ?? 0);
     await take(socket, length + 2);
@@ -60,12 +60,12 @@ export async function connectThrough(
     if (error instanceof SocketError) throw error;
     const problem = problemOf(error, what);
     if (problem.code !== "refused") throw problem;
-    // A refusal would prove that no node runs at the address, and nobody has looked there.
+    // Do not report "refused": that would mean that no node runs at the target, but it was the proxy that refused.
     throw new SocketError("unreachable", `${what}: the proxy refuses connections`, error);
   }
 }
 
-/** Most proxies look up a name even if it is an address of version 6. */
+/** Encodes the target. An IPv6 address is sent as a host name, which most proxies can resolve. */
 function addressOf({ host, port }: Endpoint): Uint8Array {
   const name = isIPv4(host)
     ? Uint8Array.of(KIND.address4, ...host.split(".").map(Number))
@@ -73,7 +73,7 @@ function addressOf({ host, port }: Endpoint): Uint8Array {
   return Buffer.concat([name, Uint8Array.of(port >> 8, port & 0xff)]);
 }
 
-/** Reads exactly so many bytes, and leaves what follows to the next reader. */
+/** Reads exactly `count` bytes, and leaves the rest in the socket for the next reader. */
 function take(socket: Socket, count: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const over = (): void => {
@@ -96,9 +96,10 @@ function take(socket: Socket, count: number): Promise<Uint8Array> {
 }
 
 /**
- * Gives a connection up that is not there in time. Some machines accept and never answer, and what waits for them would stay open.
+ * Destroys a socket that does not connect in time. Some hosts accept and never respond, which would leave the socket open
+ * forever.
  *
- * @returns what to call when it is there
+ * @returns a function that cancels the timeout, to call once the connection is established
  */
 export function limitWait(socket: Socket, limitMs: number): () => void {
   const late = Object.assign(new Error("no answer came"), { code: "ETIMEDOUT" });

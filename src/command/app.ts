@@ -1,4 +1,4 @@
-/** The command line of the server: what may be given, and nothing of what is done with it. */
+/** Defines the server's command line: its commands, flags and help. The commands are implemented elsewhere. */
 import {
   type Application,
   type ApplicationText,
@@ -53,7 +53,7 @@ EXIT CODES
   1    the node failed
   2    bad usage: a port that is in use, a wrong secret, a setting with a typo`;
 
-/** Commands are loaded when they are run, so that help is there at once. */
+/** Builds the application. Each command's code is loaded only when it runs, so that --help starts quickly. */
 export function createApp(
   program: string,
   args: readonly string[],
@@ -133,7 +133,7 @@ function helpWithOutro(): StricliIntegration<ServerContext> {
   };
 }
 
-/** The page of the command itself has the flags of a node too, since that is what it runs. */
+/** Lists a node's flags for the top-level help page, because the default command runs a node. */
 function settingLines(): string {
   const flags = Object.entries(SETTINGS).map(([name, { placeholder, brief }]) => {
     return [`--${flagOf(name)} ${placeholder}`, brief] as const;
@@ -150,9 +150,10 @@ const STRAY_WORD =
   "unexpected argument (not shown, because it may be part of a secret): write --password='TEXT' or --secret='TEXT'";
 const NO_VALUE = "the value is empty: give one, or remove the flag";
 
-/** One line for each mistake, with the way out at its end. */
+/** The parser's error messages: one line for each mistake, ending with how to fix it. */
 function wording(args: readonly string[]): ApplicationText {
-  // The shell splits a password that has a space, and the parser takes one that begins with a dash for a flag.
+  // Never echo a stray word next to a secret: the shell splits a password at spaces, and a leading dash makes it look like a
+  // flag.
   const hasSecret = args.some((word) => SECRET_FLAG.test(word));
   return {
     ...text_en,

@@ -1,8 +1,8 @@
-/** Finds out for how long others will accept a certificate. That also depends on the certificates of its issuers. */
+/** Determines how long peers and clients will accept a certificate, which also depends on the certificates of its issuers. */
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 
-/** The dates of one certificate, in wall-clock time. */
+/** The validity period of one certificate, in wall-clock time. */
 export interface Validity {
   /** Names the certificate in messages. */
   readonly name: string;
@@ -25,7 +25,7 @@ function parse(pem: string, source: string): Candidate[] {
     try {
       certificate = new X509Certificate(text);
     } catch {
-      // Node.js also accepts a CA file with a damaged certificate.
+      // Skip a damaged certificate, as Node.js does when it loads a CA file.
       return [];
     }
     // A certificate that has only alternative names has no subject.

@@ -42,7 +42,7 @@ export class Certificates {
     this.logDates();
   }
 
-  /** Why others reject the certificates at the moment, or null. */
+  /** Why peers and clients would currently reject the certificates, or null if they are valid. */
   get problem(): string | null {
     return this.verdict().problem;
   }
@@ -62,7 +62,7 @@ export class Certificates {
     this.timer.cancel();
   }
 
-  /** Loads the files if they have changed, and logs what has become of the dates. */
+  /** Reloads the files if they have changed, and logs any change in validity or an approaching expiry. */
   async check(): Promise<void> {
     if (this.runningReload === null) {
       await (this.runningReload = this.reload());

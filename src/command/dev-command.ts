@@ -1,15 +1,18 @@
-/** Three nodes on this machine, each a process, to try a cluster and to kill one. They end with this process. */
+/**
+ * The `dev` command runs three local nodes as child processes, so that users can try a cluster and kill a node. They exit with
+ * the parent.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createServer } from "node:net";
 import { EXIT } from "./exit-code.ts";
 import { type Settings, variableOf } from "./settings.ts";
 
 const NODES = 3;
-/** It runs transactions as Redis does. The nodes keep nothing, so no earlier start can have had another one. */
+/** `dev` defaults to multi-paxos, which has atomic transactions like Redis. Its nodes store nothing, so no old log can conflict. */
 const POLICY = "multi-paxos";
 const RESTART_MS = 3000;
 
-/** Ports that nobody uses at the moment. */
+/** Finds ports that are currently free. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {
@@ -25,7 +28,10 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** A setting of a single node, such as the folder of its journal, is not for all three. */
+/**
+ * The children's environment. It omits PHYXIUS_ settings other than the password, because one like the log folder cannot be
+ * shared.
+ */
 function environmentOf({ password }: Settings, { env }: NodeJS.Process): NodeJS.ProcessEnv {
   const others = Object.entries(env).filter(([name]) => !name.startsWith("PHYXIUS_"));
   return {
@@ -35,14 +41,14 @@ function environmentOf({ password }: Settings, { env }: NodeJS.Process): NodeJS.
   };
 }
 
-/** @param program the file that this command was started with */
+/** @param program the path of the script that started this process, which the child processes also run */
 export async function runDev(settings: Settings, program: string, process: NodeJS.Process): Promise<number> {
   const { policy = POLICY, maxMemory } = settings;
   const env = environmentOf(settings, process);
   const ports = await freePorts(NODES * 3);
   const members = ports.slice(0, NODES).map((port) => `127.0.0.1:${port}`);
   const children = new Map<string, ChildProcess>();
-  /** Nodes that have been ready once. */
+  /** The nodes that have been ready at least once. */
   const known = new Set<string>();
   let isEnding = false;
   let end: (code: number) => void = () => {};
@@ -84,7 +90,7 @@ export async function runDev(settings: Settings, program: string, process: NodeJ
     child.once("exit", (code, signal) => {
       children.delete(name);
       if (isEnding) return;
-      // It has said what has to be changed, and would only say it again.
+      // A node that never became ready has printed a usage error, and a restart would only repeat it.
       if (code === EXIT.usage && !known.has(name)) {
         end(code);
         return;
@@ -103,7 +109,7 @@ export async function runDev(settings: Settings, program: string, process: NodeJ
   const code = await over;
   isEnding = true;
   const ended = [...children.values()].map((child) => new Promise((resolve) => child.once("exit", resolve)));
-  // What they hold is of no use to anybody any more.
+  // Skip the graceful shutdown, because the nodes' data is being discarded anyway.
   for (const child of children.values()) child.kill("SIGKILL");
   await Promise.all(ended);
   return code;

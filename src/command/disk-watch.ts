@@ -45,7 +45,7 @@ export class DiskWatch {
     return isProbeHung || this.isOverdue(this.oldestWrite?.sinceTick ?? null);
   }
 
-  /** Before this call, the watch only observes the node's own writes. */
+  /** Starts writing probe files. Until this is called, the watch only observes the node's own writes. */
   startProbes(): void {
     this.isProbing = true;
     this.startProbe();
@@ -79,7 +79,7 @@ export class DiskWatch {
   }
 
   private async probe(): Promise<void> {
-    // A full disk does respond, and leaves the node ready.
+    // A full disk still responds, so it does not make the node unready.
     this.probeError = await this.writeProbeFile().then(
       () => null,
       (error: unknown) => (isNoRoom(error) ? null : messageOf(error)),

@@ -4,7 +4,7 @@ import { UsageError } from "./usage-error.ts";
 
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** Whether it is for whoever started the command to change something. */
+/** Returns the usage exit code for errors that the operator must fix, and the failure code for all others. */
 export function exitCodeOf(error: unknown): number {
   const isUsage =
     error instanceof UsageError || error instanceof ClusterError || error instanceof InvalidArgumentError;

@@ -4,18 +4,18 @@ import type { Registry } from "prom-client";
 import { PendingSockets } from "../cluster/pending-sockets.ts";
 import { errorCode } from "../storage/wal/error-code.ts";
 
-/** Each connection carries one request. Beyond this many, the oldest connection is closed. */
+/** The limit on open HTTP connections, each of which carries one request. Beyond it, the oldest connection is closed. */
 export const PROBES_MAX = 32;
 
 export interface Health {
   readonly port: number;
-  /** Why the node may not be asked at the moment; null while it may. */
+  /** Returns why the node is not ready, or null if it is ready. */
   problem: () => string | null;
   metrics: Registry | null;
   close(): void;
 }
 
-/** Rejects when the port cannot be had. */
+/** Starts the HTTP server. The promise rejects if it cannot listen on the port. */
 export async function startHealth(host: string, port: number): Promise<Health> {
   const server = createServer((request, response) => {
     void answer(request.url?.split("?")[0] ?? "").then(([status, type, text]) => {

@@ -1,6 +1,6 @@
 /**
- * The policy under which a server wrote its journal. The file `policy` beside the journal has it under the name that earlier releases
- * know. `policy-name` has it as the user gave it, if that was by another name.
+ * Records the policy under which a server wrote its write-ahead log. The file `policy` next to the log holds the name that
+ * earlier releases know. The file `policy-name` holds the name that the user gave, if that differs.
  */
 import { join } from "node:path";
 import { messageOf } from "../base/errors.ts";
@@ -9,7 +9,7 @@ import type { Computer } from "../storage/wal/file-system.ts";
 import { parsePolicy } from "./policy-setting.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** Null if none is noted. @throws UsageError for a file that names none */
+/** Returns the recorded policy, or null if there is none. @throws UsageError if the file holds no valid policy */
 export async function readPolicy(computer: Computer, folder: string): Promise<string | null> {
   const path = join(folder, "policy");
   const text = await readLine(computer, path);
@@ -17,7 +17,7 @@ export async function readPolicy(computer: Computer, folder: string): Promise<st
   try {
     const policy = parsePolicy(text);
     const given = await readLine(computer, join(folder, "policy-name"));
-    // An earlier release may have noted another policy since.
+    // Use `policy-name` only if it matches, because an earlier release may have changed `policy` since.
     return given !== null && withFirstName(given) === policy ? given : policy;
   } catch (error) {
     throw new UsageError(`${path}: ${messageOf(error)}; remove that file, and start with --policy`);
@@ -33,7 +33,7 @@ export async function notePolicy(computer: Computer, folder: string, policy: str
 }
 
 async function readLine(computer: Computer, path: string): Promise<string | null> {
-  // Opening the journal says what is wrong with the folder.
+  // Ignore errors here. Opening the write-ahead log reports any problem with the folder.
   return (await computer.readFile(path, "utf8").catch(() => null))?.trim() ?? null;
 }
 

@@ -6,7 +6,7 @@ import type { Log } from "./log.ts";
 const FULL =
   "the disk of the journal is full, so this node refuses writes; free some space, enlarge the disk, or delete keys";
 
-/** Also logs what happened while the node was starting. */
+/** Subscribes to the storage events, and also logs any that happened while the node was starting. */
 export function logStorageEvents(cache: Cache, log: Log): void {
   let loggedProblem: string | undefined;
 

@@ -1,4 +1,4 @@
-/** What the server says of itself: one line for each event, for people or for programs. */
+/** The server's log: one line per event, as readable text or as JSON. */
 export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 export type Log = (level: "info" | "warn" | "error", message: string, fields?: Fields) => void;
 

@@ -4,24 +4,24 @@ import { EXIT } from "./exit-code.ts";
 import type { startNode } from "./start-node.ts";
 
 /**
- * The whole command. It ends the process when nothing more is to be done.
+ * The entry point of `phyxius-cache`. It exits the process when the command has finished.
  *
- * @param start starts a node in another way, for simulations
+ * @param start replaces `startNode`, for simulations
  */
 export async function main(process: NodeJS.Process, start?: typeof startNode): Promise<void> {
   let isIncomplete = false;
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // The reader of the output has gone, as with `| head`: there is nobody to show a stack to.
+    // The reader has closed the pipe, as `| head` does, so exit without a stack trace.
     if (error.code === "EPIPE") process.exit(EXIT.failed);
-    // A node goes on when the disk with its log is full.
+    // On other errors, such as a full disk under the log file, keep running and warn once.
     if (!isIncomplete) process.stderr.write(`cannot write the output: ${error.message}\n`);
     isIncomplete = true;
   });
-  // It may be on the same disk, and there is no other place to say so.
+  // Ignore errors on stderr, which may be on the same full disk. There is nowhere else to report them.
   process.stderr.on("error", () => {});
   const [, program = "", ...args] = process.argv;
   await run(createApp(program, args, start), args, { process: process as ServerContext["process"] });
   const code = Number(process.exitCode ?? EXIT.ok);
-  // The argument parser has negative codes of its own.
+  // The argument parser uses negative exit codes for usage errors.
   process.exit(code < 0 ? EXIT.usage : code);
 }

@@ -1,4 +1,4 @@
-/** Makes of a server's settings a node: one alone, or one of a cluster. */
+/** Starts a standalone node or a cluster node from the server's settings. */
 import { policyOf } from "./policy-setting.ts";
 import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
@@ -21,7 +21,7 @@ import { identitiesOf } from "./tls.ts";
 import { UsageError } from "./usage-error.ts";
 
 const LISTEN_PORT = 7400;
-/** What only matters among others. */
+/** The settings that have an effect only in a cluster. */
 const OF_CLUSTERS = [
   "expect",
   "secret",
@@ -54,14 +54,14 @@ export type FurtherOptions = Pick<
 
 export interface RunningNode {
   readonly cache: Cache;
-  /** Ends it, after it has handed over what it holds. */
+  /** Hands off the node's data to the other members, and then stops it. */
   readonly leave: (options?: { readonly limitMs?: number }) => Promise<void>;
 }
 
 /**
- * Resolves when the node may be asked.
- * @param onProblem notified of what keeps the nodes of a cluster apart, also before that
- * @param further options that are no settings: the signal that ends the start of a node among others, and more for simulations
+ * Resolves when the node is ready to serve requests.
+ * @param onProblem receives the problems that keep cluster nodes from connecting, including during startup
+ * @param further options that are not settings: a signal that aborts joining a cluster, and overrides for simulations
  */
 export async function startNode(
   settings: Settings,
@@ -108,7 +108,10 @@ interface StartContext {
   readonly prepare: (cache: Cache) => Promise<void>;
 }
 
-/** A member that starts alone would take the replication factor for 1, and drop the keys that this assigns to its peers. */
+/**
+ * Rejects a standalone start on a cluster member's log. The node would assume replication factor 1, and drop the keys assigned to
+ * its peers.
+ */
 async function requireNoPeers(
   computer: Computer,
   folder: string,

@@ -21,10 +21,10 @@ export interface NodeConnection {
 export class ReplyError extends Error {}
 
 const SILENCE_MS_MAX = 60_000;
-/** The settings may be the node's own, in which `host` is a bind address. */
+/** Maps wildcard bind addresses to loopback, because these commands may be run with the node's own settings. */
 const LOOPBACK_FOR: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
-/** @throws UsageError */
+/** @throws UsageError if the node cannot be reached, or rejects the password */
 export async function connectToNode(settings: Settings, platform: Platform): Promise<NodeConnection> {
   const { host: given = "127.0.0.1", port = 6379, password } = settings;
   const host = LOOPBACK_FOR[given] ?? given;
@@ -36,7 +36,7 @@ export async function connectToNode(settings: Settings, platform: Platform): Pro
       `cannot connect to ${address}: ${messageOf(error).trim()}. Check that the node is ready, and check --host, --port and the TLS flags`,
     );
   });
-  // The replies are JSON or texts, whose only line breaks are CRLF.
+  // Reading by lines is safe, because the replies are JSON or text whose only line breaks are CRLF.
   const lines = createInterface({ input: socket.setEncoding("latin1"), crlfDelay: Infinity })[
     Symbol.asyncIterator
   ]();
@@ -81,7 +81,7 @@ function errorOf(address: string, reply: string): Error {
     return new UsageError(`${address} is not a port for Redis clients: check --port`);
   if (/^-(?:NOAUTH|WRONGPASS)/.test(reply))
     return new UsageError(`the password for ${address} is missing or wrong: set PHYXIUS_PASSWORD`);
-  // This reply repeats the arguments, which contain users' data.
+  // Do not show this reply, because it echoes the command's arguments, which contain user data.
   if (reply.startsWith("-ERR unknown command"))
     return new UsageError(
       `the server at ${address} does not support backups: all nodes must run this release`,

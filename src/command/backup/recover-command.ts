@@ -39,7 +39,6 @@ const DEFAULT_REPLICATION = 3;
 const NEXT_STEP =
   "Start this node as before, and the other nodes with empty folders. The cluster is ready once this node has imported the values.";
 
-/** @throws UsageError, DiskError */
 export async function runRecover(
   settings: Settings,
   { isConfirmed, print }: RecoverOptions,
@@ -108,7 +107,7 @@ async function requireNoRecovery(
   const isInterrupted =
     life !== null &&
     (await readOwnRecovery(computer, folder))?.leftClusterId === (life.cluster?.id ?? null) &&
-    // A single server has no identity before or after a recovery.
+    // A standalone server has no cluster identity before or after a recovery, so matching identities prove nothing for it.
     (life.cluster !== undefined || (life.membership?.configuration.members.length ?? 1) > 1);
   if (isInterrupted) return;
   throw new UsageError(
@@ -142,7 +141,7 @@ function risksOf({ node, isWhole, membership }: IncarnationState, replication: n
   ];
 }
 
-/** Without a quorum, the node's own records must say which namespaces and tags were cleared. */
+/** Yields the log's live values. Without a quorum, only the node's own records can show which namespaces and tags were cleared. */
 function liveValues(records: RecordMap, clock: Clock): AsyncGenerator<SnapshotEntry> {
   const generationOf: Lookup = async (group) => {
     const record = records.get(group);

@@ -11,7 +11,10 @@ import type { Settings } from "../settings.ts";
 import { connectToNode, type NodeConnection, ReplyError } from "./node-connection.ts";
 import { restoreSnapshot, RETRY_PAUSES_MS, summaryOf } from "./restore-snapshot.ts";
 
-/** A scheduled backup that runs just after a loss of data must not destroy the only copy of that data. */
+/**
+ * A backup does not replace a file with this many times more values. A scheduled backup after a data loss would destroy the only
+ * copy.
+ */
 const SHRINK_FACTOR_MAX = 10;
 
 export async function runBackup(
@@ -21,7 +24,7 @@ export async function runBackup(
 ): Promise<string> {
   const node = await connectToNode(settings, platform);
   try {
-    // With a shared name, one of two overlapping backups could install the unfinished file of the other.
+    // Use a unique temporary name. Otherwise one of two concurrent backups could install the other's unfinished file.
     const suffix = `.${platform.computer.drawDigits()}.partial`;
     const values = clusterValues(platform, node, file);
     return `Saved ${await writeSnapshot(snapshotsOn(platform.computer), file, suffix, values)} values to ${file}.`;

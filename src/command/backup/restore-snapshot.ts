@@ -6,7 +6,7 @@ import { snapshotsOn } from "../../storage/wal/recovery-files.ts";
 import { readSnapshot, type SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
 import type { Platform } from "../platform.ts";
 
-/** Pauses before each new attempt. Together they outlast a failover. */
+/** The delays before each retry. Together they are longer than a failover. */
 export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
 
 type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
