@@ -174,7 +174,14 @@ export function createNeighbours(
     },
     isIgnored: (node) => ignored.has(node),
     isLinked,
-    linked: () => new Map([...heard].filter(([node]) => isLinked(node))),
+    linked() {
+      // Maintenance calls this several times a tick, so it avoids temporary arrays.
+      const linked = new Map<string, Neighbour>();
+      heard.forEach((neighbour, node) => {
+        if (isLinked(node)) linked.set(node, neighbour);
+      });
+      return linked;
+    },
     say(notice) {
       own = notice;
       self.isRunning = notice.configuration !== null;

@@ -248,10 +248,16 @@ class RpcEndpoint {
   }
 
   private longValuesFor(message: Message): LongValues | null {
-    const { options, rpc } = this;
+    const { longValues } = this.options;
+    if (!involvesLongValues(message) || longValues === undefined) return null;
+    return (this.longValues ??= this.createLongValues(longValues));
+  }
+
+  /** A separate method, because its closures would otherwise cost an allocation for every message. */
+  private createLongValues(options: LongValueOptions): LongValues {
+    const { rpc } = this;
     const { transport, incarnations } = this.options;
-    if (!involvesLongValues(message) || options.longValues === undefined) return null;
-    return (this.longValues ??= new LongValues(
+    return new LongValues(
       {
         self: transport.self,
         incarnation: () => rpc.incarnation,
@@ -264,8 +270,8 @@ class RpcEndpoint {
             this.handle(from, whole, epoch);
         },
       },
-      options.longValues,
-    ));
+      options,
+    );
   }
 
   private receive(from: string, frame: Uint8Array): void {
