@@ -38,8 +38,8 @@ class Link extends StoredFile {
 }
 
 /** A Unix socket file, which remains after its listening process has died. */
-class Door extends StoredFile {
-  isHeard: () => boolean = () => false;
+class SocketFile extends StoredFile {
+  isListening: () => boolean = () => false;
 }
 
 type Work = (...args: readonly unknown[]) => unknown;
@@ -73,23 +73,98 @@ type OwnDisk = Pick<DiskPort, "files" | "sync" | "takeRoom">;
  * @param callsMax the most calls allowed at one instant. More indicate an infinite loop, and throw.
  */
 export function createSimulatedComputer(
-  { files: tree, sync, takeRoom }: OwnDisk,
+  disk: OwnDisk,
   callsMax = Number.POSITIVE_INFINITY,
 ): SimulatedComputer {
-  /** Open files by descriptor number, or null once closed. */
-  const opened: (Entry | null)[] = [];
-  let openCount = 0;
-  let isOver = false;
-  let calls = { atUs: 0, count: 0 };
+  const owner = new SimulatedProcess(disk, callsMax);
+  return {
+    ...owner.whileAlive({
+      ...fileCalls(owner),
+      ...lookupCalls(owner),
+      ...directoryCalls(owner),
+      ...socketCalls(owner),
+    }),
+    countOpen: () => owner.openCount,
+    drawDigits: () => owner.newAttributes().number.toString(16).padStart(8, "0"),
+    holders: new Map(),
+    cutOff() {
+      owner.isOver = true;
+    },
+  };
+}
+
+/** Creates a computer whose files are on no machine's disk, so syncs are instant and space is unlimited. */
+export function computerOf(files: FileTree): Computer {
+  return createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
+}
+
+/** The disk space that one process may use. */
+class DiskSpace {
+  private readonly disk: OwnDisk;
   /** Space that a deletion has just freed on a full disk. Other programs take it as soon as time advances. */
-  let free = { atUs: 0, bytes: 0 };
+  private free = { atUs: 0, bytes: 0 };
+
+  constructor(disk: OwnDisk) {
+    this.disk = disk;
+  }
+
+  noteDeleted(entry: Entry | null): void {
+    if (entry instanceof StoredFile) this.free = { atUs: this.disk.files.nowUs, bytes: entry.length };
+  }
+
+  noteTruncated(bytes: number): void {
+    this.free = { atUs: this.disk.files.nowUs, bytes: this.freedNow() + bytes };
+  }
+
+  /** Reserves space for a write, and returns the offset, at most `end`, up to which the file may be written. */
+  reserve(file: StoredFile, end: number, path: string): number {
+    const wanted = Math.min(end, file.length + BLOCK_BYTES);
+    const bytes = wanted - file.length;
+    if (bytes <= 0) return end;
+    try {
+      this.disk.takeRoom(bytes);
+      return wanted;
+    } catch {
+      if (this.freedNow() >= bytes) {
+        this.free.bytes -= bytes;
+        return wanted;
+      }
+      const left = Math.min(wanted, Math.ceil(file.length / BLOCK_BYTES) * BLOCK_BYTES);
+      if (left <= file.length) throw problem("ENOSPC", path);
+      return left;
+    }
+  }
+
+  private freedNow(): number {
+    return this.free.atUs === this.disk.files.nowUs ? this.free.bytes : 0;
+  }
+}
+
+/** The state of one process: its open files, its view of the file tree, and whether it is still alive. */
+class SimulatedProcess {
+  readonly disk: OwnDisk;
+  readonly tree: FileTree;
+  readonly space: DiskSpace;
+  /** Open files by descriptor number, or null once closed. */
+  readonly opened: (Entry | null)[] = [];
+  openCount = 0;
+  isOver = false;
+  private readonly callsMax: number;
+  private calls = { atUs: 0, count: 0 };
+
+  constructor(disk: OwnDisk, callsMax: number) {
+    this.disk = disk;
+    this.tree = disk.files;
+    this.space = new DiskSpace(disk);
+    this.callsMax = callsMax;
+  }
 
   /** Resolves a path, including `/proc/self/fd/N` paths to the folders that this process has open. */
-  function find(path: string): Place {
-    let place: Place = { folder: tree.root, name: "", entry: tree.root };
+  find(path: string): Place {
+    let place: Place = { folder: this.tree.root, name: "", entry: this.tree.root };
     const names = namesIn(path);
     if (path.startsWith("/proc/self/fd/")) {
-      const entry = opened[Number(names[3])] ?? null;
+      const entry = this.opened[Number(names[3])] ?? null;
       place = { ...place, entry };
       names.splice(0, 4);
     }
@@ -102,239 +177,235 @@ export function createSimulatedComputer(
   }
 
   /** Returns the entry at this path, following a symbolic link. */
-  function entryAt(path: string): Entry {
-    const { folder, entry } = find(path);
+  entryAt(path: string): Entry {
+    const { folder, entry } = this.find(path);
     const found = entry instanceof Link ? folder.entries.get(entry.target) : entry;
     if (found === undefined || found === null || found === GONE) throw problem("ENOENT", path);
     return found;
   }
 
-  const put = ({ folder, name }: Place, entry: Entry | null): void => tree.change([{ folder, name, entry }]);
-  const attributes = () => tree.attributes(MODE, 0);
-
-  function freeRoomOf(entry: Entry | null): void {
-    if (entry instanceof StoredFile) free = { atUs: tree.nowUs, bytes: entry.length };
+  put({ folder, name }: Place, entry: Entry | null): void {
+    this.tree.change([{ folder, name, entry }]);
   }
 
-  /** Returns the offset, at most `end`, up to which the disk lets the file be written. */
-  function roomFor(file: StoredFile, end: number, path: string): number {
-    const wanted = Math.min(end, file.length + BLOCK_BYTES);
-    const bytes = wanted - file.length;
-    if (bytes <= 0) return end;
-    try {
-      takeRoom(bytes);
-      return wanted;
-    } catch {
-      if (free.atUs === tree.nowUs && free.bytes >= bytes) {
-        free = { ...free, bytes: free.bytes - bytes };
-        return wanted;
-      }
-      const left = Math.min(wanted, Math.ceil(file.length / BLOCK_BYTES) * BLOCK_BYTES);
-      if (left <= file.length) throw problem("ENOSPC", path);
-      return left;
-    }
+  newAttributes(): Entry["attributes"] {
+    return this.tree.attributes(MODE, 0);
   }
 
-  function create(path: string, flags: string): Entry {
-    const place = find(path);
+  findOrCreate(path: string, flags: string): Entry {
+    const place = this.find(path);
     const isNew = flags === "wx" || flags === "w+";
     if (flags === "wx" && place.entry !== null) throw problem("EEXIST", path);
-    const entry = !isNew || place.entry !== null ? entryAt(path) : new StoredFile(attributes());
+    const entry = !isNew || place.entry !== null ? this.entryAt(path) : new StoredFile(this.newAttributes());
     if (flags !== "r" && entry instanceof Folder) throw problem("EISDIR", path);
-    if (place.entry === null) put(place, entry);
-    if (flags === "w+" && entry instanceof StoredFile && entry.length > 0) entry.truncate(0, tree.nowUs);
+    if (place.entry === null) this.put(place, entry);
+    if (flags === "w+" && entry instanceof StoredFile && entry.length > 0) entry.truncate(0, this.tree.nowUs);
     return entry;
   }
 
-  function open(path: string, flags: string): OpenFile {
-    const entry = create(path, flags);
-    const fd = opened.push(entry) - 1;
-    let position = 0;
-    openCount++;
-
-    function requireOpen(): void {
-      if (opened[fd] === null) throw problem("EBADF", path);
-    }
-
-    function file(): StoredFile {
-      requireOpen();
-      if (entry instanceof Folder) throw problem("EISDIR", path);
-      return entry;
-    }
-
-    function write(bytes: Uint8Array, offset: number, length: number, at: number): number {
-      const end = roomFor(file(), at + length, path);
-      file().write(at, bytes.slice(offset, offset + end - at), tree.nowUs);
-      return end - at;
-    }
-
-    async function makeSafe(): Promise<void> {
-      requireOpen();
-      const endSync = tree.beginSync(entry);
-      try {
-        await sync();
-      } catch {
-        endSync(false);
-        throw problem("EIO", path);
-      }
-      endSync(true);
-    }
-
-    return whileAlive({
-      fd,
-      async read(into: Uint8Array, offset: number, length: number, at?: number) {
-        const bytes = file().read(at ?? position, Math.min(length, BLOCK_BYTES));
-        into.set(bytes, offset);
-        if (at === undefined) position += bytes.length;
-        return { bytesRead: bytes.length };
-      },
-      async write(bytes: Uint8Array, offset: number, length: number, at: number) {
-        return { bytesWritten: write(bytes, offset, length, at) };
-      },
-      async writeFile(data: string | Uint8Array) {
-        const bytes = Buffer.from(data);
-        for (let done = 0; done < bytes.length;) {
-          const written = write(bytes, done, bytes.length - done, position);
-          done += written;
-          position += written;
-        }
-      },
-      async truncate(length: number) {
-        const freedBefore = free.atUs === tree.nowUs ? free.bytes : 0;
-        free = { atUs: tree.nowUs, bytes: freedBefore + Math.max(0, file().length - length) };
-        file().truncate(length, tree.nowUs);
-      },
-      stat: async () => ({ size: file().length }),
-      sync: makeSafe,
-      datasync: makeSafe,
-      async close() {
-        if (opened[fd] !== null) openCount--;
-        opened[fd] = null;
-      },
-    });
-  }
-
   /** Wraps functions so that calls made after the process has ended never complete. */
-  function whileAlive<Parts extends object>(parts: Parts): Parts {
+  whileAlive<Parts extends object>(parts: Parts): Parts {
     const guarded = Object.entries(parts).map(([name, part]: [string, unknown]) => {
       if (typeof part !== "function") return [name, part];
-      return [name, (...args: unknown[]) => (isOver ? new Promise(() => {}) : call(part as Work, args))];
+      return [
+        name,
+        (...args: unknown[]) => (this.isOver ? new Promise(() => {}) : this.call(part as Work, args)),
+      ];
     });
     return Object.fromEntries(guarded) as Parts;
   }
 
-  async function call(part: Work, args: readonly unknown[]): Promise<unknown> {
-    const atUs = tree.nowUs;
-    calls = { atUs, count: calls.atUs === atUs ? calls.count + 1 : 1 };
-    if (calls.count > callsMax) throw new RangeError("a program asks for its files without end");
+  private async call(part: Work, args: readonly unknown[]): Promise<unknown> {
+    const atUs = this.tree.nowUs;
+    this.calls = { atUs, count: this.calls.atUs === atUs ? this.calls.count + 1 : 1 };
+    if (this.calls.count > this.callsMax) throw new RangeError("a program asks for its files without end");
     return part(...args);
   }
+}
 
-  const computer = whileAlive<Omit<Computer, "drawDigits" | "holders">>({
-    open: async (path, flags) => open(path, flags),
+function openFile(owner: SimulatedProcess, path: string, flags: string): OpenFile {
+  const { opened, space } = owner;
+  const entry = owner.findOrCreate(path, flags);
+  const fd = opened.push(entry) - 1;
+  let position = 0;
+  owner.openCount++;
+
+  function requireOpen(): void {
+    if (opened[fd] === null) throw problem("EBADF", path);
+  }
+
+  function file(): StoredFile {
+    requireOpen();
+    if (entry instanceof Folder) throw problem("EISDIR", path);
+    return entry;
+  }
+
+  function write(bytes: Uint8Array, offset: number, length: number, at: number): number {
+    const end = space.reserve(file(), at + length, path);
+    file().write(at, bytes.slice(offset, offset + end - at), owner.tree.nowUs);
+    return end - at;
+  }
+
+  async function sync(): Promise<void> {
+    requireOpen();
+    const endSync = owner.tree.beginSync(entry);
+    try {
+      await owner.disk.sync();
+    } catch {
+      endSync(false);
+      throw problem("EIO", path);
+    }
+    endSync(true);
+  }
+
+  return owner.whileAlive({
+    fd,
+    async read(into: Uint8Array, offset: number, length: number, at?: number) {
+      const bytes = file().read(at ?? position, Math.min(length, BLOCK_BYTES));
+      into.set(bytes, offset);
+      if (at === undefined) position += bytes.length;
+      return { bytesRead: bytes.length };
+    },
+    async write(bytes: Uint8Array, offset: number, length: number, at: number) {
+      return { bytesWritten: write(bytes, offset, length, at) };
+    },
+    async writeFile(data: string | Uint8Array) {
+      const bytes = Buffer.from(data);
+      for (let done = 0; done < bytes.length;) {
+        const written = write(bytes, done, bytes.length - done, position);
+        done += written;
+        position += written;
+      }
+    },
+    async truncate(length: number) {
+      space.noteTruncated(Math.max(0, file().length - length));
+      file().truncate(length, owner.tree.nowUs);
+    },
+    stat: async () => ({ size: file().length }),
+    sync,
+    datasync: sync,
+    async close() {
+      if (opened[fd] !== null) owner.openCount--;
+      opened[fd] = null;
+    },
+  });
+}
+
+/** The calls that inspect paths. */
+function lookupCalls(
+  owner: SimulatedProcess,
+): Pick<Computer, "stat" | "lstat" | "realpath" | "readdir" | "readlink"> {
+  return {
     async stat(path) {
-      const entry = entryAt(path);
+      const entry = owner.entryAt(path);
       const size = entry instanceof StoredFile ? entry.length : 0;
       return { dev: 1, ino: entry.attributes.number, size };
     },
     async lstat(path) {
-      const { entry } = find(path);
+      const { entry } = owner.find(path);
       if (entry === null) throw problem("ENOENT", path);
       return { isFile: () => entry.constructor === StoredFile };
     },
     async realpath(path) {
-      entryAt(path);
+      owner.entryAt(path);
       return path;
     },
     async readdir(path) {
-      const entry = entryAt(path);
+      const entry = owner.entryAt(path);
       if (!(entry instanceof Folder)) throw problem("ENOENT", path);
       return [...entry.entries.keys()].sort();
     },
     async readlink(path) {
-      const { entry } = find(path);
+      const { entry } = owner.find(path);
       if (!(entry instanceof Link)) throw problem(entry === null ? "ENOENT" : "EINVAL", path);
       return entry.target;
     },
+  };
+}
+
+/** The calls that change directory entries. */
+function directoryCalls(owner: SimulatedProcess): Pick<Computer, "symlink" | "mkdir" | "rename" | "rm"> {
+  return {
     async symlink(target, path) {
-      const place = find(path);
+      const place = owner.find(path);
       if (place.entry !== null) throw problem("EEXIST", path);
-      put(place, Object.assign(new Link(attributes()), { target }));
+      owner.put(place, Object.assign(new Link(owner.newAttributes()), { target }));
     },
     async mkdir(path) {
       let first: string | undefined;
       const names = namesIn(path);
       for (let count = 1; count <= names.length; count++) {
         const at = `/${names.slice(0, count).join("/")}`;
-        const place = find(at);
+        const place = owner.find(at);
         if (place.entry instanceof Folder) continue;
         if (place.entry !== null) throw problem("EEXIST", at);
-        put(place, new Folder(false, attributes()));
+        owner.put(place, new Folder(false, owner.newAttributes()));
         first ??= at;
       }
       return first;
     },
     async rename(from, to) {
-      const [before, after] = [find(from), find(to)];
+      const [before, after] = [owner.find(from), owner.find(to)];
       if (before.entry === null) throw problem("ENOENT", from);
-      freeRoomOf(after.entry);
-      tree.change([
+      owner.space.noteDeleted(after.entry);
+      owner.tree.change([
         { ...before, entry: null },
         { ...after, entry: before.entry },
       ]);
     },
     async rm(path, { force } = { force: false }) {
-      const place = find(path);
+      const place = owner.find(path);
       if (place.entry instanceof Folder) throw problem("EISDIR", path);
       if (place.entry === null) {
         if (!force) throw problem("ENOENT", path);
         return;
       }
-      freeRoomOf(place.entry);
-      put(place, null);
+      owner.space.noteDeleted(place.entry);
+      owner.put(place, null);
     },
+  };
+}
+
+/** The calls that open, read and write files. */
+function fileCalls(owner: SimulatedProcess): Pick<Computer, "open" | "readFile" | "writeFile"> {
+  return {
+    open: async (path, flags) => openFile(owner, path, flags),
     async readFile(path) {
-      const entry = entryAt(path);
+      const entry = owner.entryAt(path);
       if (entry instanceof Folder) throw problem("EISDIR", path);
       return Buffer.from(entry.read(0, entry.length)).toString();
     },
     async writeFile(path, text) {
-      const file = open(path, "w+");
+      const file = openFile(owner, path, "w+");
       // The write has already started, so closing the file before it resolves is safe.
       const writing = file.writeFile(text);
       void file.close();
       return writing;
     },
+  };
+}
+
+/** The Unix socket calls. */
+function socketCalls(owner: SimulatedProcess): Pick<Computer, "listen" | "call"> {
+  return {
     async listen(path) {
-      const place = find(path);
+      const place = owner.find(path);
       if (place.entry !== null) throw problem("EADDRINUSE", path);
       let isOpen = true;
-      const door = Object.assign(new Door(attributes()), { isHeard: () => isOpen && !isOver });
-      put(place, door);
+      const socket = Object.assign(new SocketFile(owner.newAttributes()), {
+        isListening: () => isOpen && !owner.isOver,
+      });
+      owner.put(place, socket);
       return {
         async close() {
           isOpen = false;
-          if (find(path).entry === door) put(place, null);
+          if (owner.find(path).entry === socket) owner.put(place, null);
         },
       };
     },
     async call(path) {
-      const entry = entryAt(path);
-      if (!(entry instanceof Door) || !entry.isHeard()) throw problem("ECONNREFUSED", path);
-    },
-  });
-  return {
-    ...computer,
-    countOpen: () => openCount,
-    drawDigits: () => attributes().number.toString(16).padStart(8, "0"),
-    holders: new Map(),
-    cutOff() {
-      isOver = true;
+      const entry = owner.entryAt(path);
+      if (!(entry instanceof SocketFile) || !entry.isListening()) throw problem("ECONNREFUSED", path);
     },
   };
-}
-
-/** Creates a computer whose files are on no machine's disk, so syncs are instant and space is unlimited. */
-export function computerOf(files: FileTree): Computer {
-  return createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
 }

@@ -8,9 +8,11 @@ export interface CacheResponse {
   readonly loaded?: string | undefined;
 }
 
+export type CacheMethod = "get" | "set" | "delete" | "getOrLoad";
+
 /** One attempt of a request. Once it has timed out, its `then` callbacks are no longer called. */
 export interface Attempt {
-  callCache(f: "get" | "set" | "delete" | "getOrLoad", then?: (response: CacheResponse) => void): void;
+  callCache(f: CacheMethod, then?: (response: CacheResponse) => void): void;
   /** Queries the origin. A failed query ends the attempt without calling `then`. */
   queryOrigin(kind: "read" | "write", then: () => void): void;
   readonly end: (response: CacheResponse) => void;

@@ -7,11 +7,11 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
-import { type FakeReplicas, playReplicas } from "./fake-replicas.ts";
+import { FakeReplicas } from "./fake-replicas.ts";
 import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
-import { type FakeWork, playWork, WORK_MS_MAX } from "./fake-work.ts";
+import { FakeWork, WORK_MS_MAX } from "./fake-work.ts";
 import { createLinkDelays, LATE_MS_MAX, type LinkDelays } from "./link-delays.ts";
 
 const REPLICAS = ["b", "c"];
@@ -53,7 +53,7 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, drawOptions(pick), async (stage) => {
     const { kit } = stage;
     const linkDelays = createLinkDelays(pick);
-    const work = playWork(pick, stage, linkDelays);
+    const work = new FakeWork(pick, stage, linkDelays);
 
     function onDrop({ key, value, expireAtMs }: CacheRecord, settledMs: number): void {
       must(!LASTING.includes(key), "the node dropped the rest of a generation before its grace was over");
@@ -65,7 +65,7 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
     }
 
     const treat = (replica: string) => ({ delaysMs: linkDelays.delaysOf(replica), refuses: () => false });
-    const replicas = playReplicas(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
+    const replicas = new FakeReplicas(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
     for (const key of LASTING) replicas.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * TTL_MS));
     await disturb(pick, stage, { replicas, work, linkDelays });
     linkDelays.isCalm = true;

@@ -6,7 +6,7 @@ import { createShortSteps } from "../../../../src/replication/repair/short-steps
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
-import { playReplicas } from "./fake-replicas.ts";
+import { FakeReplicas } from "./fake-replicas.ts";
 import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -30,7 +30,7 @@ export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
     const { kit, longestTurnMs, pass, slowDown } = stage;
     mustRest(pick, stage);
     const treat = () => ({ delaysMs: [pick(3)], refuses: () => false });
-    const { put, held } = playReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
+    const { put, held } = new FakeReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
     for (const key of KEYS) put(recordOf(key, 1, null, kit.ttl.nowMs() - 3 * TIMING.graceMs));
     slowDown(() => LOOK_MS);
     // One round gets the replicas' confirmation, and one of the next two purges the records.

@@ -29,14 +29,8 @@ export interface ReplicasOptions {
   readonly onDrop: (record: CacheRecord, settledMs: number) => void;
 }
 
-export interface FakeReplicas {
-  /** The records that the node is expected to hold. */
-  readonly held: ReadonlyMap<string, CacheRecord>;
-  readonly put: (record: CacheRecord) => void;
-  readonly move: Stage["move"];
-}
-
-interface Word {
+/** A replica's confirmation that it holds a record. */
+interface Confirmation {
   readonly replica: string;
   readonly incarnation: number;
   readonly record: CacheRecord;
@@ -45,40 +39,82 @@ interface Word {
   readonly incarnations: ReadonlyMap<string, number>;
 }
 
-export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: ReplicasOptions): FakeReplicas {
-  const { cache, kit, after, nowMs, deliver } = stage;
-  const { membership, incarnations } = kit;
-  const held = new Map<string, CacheRecord>();
-  let words: Word[] = [];
+export class FakeReplicas {
+  /** The records that the node is expected to hold. */
+  readonly held = new Map<string, CacheRecord>();
+  private readonly stage: Stage;
+  private readonly options: ReplicasOptions;
+  private confirmations: Confirmation[] = [];
   /** The forget messages that the node has sent and that are not yet matched to a purge, as "replica counter key". */
-  const reported = new Set<string>();
-  const othersOf = (key: string): readonly string[] =>
-    membership.ownersOf(key).filter((replica) => replica !== SELF);
+  private readonly reported = new Set<string>();
 
-  function answer(replica: string, request: SettleRequest): void {
+  constructor(stage: Stage, options: ReplicasOptions) {
+    this.stage = stage;
+    this.options = options;
+    stage.onSend((to, message) => {
+      if (message.type === "settle") this.respond(to, message);
+      if (message.type !== "forget") return;
+      for (const { key, version } of message.held) this.reported.add(`${to} ${version.counter} ${key}`);
+      stage.after(1, () => {
+        const kept = message.held.find(({ key, version }) =>
+          this.reported.has(`${to} ${version.counter} ${key}`),
+        );
+        must(kept === undefined, `the node told ${to} to forget "${kept?.key}", and that was not due there`);
+      });
+    });
+    stage.cache.subscribe(
+      stage.judged(
+        (event) => void (event.type === "cache.cleanup.completed" && this.noteDrops(event.evictions)),
+      ),
+    );
+  }
+
+  readonly put = (record: CacheRecord): void => {
+    const { membership, store } = this.stage.kit;
+    if (membership.ownersOf(record.key).includes(SELF) && store.apply(record))
+      this.held.set(record.key, record);
+  };
+
+  readonly move: Stage["move"] = (members, previous) => {
+    const { membership } = this.stage.kit;
+    this.confirmations = [];
+    this.stage.move(members, previous);
+    for (const key of this.held.keys()) if (!membership.ownersOf(key).includes(SELF)) this.held.delete(key);
+  };
+
+  private othersOf(key: string): readonly string[] {
+    return this.stage.kit.membership.ownersOf(key).filter((replica) => replica !== SELF);
+  }
+
+  /** Checks a settle request, and returns the node's records that it refers to. */
+  private recordsIn(replica: string, request: SettleRequest): readonly CacheRecord[] {
     const length = request.records.slice(0, -1).reduce((sum, { key }) => sum + key.length, 0);
     must(
-      length < sizeOf(kit.hooks, "charactersPerPage"),
+      length < sizeOf(this.stage.kit.hooks, "charactersPerPage"),
       `the node sent ${replica} more keys than fit a page`,
     );
-    const records = request.records.map((sent) => {
-      const record = held.get(sent.key);
+    return request.records.map((sent) => {
+      const record = this.held.get(sent.key);
       const isHeld = record !== undefined && isDeepStrictEqual(sent, { ...record, value: null });
       must(
         isHeld,
         `the node held ${JSON.stringify(record)}, and asked ${replica} to hold ${JSON.stringify(sent)}`,
       );
       must(
-        othersOf(sent.key).includes(replica),
+        this.othersOf(sent.key).includes(replica),
         `the node asked ${replica} to hold "${sent.key}", which it does not own`,
       );
       return record as CacheRecord;
     });
-    const [{ delaysMs, refuses }, incarnation, { epoch }] = [
-      treat(replica, request),
-      incarnationOf(replica),
-      membership,
-    ];
+  }
+
+  private respond(replica: string, request: SettleRequest): void {
+    const { kit, after, nowMs, deliver } = this.stage;
+    const { membership, incarnations } = kit;
+    const records = this.recordsIn(replica, request);
+    const { delaysMs, refuses } = this.options.treat(replica, request);
+    const incarnation = this.options.incarnationOf(replica);
+    const { epoch } = membership;
     const refused = records.map(({ key }) => key).filter(refuses);
     for (const delayMs of delaysMs) {
       after(delayMs, () => {
@@ -90,7 +126,7 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
         );
         const confirmed =
           epoch === membership.epoch ? records.filter(({ key }) => !refused.includes(key)) : [];
-        words.push(
+        this.confirmations.push(
           ...confirmed.map((record) => ({
             replica,
             incarnation,
@@ -104,8 +140,9 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
     }
   }
 
-  function settledMsOf(record: CacheRecord): number {
-    const [others, given] = [othersOf(record.key), words.filter((word) => word.record === record)];
+  private settledMsOf(record: CacheRecord): number {
+    const others = this.othersOf(record.key);
+    const given = this.confirmations.filter((each) => each.record === record);
     const last = given.find(({ incarnations }, place) =>
       others.every((other) =>
         given
@@ -120,47 +157,24 @@ export function playReplicas(stage: Stage, { treat, incarnationOf, onDrop }: Rep
     return last?.atMs ?? -Infinity;
   }
 
-  function noteDrops(count: number): void {
+  private noteDrops(count: number): void {
+    const { cache, kit, after } = this.stage;
     const { records } = cache.getStateSnapshot();
-    const dropped = [...held.values()].filter(({ key }) => !records.has(key));
+    const dropped = [...this.held.values()].filter(({ key }) => !records.has(key));
     must(dropped.length === count, `the node dropped ${dropped.length} records, and told of ${count}`);
-    must(membership.configuration.previous === null, "the node dropped records while members changed");
+    must(kit.membership.configuration.previous === null, "the node dropped records while members changed");
     must(kit.catchUp.isDone(), "the node dropped records before it had caught up");
     for (const record of dropped) {
       const { key, version } = record;
-      held.delete(key);
-      onDrop(record, settledMsOf(record));
-      const others = othersOf(key);
+      this.held.delete(key);
+      this.options.onDrop(record, this.settledMsOf(record));
+      const others = this.othersOf(key);
       after(0, () => {
-        const unreported = others.find((replica) => !reported.delete(`${replica} ${version.counter} ${key}`));
+        const unreported = others.find(
+          (replica) => !this.reported.delete(`${replica} ${version.counter} ${key}`),
+        );
         must(unreported === undefined, `the node dropped "${key}", and did not tell ${unreported}`);
       });
     }
   }
-
-  stage.onSend((to, message) => {
-    if (message.type === "settle") answer(to, message);
-    if (message.type !== "forget") return;
-    for (const { key, version } of message.held) reported.add(`${to} ${version.counter} ${key}`);
-    after(1, () => {
-      const kept = message.held.find(({ key, version }) => reported.has(`${to} ${version.counter} ${key}`));
-      must(kept === undefined, `the node told ${to} to forget "${kept?.key}", and that was not due there`);
-    });
-  });
-  cache.subscribe(
-    stage.judged((event) => void (event.type === "cache.cleanup.completed" && noteDrops(event.evictions))),
-  );
-
-  return {
-    held,
-    put(record) {
-      if (membership.ownersOf(record.key).includes(SELF) && kit.store.apply(record))
-        held.set(record.key, record);
-    },
-    move(members, previous) {
-      words = [];
-      stage.move(members, previous);
-      for (const key of held.keys()) if (!membership.ownersOf(key).includes(SELF)) held.delete(key);
-    },
-  };
 }

@@ -27,119 +27,123 @@ interface FakeIncarnation {
   readonly ignored: Map<FakeIncarnation, number>;
 }
 
-export interface FakeWork {
-  readonly incarnationOf: (node: string) => number;
-  /** Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's next reply. */
-  readonly restart: (peer: string, isReported: boolean) => void;
-  /** Starts a piece of work on a node, which may be the real one. */
-  readonly begin: (node: string) => void;
-  /** Checks that all work that these nodes started by `untilMs` has finished, and that they all ignore its requests. */
-  readonly mustBeOver: (nodes: readonly string[], untilMs: number) => void;
-}
+export class FakeWork {
+  private readonly pick: RandomInt;
+  private readonly stage: Stage;
+  private readonly linkDelays: LinkDelays;
+  /** The incarnation of the real node. */
+  private readonly own: FakeIncarnation;
+  private readonly incarnations: FakeIncarnation[];
 
-export function playWork(pick: RandomInt, stage: Stage, linkDelays: LinkDelays): FakeWork {
-  const { delaysOf } = linkDelays;
-  const { kit, after, nowMs, deliver } = stage;
-  const own: FakeIncarnation = {
-    node: SELF,
-    incarnation: 1,
-    aheadMs: 0,
-    works: [],
-    nextRequest: () => kit.rpc.nextRequest(),
-    ignored: new Map(),
-  };
-  const incarnations = [own, ...kit.peers.map((peer) => drawIncarnation(pick, peer, 1))];
-  const latestOf = (node: string): FakeIncarnation =>
-    incarnations.findLast((incarnation) => incarnation.node === node) as FakeIncarnation;
-  const find = (node: string, incarnation: number): FakeIncarnation | undefined =>
-    incarnations.find(
-      (nodeIncarnation) => nodeIncarnation.node === node && nodeIncarnation.incarnation === incarnation,
-    );
-
-  function begin(node: string): void {
-    const incarnation = latestOf(node);
-    const work: Work = { sinceMs: nowMs(), first: incarnation.nextRequest(), last: null };
-    const end = incarnation === own ? kit.underWay.begin(work.sinceMs) : null;
-    incarnation.works.push(work);
-    after(1 + pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
+  constructor(pick: RandomInt, stage: Stage, linkDelays: LinkDelays) {
+    const { kit } = stage;
+    this.pick = pick;
+    this.stage = stage;
+    this.linkDelays = linkDelays;
+    this.own = {
+      node: SELF,
+      incarnation: 1,
+      aheadMs: 0,
+      works: [],
+      nextRequest: () => kit.rpc.nextRequest(),
+      ignored: new Map(),
+    };
+    this.incarnations = [this.own, ...kit.peers.map((peer) => drawIncarnation(pick, peer, 1))];
+    stage.onSend((to, message) => {
+      if (message.type !== "policy" || !isBarrier(message)) return;
+      for (const delayMs of linkDelays.delaysOf(to)) stage.after(delayMs, () => this.receive(to, message));
+    });
   }
 
-  function answerOf(nodeIncarnation: FakeIncarnation, { body }: PolicyRequest): Json {
+  readonly incarnationOf = (node: string): number => this.latestOf(node).incarnation;
+
+  /** Starts a piece of work on a node, which may be the real one. */
+  begin(node: string): void {
+    const { kit, after, nowMs } = this.stage;
+    const incarnation = this.latestOf(node);
+    const work: Work = { sinceMs: nowMs(), first: incarnation.nextRequest(), last: null };
+    const end = incarnation === this.own ? kit.underWay.begin(work.sinceMs) : null;
+    incarnation.works.push(work);
+    after(1 + this.pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
+  }
+
+  /** Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's next reply. */
+  restart(peer: string, isReported: boolean): void {
+    const incarnation = this.incarnationOf(peer) + 1;
+    this.incarnations.push(drawIncarnation(this.pick, peer, incarnation));
+    if (isReported) this.stage.deliver(peer, { type: "ping", incarnation, request: 0 });
+  }
+
+  /** Checks that all work that these nodes started by `untilMs` has finished, and that they all ignore its requests. */
+  mustBeOver(nodes: readonly string[], untilMs: number): void {
+    const { kit } = this.stage;
+    const known = nodes.map((node) => this.find(node, kit.incarnations.latestOf(node)) as FakeIncarnation);
+    for (const incarnation of known) {
+      for (const { last } of incarnation.works.filter(({ sinceMs }) => sinceMs <= untilMs)) {
+        must(
+          last !== null,
+          `the node dropped a record while older work of ${incarnation.node} was under way`,
+        );
+        const heeding = known.find(
+          (other) => other !== incarnation && this.ignoredBy(other, incarnation) < (last ?? 0),
+        );
+        must(
+          heeding === undefined,
+          `the node dropped a record while ${heeding?.node} would take an older request of ${incarnation.node}`,
+        );
+      }
+    }
+  }
+
+  private latestOf(node: string): FakeIncarnation {
+    return this.incarnations.findLast((each) => each.node === node) as FakeIncarnation;
+  }
+
+  private find(node: string, incarnation: number): FakeIncarnation | undefined {
+    return this.incarnations.find((each) => each.node === node && each.incarnation === incarnation);
+  }
+
+  private receive(peer: string, request: PolicyRequest): void {
+    const { pick, linkDelays } = this;
+    const { after, deliver } = this.stage;
+    const incarnation = this.latestOf(peer);
+    const reply = {
+      ...headOf(request, incarnation.incarnation),
+      record: null,
+      body: this.responseTo(incarnation, request),
+    };
+    for (const delayMs of linkDelays.delaysOf(peer))
+      after(delayMs, () => deliver(peer, { type: "policy-reply", ...reply }));
+    const restartsSoon = reply.body === true && !linkDelays.isCalm && pick(8) === 0;
+    if (restartsSoon)
+      after(1 + pick(10), () => void (linkDelays.silent.has(peer) || this.restart(peer, true)));
+  }
+
+  private responseTo(peer: FakeIncarnation, { body }: PolicyRequest): Json {
     if (body === null) {
-      if (pick(3) === 0) begin(nodeIncarnation.node);
-      const oldest = nodeIncarnation.works.find(({ last }) => last === null);
-      const sinceMs = oldest === undefined ? null : oldest.sinceMs + nodeIncarnation.aheadMs;
+      if (this.pick(3) === 0) this.begin(peer.node);
+      const oldest = peer.works.find(({ last }) => last === null);
+      const sinceMs = oldest === undefined ? null : oldest.sinceMs + peer.aheadMs;
       return {
-        nowMs: nowMs() + nodeIncarnation.aheadMs,
+        nowMs: this.stage.nowMs() + peer.aheadMs,
         sinceMs,
-        lastRequest: nodeIncarnation.nextRequest(),
+        lastRequest: peer.nextRequest(),
       };
     }
     for (const { node, incarnation, request } of readOver(body) ?? []) {
-      const other = find(node, incarnation) as FakeIncarnation;
+      const other = this.find(node, incarnation) as FakeIncarnation;
       const isAwaited = other.works.some(({ first, last }) => last === null && first <= request);
-      must(
-        !isAwaited,
-        `the node told ${nodeIncarnation.node} to ignore a request that ${node} still waited for`,
-      );
-      nodeIncarnation.ignored.set(other, Math.max(request, nodeIncarnation.ignored.get(other) ?? 0));
+      must(!isAwaited, `the node told ${peer.node} to ignore a request that ${node} still waited for`);
+      peer.ignored.set(other, Math.max(request, peer.ignored.get(other) ?? 0));
     }
     return true;
   }
 
-  function hear(peer: string, request: PolicyRequest): void {
-    const incarnation = latestOf(peer);
-    const reply = {
-      ...headOf(request, incarnation.incarnation),
-      record: null,
-      body: answerOf(incarnation, request),
-    };
-    for (const delayMs of delaysOf(peer))
-      after(delayMs, () => deliver(peer, { type: "policy-reply", ...reply }));
-    const restartsSoon = reply.body === true && !linkDelays.isCalm && pick(8) === 0;
-    if (restartsSoon) after(1 + pick(10), () => void (linkDelays.silent.has(peer) || restart(peer, true)));
+  private ignoredBy(receiver: FakeIncarnation, sender: FakeIncarnation): number {
+    if (receiver !== this.own) return receiver.ignored.get(sender) ?? 0;
+    const { incarnation = 0, request = 0 } = this.stage.kit.rpc.ignoredOf(sender.node) ?? {};
+    return incarnation === sender.incarnation ? request : 0;
   }
-
-  function restart(peer: string, isReported: boolean): void {
-    const incarnation = latestOf(peer).incarnation + 1;
-    incarnations.push(drawIncarnation(pick, peer, incarnation));
-    if (isReported) deliver(peer, { type: "ping", incarnation, request: 0 });
-  }
-
-  function ignoredBy(nodeIncarnation: FakeIncarnation, other: FakeIncarnation): number {
-    if (nodeIncarnation !== own) return nodeIncarnation.ignored.get(other) ?? 0;
-    const { incarnation = 0, request = 0 } = kit.rpc.ignoredOf(other.node) ?? {};
-    return incarnation === other.incarnation ? request : 0;
-  }
-
-  stage.onSend((to, message) => {
-    if (message.type !== "policy" || !isBarrier(message)) return;
-    for (const delayMs of delaysOf(to)) after(delayMs, () => hear(to, message));
-  });
-
-  return {
-    begin,
-    incarnationOf: (node) => latestOf(node).incarnation,
-    restart,
-    mustBeOver(nodes, untilMs) {
-      const known = nodes.map((node) => find(node, kit.incarnations.latestOf(node)) as FakeIncarnation);
-      for (const incarnation of known) {
-        for (const { last } of incarnation.works.filter(({ sinceMs }) => sinceMs <= untilMs)) {
-          must(
-            last !== null,
-            `the node dropped a record while older work of ${incarnation.node} was under way`,
-          );
-          const heeding = known.find(
-            (other) => other !== incarnation && ignoredBy(other, incarnation) < (last ?? 0),
-          );
-          must(
-            heeding === undefined,
-            `the node dropped a record while ${heeding?.node} would take an older request of ${incarnation.node}`,
-          );
-        }
-      }
-    },
-  };
 }
 
 function drawIncarnation(pick: RandomInt, node: string, incarnation: number): FakeIncarnation {

@@ -7,7 +7,7 @@ import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
-import { type FakeReplicas, playReplicas, type Treatment } from "./fake-replicas.ts";
+import { FakeReplicas, type Treatment } from "./fake-replicas.ts";
 import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -79,7 +79,7 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
       );
     }
 
-    const replicas = playReplicas(stage, {
+    const replicas = new FakeReplicas(stage, {
       treat,
       onDrop,
       incarnationOf: (peer) => incarnations.get(peer) ?? 1,
