@@ -60,9 +60,9 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     if (records > 0) reportDiscard({ state, emit }, { reason, records, detail: DISCARDS[reason] });
   }
 
-  function clear(reason: keyof typeof DISCARDS, isKept?: (key: string) => boolean): void {
+  function discard(reason: keyof typeof DISCARDS, drop: () => void): void {
     const before = state.deref().records.size;
-    store.clear(isKept);
+    drop();
     report(reason, before - state.deref().records.size);
   }
 
@@ -82,8 +82,12 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     report("lost-majority", left.length);
   }
 
+  function dropUnvoted(): void {
+    discard("lost-majority", () => store.dropUnvoted((key) => catchUp.mayVote(key)));
+  }
+
   function forget(): void {
-    clear("superseded");
+    discard("superseded", () => store.clear());
     if (policy.promisesUntil?.["memory-lost"] !== undefined) hooks.sometimes("memory-lost");
   }
 
@@ -110,8 +114,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A best-effort policy, or one without repair, keeps its remaining records instead of deleting them.
     bury: isBestEffort || !hasRepair ? () => {} : bury,
-    clear:
-      isBestEffort || !hasRepair ? () => {} : () => clear("lost-majority", (key) => catchUp.mayVote(key)),
+    clear: isBestEffort || !hasRepair ? () => {} : dropUnvoted,
   });
 
   incarnations.onOvertaken((later) => {

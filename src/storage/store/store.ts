@@ -86,8 +86,13 @@ export interface Store {
   drop(held: readonly HeldVersion[]): number;
   /** Updates the LRU order before other code removes these records directly from the state. */
   noteDropped(records: readonly CacheRecord[]): void;
-  /** Drops all records except those whose keys satisfy `isKept`. */
-  clear(isKept?: (key: string) => boolean): void;
+  /** Drops all records. */
+  clear(): void;
+  /**
+   * Drops the records of the keys on which this incarnation has never voted. No quorum has relied on those copies, so they do not
+   * count as forgotten.
+   */
+  dropUnvoted(mayVote: (key: string) => boolean): void;
   /** Like `clear`, but in O(keys kept), for a node without peers. Listeners are not notified of individual records. */
   dropAllBut(keys: readonly string[]): void;
   /**
@@ -280,6 +285,17 @@ function writeMethods({ state, ttl, room, writer }: StoreParts) {
 }
 
 function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | null) {
+  function dropRecords(isKept: (key: string) => boolean, countsAs: "forgotten" | "promised"): void {
+    const draft = writer.begin();
+    let highest = 0;
+    for (const { key, version } of draft.records.values()) {
+      if (isKept(key)) continue;
+      writer.remove(draft, key);
+      highest = Math.max(highest, version.counter);
+    }
+    writer.commit(draft, raised(state.deref(), countsAs === "forgotten" ? highest : 0, highest));
+  }
+
   return {
     dropForgotten(countMax) {
       const endMs = ttl.nowMs() - (graceMs ?? Infinity);
@@ -313,17 +329,9 @@ function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | nu
     noteDropped(records) {
       for (const { key } of records) writer.evictor?.noteDropped(recordsOf(state), key);
     },
-    clear(isKept = () => false) {
-      const draft = writer.begin();
-      let forgotten = 0;
-      for (const { key, version } of draft.records.values()) {
-        if (isKept(key)) continue;
-        writer.remove(draft, key);
-        forgotten = Math.max(forgotten, version.counter);
-      }
-      // Peers may still hold older versions of the dropped records, and their absence here must not count as a vote for those.
-      writer.commit(draft, raised(state.deref(), forgotten, forgotten));
-    },
+    // Peers may still hold older versions of the dropped records, and their absence here must not count as a vote for those.
+    clear: () => dropRecords(() => false, "forgotten"),
+    dropUnvoted: (mayVote) => dropRecords(mayVote, "promised"),
     dropAllBut(keys) {
       const { counterMax } = recordsOf(state);
       raise(state, counterMax, counterMax);
