@@ -92,7 +92,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       takeOver,
       hooks: { ...NO_HOOKS, sizes },
       trees: { with: treeOf },
-      store: { peek: (key: string) => records.get(key), noteForgotten() {} },
+      store: { peek: (key: string) => records.get(key), forgotten: () => 0, noteForgotten() {} },
       shared: {
         isLarge: () => false,
         inOrder: (_: string, after?: string | null) =>
